@@ -94,9 +94,10 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
     for (const fault of added.toReversed()) fault.dispose();
     // The end of refuseConnections() has only begun to open the port.
     if (added.length > 0) await Promise.all(parts.members.map(({ ports }) => ports.settled()));
+    const wasDisturbed = parts.network.disturbedClients.size > 0;
     parts.network.retransmitNow();
     // A connection whose client has timed out would take a job of the next test.
-    for (const link of [...parts.network.halfOpenClients]) parts.pump.input(() => link.destroy());
+    if (wasDisturbed) parts.pump.input(() => parts.network.endHalfOpenClients());
     completeMoves();
     for (const node of nodes) node.resumeNow();
     const hasRepaired = repairProcesses();

@@ -42,7 +42,7 @@ async function attach(seeds: ClusterSeed | readonly ClusterSeed[], options: Atta
       observerOf(log, resolved.onLog),
     );
     try {
-      const foundation = { seed: 0, log, backend, reportFolder: null };
+      const foundation = { seed: 0, strict: resolved.strict, log, backend, reportFolder: null };
       const cluster = new Cluster(foundation, SERVICES, { zones: [], formed: true });
       const { parts } = cluster;
       await backend.discover({

@@ -7,6 +7,7 @@ import { checkFields } from '../../api/check-value.js';
 import { attachOptions } from '../../api/start-options.js';
 import type { AddressMap } from '../../api/types/nodes.js';
 import { invalid, show } from '../../base/arguments.js';
+import { isStrict } from '../../base/strict.js';
 import type { AttachSettings } from '../backends/attached/first-contact.js';
 import type { Address } from '../backends/attached/node-place.js';
 import { type LogListener, logListenerOfEnvironment } from '../testkit/events/logging.js';
@@ -54,7 +55,7 @@ export interface AttachOptions {
   /** Records what clients do for `clusterHazards()`. Default false. */
   readonly hazards?: boolean;
   /**
-   * Accepted as in startCluster(), so that one set of options serves both.
+   * As in startCluster(). It changes nothing on the servers themselves.
    * @since 0.5.0
    */
   readonly strict?: boolean;
@@ -63,6 +64,7 @@ export interface AttachOptions {
 export interface ResolvedAttachOptions extends AttachSettings {
   readonly onLog: LogListener | null;
   readonly hazards: boolean;
+  readonly strict: boolean;
 }
 
 const CALL = 'attachCluster()';
@@ -90,6 +92,7 @@ export function resolveAttachOptions(
       return (typeof natMap === 'function' ? natMap(key) : natMap[key]) ?? announced;
     },
     hazards: options.hazards ?? false,
+    strict: isStrict(options.strict),
     allowed: new Set(options.allow),
     host: options.host ?? '127.0.0.1',
     onLog: options.onLog ?? logListenerOfEnvironment(),

@@ -26,10 +26,13 @@ import {
   unsentError,
 } from '../../runtime/net/system-errors.js';
 import type { NodePorts } from '../../server/io/node-ports.js';
-import { type ClientPath, ClientTcp } from '../../server/virtual-network/client-tcp.js';
+import type { ClientSocket, ClientTcp, FindSocket } from '../../server/virtual-network/client-tcp.js';
 import { BUFFER_BYTES } from '../../server/virtual-network/socket-buffers.js';
+import type { TcpEnd } from '../../server/virtual-network/tcp-end.js';
+import { type KeepAlive, KeepAliveSetting } from '../../server/virtual-network/tcp-timeouts.js';
 import type { Address } from '../routing/hosts.js';
 import type { Shuffled } from '../waiting/real-work.js';
+import { ClientBuffers, type ClientPath } from './client-buffers.js';
 import type { EarlyPhases } from './early-phases.js';
 import { SavedContext } from './saved-context.js';
 import type { Transit } from './transit.js';
@@ -267,7 +270,7 @@ export class Connections {
     const socket = new Socket({ allowHalfOpen: true });
     const server = new End(socket, this.#nextId++, this.#scheduler);
     server.join(client);
-    const tcp = client.useTcp(destination);
+    const findSocket = client.becomeClient(destination);
     markConnected(socket, remote, local);
     this.#open.add(socket.once('close', () => this.#open.delete(socket)));
     let isAdopted = false;
@@ -276,7 +279,7 @@ export class Connections {
       // TLS around a socket without a handle waits for this event, even if the handshake was held up.
       if (isAdopted) socket.emit('connect');
     };
-    ports.adopt(socket, { tcp, wrap, hasEnded: () => server.hasEnded });
+    ports.adopt(socket, { findSocket, wrap, hasEnded: () => server.hasEnded });
     isAdopted = true;
     socket.emit('connect');
     markConnected(client.socket, local, remote);
@@ -288,11 +291,13 @@ export class Connections {
 }
 
 /** One end of a connection, with what is on its way to it. */
-class End implements SocketDriver {
+class End implements SocketDriver, ClientSocket {
   readonly socket: Socket;
   readonly id: number;
   bytesRead = 0;
   bytesWritten = 0;
+  closure: ClientSocket['closure'] = null;
+  readAtMs = Number.NEGATIVE_INFINITY;
   /** Completes the connection, or ends it after a timeout. */
   beforeData: (() => void) | null = null;
   readonly #scheduler: Scheduler;
@@ -313,7 +318,11 @@ class End implements SocketDriver {
   /** Completes a write of the peer that did not fit into the buffer. */
   #onDrained: (() => void) | null = null;
   #releaseProcess: (() => void) | null = null;
-  /** Only the client's end has it. */
+  /** Only the client's end has these two. */
+  #path: ClientPath | null = null;
+  #buffers: ClientBuffers | null = null;
+  readonly #keepAlive = new KeepAliveSetting();
+  /** From the first fault on. */
   #tcp: ClientTcp | null = null;
   #wake = (): void => undefined;
 
@@ -332,13 +341,13 @@ class End implements SocketDriver {
 
   /** The node's end has a peer from its start. */
   get #isClient(): boolean {
-    return this.#tcp !== null || this.#peer === null;
+    return this.#buffers !== null || this.#peer === null;
   }
 
   /** A client that has read the node's close, and has kept its own side open. */
   get #onlyWrites(): boolean {
     const { readableEnded, allowHalfOpen } = readerOf(this.socket);
-    return this.#tcp !== null && readableEnded && allowHalfOpen;
+    return this.#buffers !== null && readableEnded && allowHalfOpen;
   }
 
   join(client: End): void {
@@ -350,23 +359,47 @@ class End implements SocketDriver {
     this.#early?.();
   }
 
-  useTcp(destination: Destination): ClientTcp {
+  becomeClient(destination: Destination): FindSocket {
     this.#wake = () => destination.wake();
-    this.#tcp = new ClientTcp(destination.path(), (error) => {
-      if (this.#onlyWrites && this.socket.writableLength === 0) {
-        this.#writeError = error === 'ETIMEDOUT' ? error : 'EPIPE';
-        return;
-      }
-      this.#wake();
-      this.beforeData = () => readerOf(this.socket).destroy(systemError('read', error));
-      this.#scheduler.onReady(this);
-    });
+    this.#path = destination.path();
+    this.#buffers = new ClientBuffers(this.#path);
     this.onKeepAliveSet();
-    return this.#tcp;
+    return (tcp) => {
+      this.#tcp = tcp;
+      return this;
+    };
+  }
+
+  get keepAlive(): KeepAlive | null {
+    return this.#keepAlive.value;
+  }
+
+  get allowsHalfOpen(): boolean {
+    return readerOf(this.socket).allowHalfOpen;
+  }
+
+  get largestWrite(): number {
+    return this.#buffers?.largestWrite ?? 0;
   }
 
   onKeepAliveSet(): void {
-    this.#tcp?.setKeepAlive(keepAliveDelayOf(this.socket), probesOf(this.socket));
+    if (this.#buffers === null) return;
+    this.#keepAlive.set(keepAliveDelayOf(this.socket), probesOf(this.socket));
+    this.#tcp?.update();
+  }
+
+  timeOut(): void {
+    if (this.#onlyWrites) {
+      this.#writeError = 'ETIMEDOUT';
+      return;
+    }
+    this.#wake();
+    this.beforeData = () => readerOf(this.socket).destroy(systemError('read', 'ETIMEDOUT'));
+    this.#scheduler.onReady(this);
+  }
+
+  onProgress(client: TcpEnd): void {
+    this.#buffers?.setAwaitsRetransmission(client.awaitsRetransmission);
   }
 
   /** Like a socket of the operating system, it keeps the process alive until it is closed, has ended or is unref()ed. */
@@ -390,7 +423,7 @@ class End implements SocketDriver {
     if (this.#isReading) return;
     this.#isReading = true;
     if (this.#queuedBytes > 0)
-      this.#tcp?.onBacklog(() => {
+      this.#buffers?.onBacklog(() => {
         this.#wake();
         this.#scheduler.onReady(this);
       });
@@ -416,7 +449,7 @@ class End implements SocketDriver {
       return;
     }
     const taken: number =
-      this.#tcp?.send(all.length, () => this.#writeRest(all.subarray(taken), done)) ?? all.length;
+      this.#buffers?.write(all.length, () => this.#writeRest(all.subarray(taken), done)) ?? all.length;
     const bytes = taken < all.length ? all.subarray(0, taken) : all;
     this.#scheduler.onWrite();
     if (peer.#isClosed) {
@@ -440,7 +473,7 @@ class End implements SocketDriver {
     this.#wake();
     this.#scheduler.later(this.#context, () => {
       // A node that has closed the connection acknowledges nothing, so the rest never fits.
-      const isRefused = this.#hasEnded || this.#tcp?.client.isForgotten === true;
+      const isRefused = this.#hasEnded;
       if (!this.#isClosed && isRefused) readerOf(this.socket).destroy(systemError('read', 'ECONNRESET'));
       if (this.#isClosed || isRefused) process.nextTick(done, cancelledWriteError());
       else this.#send(rest, done);
@@ -452,10 +485,9 @@ class End implements SocketDriver {
       this.#early = () => this.end(done);
       return;
     }
-    this.#tcp?.client.onSent();
     const peer = this.#peer;
     // Node.js writes at once but shuts down in the next turn, so what a client sends now on other sockets leaves first.
-    if (this.#tcp === null) peer.#onEnding('end');
+    if (this.#buffers === null) peer.#onEnding('end');
     else this.#scheduler.later(this.#context, () => peer.#onEnding('end'));
     done();
   }
@@ -464,7 +496,9 @@ class End implements SocketDriver {
   close(isReset: boolean, done: () => void): void {
     this.#isClosed = true;
     const resets = isReset || this.#queuedBytes > 0;
-    this.#tcp?.close(resets);
+    this.closure = resets ? 'reset' : 'close';
+    this.#buffers?.close();
+    this.#tcp?.update();
     this.holdProcess(false);
     const peer = this.#peer;
     // The part of a client's write that did not fit into the buffers has never left Node.js.
@@ -538,7 +572,7 @@ class End implements SocketDriver {
 
   #push(bytes: Buffer): void {
     this.bytesRead += bytes.length;
-    this.#tcp?.client.onReceived();
+    if (this.#path !== null) this.readAtMs = this.#path.steadyMs();
     restartIdleTimeout(this.socket);
     this.#isReading = false;
     // A real socket keeps reading after a listener has thrown, as a failed assertion in a client's callback does.
@@ -552,10 +586,10 @@ class End implements SocketDriver {
 
   /** A paused client reads once more, and leaves the rest where a fault can still keep it back. */
   #takeReadable(): Buffer {
-    if (this.#tcp === null) return this.#take();
+    if (this.#buffers === null) return this.#take();
     const reader = readerOf(this.socket);
     const isPaused = reader.isPaused() && reader.listenerCount('readable') === 0;
-    const count = this.#tcp.receive(isPaused ? Math.min(READ_BYTES, this.#queuedBytes) : this.#queuedBytes);
+    const count = this.#buffers.read(isPaused ? Math.min(READ_BYTES, this.#queuedBytes) : this.#queuedBytes);
     if (count === this.#queuedBytes) return this.#take();
     if (count === 0) return Buffer.alloc(0);
     const all = this.#chunks.length === 1 ? (this.#chunks[0] as Buffer) : Buffer.concat(this.#chunks);

@@ -61,7 +61,7 @@ export function destinationAt(
       const node = find() as TestNode;
       const hasMoved = watchMachine(node);
       return {
-        clock: network.clock,
+        steadyMs: () => network.clock.steadyMs(),
         losesPackets: () => hasMoved() || node.isDark,
         isFrozen: () =>
           node.state === 'paused' || (node.instance.builtIn?.frozenUntilMs ?? 0) > network.clock.nowMs(),

@@ -14,7 +14,7 @@ import {
   type Welcome,
   welcomeOf,
 } from '../virtual-network/client-link.js';
-import type { ClientTcp } from '../virtual-network/client-tcp.js';
+import type { FindSocket } from '../virtual-network/client-tcp.js';
 import { certificateNamesOf } from './certificate-names.js';
 import { watchForDrop } from './dropped-clients.js';
 import { watchHandshake } from './handshake-timeout.js';
@@ -34,7 +34,7 @@ const UNEXPECTED_END_ALERT = Uint8Array.of(0x15, 3, 3, 0, 2, 2, 50);
 
 /** What comes with a socket in memory. */
 export interface InMemory {
-  readonly tcp: ClientTcp;
+  readonly findSocket: FindSocket;
   /** Runs the function that puts TLS around the socket. */
   wrap(secure: () => void): void;
   /** The client has sent its FIN. */
@@ -350,7 +350,7 @@ export class ClientListener {
           ? certificateNamesOf(socket as TLSSocket, values['tls-auth-clients-user'])
           : undefined,
         wire: isUnix ? undefined : tls ? this.#wires.get(peerOf(socket)) : socket,
-        tcp: this.#inMemory.get(peerOf(socket))?.tcp,
+        findSocket: this.#inMemory.get(peerOf(socket))?.findSocket,
       });
       link = ClientLink.accept(process, transport, welcome);
     });

@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { nextTurn } from '../../runtime/natives.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { ClientTransport } from '../virtual-network/client-link.js';
-import type { ClientTcp } from '../virtual-network/client-tcp.js';
+import type { FindSocket } from '../virtual-network/client-tcp.js';
 import type { PiecedOutput } from './pieced-output.js';
 import type { RealTimePump } from './real-time-pump.js';
 
@@ -20,7 +20,7 @@ interface SocketFacts {
   readonly certificateNames: readonly ByteString[] | undefined;
   /** The TCP socket, which with TLS is below the one that carries RESP. A Unix socket has none, and cannot be reset. */
   readonly wire: Socket | undefined;
-  readonly tcp: ClientTcp | undefined;
+  readonly findSocket: FindSocket | undefined;
 }
 
 export class SocketTransport implements ClientTransport {
@@ -28,7 +28,7 @@ export class SocketTransport implements ClientTransport {
   readonly localAddress: string;
   readonly tls: boolean;
   readonly certificateNames: readonly ByteString[] | undefined;
-  readonly tcp: ClientTcp | undefined;
+  readonly findSocket: FindSocket | undefined;
   readonly #wire: Socket | undefined;
   readonly #socket: Socket;
   readonly #output: PiecedOutput;
@@ -39,7 +39,7 @@ export class SocketTransport implements ClientTransport {
     this.localAddress = facts.localAddress;
     this.tls = facts.tls;
     this.certificateNames = facts.certificateNames;
-    this.tcp = facts.tcp;
+    this.findSocket = facts.findSocket;
     this.#wire = facts.wire;
     this.#socket = socket;
     this.#output = output;

@@ -1,176 +1,316 @@
 /**
- * The two kernels of a client's connection in memory. While packets are lost, either may give up without the other learning of it.
- * The connection is then half-open, until the one that is left sends data or a probe and gets a reset.
+ * Both kernels of a client's connection. They run beside the node, and the client's socket only carries what the client's end
+ * reads and writes. A healthy connection bypasses them, and has no timer.
  */
-import { BUFFER_BYTES, receiveWindowBytes, sendBufferBytes } from './socket-buffers.js';
-import { type Path, type Probes, type TcpError, TcpTimeouts } from './tcp-timeouts.js';
+import type { Timer } from '../time/clock.js';
+import { CLIENTS, type HostId } from './frames.js';
+import { Lane } from './lane.js';
+import type { Network } from './network.js';
+import { receiveWindowBytes } from './socket-buffers.js';
+import { NEVER, type Segment, TcpEnd, type TcpError } from './tcp-end.js';
+import type { KeepAlive } from './tcp-timeouts.js';
 
-/** The defaults of Linux: two hours, and then nine probes, 75 s apart. */
-const SYSTEM_KEEP_ALIVE = { idleMs: 7_200_000, count: 9, intervalMs: 75_000 } as const;
-const LONGEST_KEEP_ALIVE_MS = 32_767_000;
-
-export interface ClientPath extends Path {
-  /** The node's process does not read. watch() also reports the end of that. */
-  isFrozen(): boolean;
+/** What the bytes of a connection do not show, and only the client's process knows. */
+export interface ClientSocket {
+  readonly keepAlive: KeepAlive | null;
+  /** Null while the program has the socket, also after end(). */
+  readonly closure: 'close' | 'reset' | null;
+  /** It stays open when it has read the node's FIN. */
+  readonly allowsHalfOpen?: boolean;
+  /** The node's receive window has grown with it. */
+  readonly largestWrite?: number;
+  /** The steady time of its last read, where a reply takes time to arrive. */
+  readonly readAtMs?: number;
+  /** Ends the socket with ETIMEDOUT. */
+  timeOut(): void;
+  /** Data of the client may have been acknowledged, or have begun to wait. */
+  onProgress(client: TcpEnd): void;
 }
 
-/** The node's end of the connection. */
-export interface NodeEnd {
-  /** The client's program has closed its socket, and reads no more. */
-  onClientGone(): void;
-  /** The client's kernel has discarded the connection. @returns true if the node has not heard of that. */
-  onAbandoned(): boolean;
-  /** The node's kernel has ended the connection. @returns true if the client has not heard of that. */
-  onBroken(): boolean;
+/** Undefined for a real socket that no router has seen. A socket that is found may call `tcp.update()` when it changes. */
+export type FindSocket = (tcp: ClientTcp) => ClientSocket | undefined;
+
+export type Closing = 'end' | 'destroy' | 'reset';
+
+/** The programs at the two ends. */
+export interface TcpOwner {
+  /** Partitions from clients do not apply to it. */
+  readonly isOurs: boolean;
+  /** The node has left the machine that the connection was made to. */
+  readonly isLost: boolean;
+  /** What a frozen node has been given. */
+  readonly unreadBytes: number;
+  toNode(segment: Segment): void;
+  toClient(bytes: NonNullable<Segment>): void;
+  /** The node's kernel has ended the connection. */
+  breakNode(): void;
+  closeClient(how: Closing): void;
+}
+
+interface TcpHost {
+  readonly name: HostId;
+  readonly network: Network;
+  readonly isSuspended?: boolean;
 }
 
 export class ClientTcp {
-  readonly client: TcpTimeouts;
-  readonly #path: ClientPath;
-  #node: { readonly end: NodeEnd; readonly timeouts: TcpTimeouts } | null = null;
-  #keepAliveMs = 0;
-  #isClientClosed = false;
-  /** Of those that the node has read at once. */
-  #largestWrite = 0;
-  /** Since the node has stopped taking the client's data. */
-  #stall: { bytes: number; onOver: (() => void) | null; readonly unwatch: () => void } | null = null;
-  #largestRead = 0;
-  /** Since the client has begun to read a backlog while the node cannot send. */
-  #backlog: { bytesLeft: number; readonly unwatch: () => void } | null = null;
+  readonly client: TcpEnd;
+  readonly node: TcpEnd;
+  /** Segments pass through the two ends, because a fault is active or has left something behind. */
+  isDisturbed = false;
+  readonly #host: TcpHost;
+  readonly #owner: TcpOwner;
+  readonly #findSocket: FindSocket | undefined;
+  readonly #keepAliveOfNode: KeepAlive | null;
+  /** The first lost segment of each end. It is a hit of the partition, and keeps the end's place in the order of a heal. */
+  readonly #lost = new Map<TcpEnd, Lane>();
+  #socket: ClientSocket | undefined;
+  #closing: Closing = 'end';
+  #hasClientEnded = false;
+  #isCarrierClosed = false;
+  /** The process switches keep-alive on, so a connection in the queue of a frozen one has none. */
+  #isAccepted = false;
+  /** The node's FIN has arrived, and only the client's keep-alive is left. */
+  #isOutlived = false;
+  #isOver = false;
+  #timer: Timer | null = null;
 
-  /** @param fail ends the client's socket. */
-  constructor(path: ClientPath, fail: (error: TcpError) => void) {
-    this.#path = path;
-    this.client = new TcpTimeouts(
-      path,
-      (error) => {
-        this.#abandon();
-        if (!this.#isClientClosed) fail(error);
-      },
-      () => this.#abandon(),
+  constructor(
+    host: TcpHost,
+    owner: TcpOwner,
+    findSocket: FindSocket | undefined,
+    keepAliveOfNode: KeepAlive | null,
+  ) {
+    const { clock, lossWatchers } = host.network;
+    this.#host = host;
+    this.#owner = owner;
+    this.#findSocket = findSocket;
+    this.#keepAliveOfNode = keepAliveOfNode;
+    this.client = new TcpEnd(clock, {
+      room: () => Number.POSITIVE_INFINITY,
+      onSegment: (segment) => this.#onSegmentOfNode(segment),
+      onError: (error) => this.#onErrorOfClient(error),
+      onLost: (segment) => this.#onLost(this.client, segment),
+    });
+    this.node = new TcpEnd(clock, {
+      room: () => this.#roomOfNode,
+      onSegment: (segment) => this.#onSegmentOfClient(segment),
+      // The node may be in the middle of the write that has caused it.
+      onError: () => clock.scheduleAfter(0, () => owner.breakNode()),
+      onLost: (segment) => this.#onLost(this.node, segment),
+    });
+    this.client.peer = this.node;
+    this.node.peer = this.client;
+    lossWatchers.add(this.update);
+    this.update();
+  }
+
+  get socket(): ClientSocket | undefined {
+    this.#socket ??= this.#findSocket?.(this);
+    return this.#socket;
+  }
+
+  /** Call it when a fault begins or ends, and when the client's socket has changed. */
+  readonly update = (): void => {
+    if (this.#isOutlived && this.socket?.closure) this.#stop();
+    if (this.#isOver) return;
+    this.#isAccepted ||= this.#host.isSuspended !== true;
+    // After end(), the carrier does not show that the client has closed its socket too.
+    if (this.#hasClientEnded && !this.#isCarrierClosed && this.socket?.closure)
+      this.#owner.closeClient('destroy');
+    const { network, name } = this.#host;
+    const [isClientCut, isNodeCut] = [this.#isCut(CLIENTS, name), this.#isCut(name, CLIENTS)];
+    if (!this.isDisturbed && !isClientCut && !isNodeCut) return;
+    this.#act(() => {
+      const { client, node } = this;
+      const isHealed = (client.isCut && !isClientCut) || (node.isCut && !isNodeCut);
+      client.isCut = isClientCut;
+      node.isCut = isNodeCut;
+      client.onWindowUpdate();
+      for (const end of isHealed ? [client, node] : [])
+        if (end.isWaiting && !this.#lost.has(end)) network.clock.scheduleAfter(0, () => this.#onHealed(end));
+    });
+  };
+
+  fromClient(segment: Segment): void {
+    if (segment === null) this.#hasClientEnded = true;
+    if (this.isDisturbed || (!this.#isOver && (segment?.length ?? 0) > this.#roomOfNode))
+      this.#act(() => this.client.send(segment));
+    else {
+      this.#onTraffic();
+      this.#owner.toNode(segment);
+    }
+  }
+
+  fromNode(bytes: NonNullable<Segment>): void {
+    if (this.isDisturbed) this.#act(() => this.node.send(bytes));
+    else {
+      this.#onTraffic();
+      this.#owner.toClient(bytes);
+    }
+  }
+
+  closeByClient(): void {
+    const { client } = this;
+    this.#isCarrierClosed = true;
+    if (this.#isOutlived) {
+      this.#owner.toNode(null);
+      return;
+    }
+    if (!this.isDisturbed) this.#stop();
+    this.#act(() => {
+      if (this.socket?.closure === 'reset' && client.state !== 'closed') client.reset();
+      else client.orphan();
+    });
+    if (!this.#hasClientEnded) this.fromClient(null);
+  }
+
+  closeByNode(how: Closing): void {
+    const { node } = this;
+    const { isStopping } = this.#host.network;
+    if (!this.isDisturbed || isStopping) {
+      this.#isOutlived = !isStopping && this.socket?.allowsHalfOpen === true && this.socket.closure === null;
+      if (!this.#isOutlived) this.#stop();
+      this.#owner.closeClient(how);
+    } else if (node.state === 'open')
+      this.#act(() => {
+        this.#closing = how;
+        if (this.#owner.isLost) node.discard();
+        else if (how === 'reset' && node.givesUp) node.reset();
+        else {
+          node.orphan();
+          node.send(null);
+        }
+      });
+  }
+
+  /** Closes a connection that one end has given up without the other learning of it. */
+  endIfHalfOpen(): void {
+    this.#act(() => {
+      if (!this.client.hasGivenUp && (!this.node.hasGivenUp || this.#owner.isLost)) return;
+      this.#stop();
+      this.#owner.breakNode();
+      this.#owner.closeClient('destroy');
+    });
+  }
+
+  /** Data go first if a reset from the other end would discard them. */
+  retransmitNow(): void {
+    const { client, node } = this;
+    this.#act(() => {
+      if (node.state === 'orphan' && (node.queuedBytes > 0 || !node.givesUp)) node.retransmitNow();
+      client.retransmitNow();
+      node.retransmitNow();
+    });
+  }
+
+  /** The Unix ms of a retransmission that will get through. */
+  get nextArrivalMs(): number {
+    const arrives = [this.client, this.node].some((end) => end.isWaiting && !end.isCut && !end.peer.isCut);
+    return arrives ? (this.#timer?.dueAtMs ?? NEVER) : NEVER;
+  }
+
+  get #roomOfNode(): number {
+    if (this.#host.isSuspended !== true || this.socket === undefined) return Number.POSITIVE_INFINITY;
+    return Math.max(0, receiveWindowBytes(this.socket.largestWrite ?? 0) - this.#owner.unreadBytes);
+  }
+
+  #isCut(from: HostId, to: HostId): boolean {
+    return this.#owner.isLost || (this.#host.network.dropsClientPackets(from, to) && !this.#owner.isOurs);
+  }
+
+  #onTraffic(): void {
+    this.client.onHeard();
+    this.node.onHeard();
+  }
+
+  /** Every step of the two ends runs through here. */
+  #act(step: () => void): void {
+    if (this.#isOver) return;
+    const wasHealthy = !this.isDisturbed;
+    this.#setDisturbed(true);
+    const { client, node, socket } = this;
+    if (wasHealthy && socket?.readAtMs !== undefined) client.onHeard(socket.readAtMs);
+    // Without its keep-alive, a client that has missed the node's close might never find out. So then nobody gives up.
+    client.givesUp = node.givesUp = socket !== undefined;
+    if (socket !== undefined) {
+      client.catchUp();
+      client.setKeepAlive(socket.keepAlive);
+      node.setKeepAlive(this.#isAccepted && !this.#isOutlived ? this.#keepAliveOfNode : null);
+      if (this.#hasClientEnded && socket.closure !== null) client.orphan();
+    }
+    client.catchUp();
+    node.catchUp();
+    step();
+    if (client.state !== 'open' && node.state !== 'open') this.#stop();
+    else if (client.isHealthy && node.isHealthy) this.#setDisturbed(false);
+    this.#setTimer();
+    socket?.onProgress(client);
+  }
+
+  #setDisturbed(isDisturbed: boolean): void {
+    this.isDisturbed = isDisturbed;
+    this.#host.network.disturbedClients[isDisturbed ? 'add' : 'delete'](this);
+  }
+
+  #setTimer(): void {
+    const { clock } = this.#host.network;
+    const end = this.client.dueAtMs <= this.node.dueAtMs ? this.client : this.node;
+    this.#timer?.cancel();
+    this.#timer = null;
+    if (end.dueAtMs === NEVER) return;
+    this.#timer = clock.scheduleAfter(Math.max(0, end.dueAtMs - clock.steadyMs()), () =>
+      this.#act(() => end.dueAtMs <= clock.steadyMs() && end.onTimer()),
     );
   }
 
-  get isClientClosed(): boolean {
-    return this.#isClientClosed;
-  }
-
-  /** The node has accepted the connection. @param keepAliveS its `tcp-keepalive`. @returns the timeouts of its end. */
-  attach(end: NodeEnd, keepAliveS: number): TcpTimeouts {
-    const timeouts: TcpTimeouts = new TcpTimeouts(this.#path, () => {
-      if (end.onBroken()) this.client.onForgotten(timeouts.lingersUntilMs);
+  #onLost(end: TcpEnd, segment: Segment): void {
+    if (this.#lost.has(end) || this.#owner.isLost) return;
+    const { network, name } = this.#host;
+    const lane = new Lane(network, () => {
+      this.#lost.delete(end);
+      this.#onHealed(end);
     });
-    // Three probes, a third of the delay apart (anetKeepAlive of anet.c).
-    const intervalMs = Math.max(1, Math.floor(keepAliveS / 3)) * 1000;
-    const onAccepted = (): void => {
-      if (keepAliveS > 0) timeouts.setKeepAlive({ idleMs: keepAliveS * 1000, count: 3, intervalMs });
-    };
-    // The process switches keep-alive on, so a connection in the queue of a frozen one has none.
-    if (this.#path.isFrozen()) {
-      const unwatch = this.#path.watch(() => {
-        if (this.#path.isFrozen()) return;
-        unwatch();
-        onAccepted();
-      });
-    } else onAccepted();
-    this.#node = { end, timeouts };
-    return timeouts;
+    this.#lost.set(end, lane);
+    const [from, to] = end === this.client ? [CLIENTS, name] : [name, CLIENTS];
+    const step = segment === null ? 'close' : 'data';
+    lane.push(
+      { from, to, traffic: 'clients', step, payload: segment ?? undefined, bytes: segment?.length ?? 0 },
+      network.clock.nowMs(),
+    );
   }
 
-  /** @param delayMs null: no keep-alive. Linux rejects 0 and too long a delay, and keeps the delay that the socket had. */
-  setKeepAlive(delayMs: number | null, probes: Probes): void {
-    if (delayMs && delayMs <= LONGEST_KEEP_ALIVE_MS) this.#keepAliveMs = delayMs;
-    const idleMs = this.#keepAliveMs;
-    const keepAlive = idleMs === 0 ? SYSTEM_KEEP_ALIVE : { idleMs, ...probes };
-    this.client.setKeepAlive(delayMs === null ? null : keepAlive);
+  #onHealed(end: TcpEnd): void {
+    if (!this.#host.network.healsAtOnce) return;
+    if (end.state === 'open' && end.peer.state === 'open') this.#act(() => end.retransmitNow());
+    else this.retransmitNow();
   }
 
-  /**
-   * The client writes. @param onRoom is called when the rest fits, if there is one.
-   * @returns how many of the bytes the buffers take now.
-   */
-  send(bytes: number, onRoom: () => void): number {
-    if (bytes === 0) return 0;
-    this.client.onSent();
-    if (!this.#isStalled) {
-      this.#largestWrite = Math.max(this.#largestWrite, bytes);
-      return bytes;
+  #onSegmentOfClient(segment: Segment): void {
+    if (segment === null && this.client.state !== 'open') this.#stop();
+    this.#owner.toNode(segment);
+  }
+
+  #onSegmentOfNode(segment: Segment): void {
+    if (segment !== null) this.#owner.toClient(segment);
+    else {
+      this.#stop();
+      this.#owner.closeClient(this.#closing);
     }
-    this.#stall ??= {
-      bytes: 0,
-      onOver: null,
-      unwatch: this.#path.watch(() => (this.#isStalled ? this.#onStallChanged() : this.#endStall())),
-    };
-    const capacity = this.#path.losesPackets() ? sendBufferBytes(this.#largestWrite) : BUFFER_BYTES;
-    const taken = Math.min(bytes, Math.max(0, capacity - this.#stall.bytes));
-    this.#stall.bytes += taken;
-    if (taken < bytes) this.#stall.onOver = onRoom;
-    this.#checkWindow();
-    return taken;
   }
 
-  /**
-   * The client reads again, and bytes have waited for that. From a frozen or dark node it gets only what the kernels had taken.
-   * @param onMore is called when the rest can follow.
-   */
-  onBacklog(onMore: () => void): void {
-    if (this.#backlog !== null || this.#isClientClosed || !this.#isStalled) return;
-    const unwatch = this.#path.watch(() => {
-      if (this.#isStalled) return;
-      unwatch();
-      this.#backlog = null;
-      onMore();
-    });
-    const bytesLeft = this.#path.losesPackets() ? receiveWindowBytes(this.#largestRead) : BUFFER_BYTES;
-    this.#backlog = { bytesLeft, unwatch };
+  #onErrorOfClient(error: TcpError): void {
+    if (error === 'ETIMEDOUT') this.socket?.timeOut();
+    else this.#owner.closeClient('reset');
   }
 
-  /** The client reads. @returns how many of the bytes it gets now. */
-  receive(bytes: number): number {
-    const taken = Math.min(bytes, this.#backlog?.bytesLeft ?? bytes);
-    if (this.#backlog !== null) this.#backlog.bytesLeft -= taken;
-    this.#largestRead = Math.max(this.#largestRead, taken);
-    return taken;
-  }
-
-  /** The client has closed its socket. A reset is sent only once, and discards what was still to be retransmitted. */
-  close(isReset: boolean): void {
-    this.#isClientClosed = true;
-    this.#backlog?.unwatch();
-    this.#endStall();
-    if (isReset) {
-      this.client.stop();
-      this.#abandon();
-    } else this.client.onOrphaned();
-    this.#node?.end.onClientGone();
-  }
-
-  get #isStalled(): boolean {
-    return this.#path.losesPackets() || this.#path.isFrozen();
-  }
-
-  /** Once packets pass again, the kernel of a frozen node takes more of a write that waits. */
-  #onStallChanged(): void {
-    this.#checkWindow();
-    if (this.#stall === null || this.#path.losesPackets()) return;
-    const { onOver } = this.#stall;
-    this.#stall.onOver = null;
-    onOver?.();
-  }
-
-  #checkWindow(): void {
-    if ((this.#stall?.bytes ?? 0) >= receiveWindowBytes(this.#largestWrite)) this.client.onWindowFull();
-  }
-
-  #endStall(): void {
-    const stall = this.#stall;
-    this.#stall = null;
-    stall?.unwatch();
-    this.client.onWindowOpen();
-    stall?.onOver?.();
-  }
-
-  #abandon(): void {
-    if (this.#node?.end.onAbandoned() === true) this.#node.timeouts.onForgotten(this.client.lingersUntilMs);
+  #stop(): void {
+    this.#isOver = true;
+    this.#setDisturbed(false);
+    this.client.discard();
+    this.node.discard();
+    this.#timer?.cancel();
+    for (const lane of this.#lost.values()) lane.clear();
+    this.#host.network.lossWatchers.delete(this.update);
   }
 }

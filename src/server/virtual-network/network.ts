@@ -34,6 +34,12 @@ interface NetworkProcess {
   shiftTime(byMs: number): void;
 }
 
+interface DisturbedClient {
+  readonly nextArrivalMs: number;
+  retransmitNow(): void;
+  endIfHalfOpen(): void;
+}
+
 export class Network implements ConnectionNetwork {
   readonly clock: Clock;
   readonly processes = new Set<NetworkProcess>();
@@ -57,8 +63,10 @@ export class Network implements ConnectionNetwork {
   readonly lanesOfMarks = new WeakMap<object, Lane>();
   /** Open client connections that a fault has kept from their node. */
   readonly unansweredClients = new Set<{ destroy(): void }>();
-  /** Client connections that one end has given up without the other learning of it. */
-  readonly halfOpenClients = new Set<{ destroy(): void }>();
+  /** Client connections on which a fault is active, or has left something behind. */
+  readonly disturbedClients = new Set<DisturbedClient>();
+  /** False with `strict`: after a heal, the lost data of a client's connection wait for their next retransmission. */
+  healsAtOnce = true;
   /** Null: nodes know only real addresses. */
   resolver: Resolver | null = null;
   /** Null unless addresses are redirected to these nodes. */
@@ -150,6 +158,11 @@ export class Network implements ConnectionNetwork {
   /** Sends what waits for a retransmission, so that the wait does not last into the next test. */
   retransmitNow(): void {
     for (const retry of [...this.retransmissions]) retry();
+    for (const client of [...this.disturbedClients]) client.retransmitNow();
+  }
+
+  endHalfOpenClients(): void {
+    for (const client of [...this.disturbedClients]) client.endIfHalfOpen();
   }
 
   /** Begins anew the attempts of a host whose SYNs are lost. */

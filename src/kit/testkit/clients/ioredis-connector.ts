@@ -1,5 +1,6 @@
 /** Lets ioredis reach the nodes without sockets, with its `Connector` option. */
 import type { Duplex } from 'node:stream';
+import { MemorySocket } from './memory-socket.js';
 
 /** @param open connects to the node that a client means; it may throw. @returns the class that ioredis instantiates for each connection. */
 export function memoryConnector(open: (host: string, port: number) => Duplex): unknown {
@@ -41,5 +42,6 @@ export function memoryConnector(open: (host: string, port: number) => Duplex): u
 
 /** Closes the stream once it has sent everything. ioredis waits for `close` before it reports the end or reconnects. */
 export function hangUp(stream: Duplex): void {
-  stream.end(() => stream.destroy());
+  if (stream instanceof MemorySocket && stream.isFull) stream.destroy();
+  else stream.end(() => stream.destroy());
 }

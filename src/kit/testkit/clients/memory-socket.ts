@@ -2,16 +2,21 @@
 
 import { Duplex } from 'node:stream';
 import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../runtime/natives.js';
+import { cancelledWriteError } from '../../../runtime/net/system-errors.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { shakeHands } from '../../../server/virtual-network/client-handshake.js';
 import { type ClientInput, ClientLink } from '../../../server/virtual-network/client-link.js';
+import type { ClientSocket, ClientTcp } from '../../../server/virtual-network/client-tcp.js';
+import { BUFFER_BYTES } from '../../../server/virtual-network/socket-buffers.js';
+import type { TcpEnd } from '../../../server/virtual-network/tcp-end.js';
+import { type KeepAlive, KeepAliveSetting } from '../../../server/virtual-network/tcp-timeouts.js';
 import type { Instance } from '../../backends/backend.js';
 
 /** Where the connections of this process seem to come from. */
 const CLIENT_IP = '127.0.0.1';
 
-export class MemorySocket extends Duplex {
+export class MemorySocket extends Duplex implements ClientSocket {
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly localAddress = CLIENT_IP;
@@ -21,6 +26,11 @@ export class MemorySocket extends Duplex {
   readonly #pump: RealTimePump;
   readonly #instance: Instance;
   #link: ClientInput | null = null;
+  /** From the first fault on. */
+  #tcp: ClientTcp | null = null;
+  readonly #keepAlive = new KeepAliveSetting();
+  /** Completes a write that has not fit into the buffers. */
+  #onRoom: ((error?: Error) => void) | null = null;
   #advertisedEnd = false;
   #giveUpHandshake = (): void => undefined;
   #connectTimer: RealTimer | null = null;
@@ -51,13 +61,42 @@ export class MemorySocket extends Duplex {
     return this;
   }
 
-  // What clients call on a socket; there is nothing to set on this one.
-
-  setNoDelay(): this {
+  /** Like Node.js, it rounds the delay down to whole seconds. */
+  setKeepAlive(isOn = false, delayMs = 0): this {
+    this.#keepAlive.set(isOn ? 1000 * Math.floor(Math.max(0, delayMs) / 1000) : null);
+    if (this.#tcp?.isDisturbed === true) this.#pump.input(this.#tcp.update);
     return this;
   }
 
-  setKeepAlive(): this {
+  get keepAlive(): KeepAlive | null {
+    return this.#keepAlive.value;
+  }
+
+  /** A fault keeps a write from completing. */
+  get isFull(): boolean {
+    return this.#onRoom !== null;
+  }
+
+  get closure(): ClientSocket['closure'] {
+    return this.destroyed ? 'close' : null;
+  }
+
+  timeOut(): void {
+    this.destroy(systemError('ETIMEDOUT', 'read ETIMEDOUT'));
+  }
+
+  onProgress(client: TcpEnd): void {
+    const onRoom = this.#onRoom;
+    if (onRoom === null || (client.state !== 'closed' && client.unacknowledgedBytes > BUFFER_BYTES)) return;
+    this.#onRoom = null;
+    const error = client.state === 'closed' ? systemError('ECONNRESET', 'write ECONNRESET') : undefined;
+    // The client's listeners must not run inside an input of the nodes.
+    void Promise.resolve().then(() => onRoom(error));
+  }
+
+  // What clients call on a socket; there is nothing to set on this one.
+
+  setNoDelay(): this {
     return this;
   }
 
@@ -84,11 +123,18 @@ export class MemorySocket extends Duplex {
     if (wasFlowing) this.pause();
     this.#pump.input(() => this.#link?.receive(chunk));
     if (wasFlowing) this.resume();
-    done();
+    if (this.#tcp?.isDisturbed === true && this.#tcp.client.unacknowledgedBytes > BUFFER_BYTES)
+      this.#onRoom = done;
+    else done();
   }
 
   override _final(done: (error?: Error) => void): void {
-    this.#tellEnd();
+    let isAnsweredLater = false;
+    if (!this.#advertisedEnd && (this.#tcp?.isDisturbed === true || this.#instance.isSuspended === true))
+      this.#pump.input(() => {
+        isAnsweredLater = this.#link?.onHalfClose() === true;
+      });
+    if (!isAnsweredLater) this.#tellEnd();
     done();
   }
 
@@ -96,6 +142,8 @@ export class MemorySocket extends Duplex {
     this.connecting = false;
     this.#connectTimer?.cancel();
     this.#giveUpHandshake();
+    this.#onRoom?.(error ?? cancelledWriteError());
+    this.#onRoom = null;
     this.#tellEnd();
     done(error);
   }
@@ -114,7 +162,8 @@ export class MemorySocket extends Duplex {
       else void Promise.resolve().then(() => this.#connect());
     };
     this.#pump.input(() => {
-      this.#giveUpHandshake = shakeHands(network, name, done, hasMoved);
+      const retries = network.healsAtOnce ? undefined : network.retransmissions;
+      this.#giveUpHandshake = shakeHands(network, name, done, hasMoved, retries);
     });
   }
 
@@ -133,6 +182,10 @@ export class MemorySocket extends Duplex {
         localAddress: this.#instance.name,
         tls: this.#instance.ports.isSecure,
         pendingBytes: 0,
+        findSocket: (tcp) => {
+          this.#tcp = tcp;
+          return this;
+        },
         write: (bytes) => this.#receive(bytes),
         end: () => this.#closedByNode(),
         destroy: () => this.#closedByNode(),
@@ -152,6 +205,7 @@ export class MemorySocket extends Duplex {
   /** What was sent before can still be read. */
   #closedByNode(): void {
     this.#pump.traffic++;
+    if (this.#tcp?.isDisturbed === true) this.#tellEnd();
     this.#advertisedEnd = true;
     if (this.destroyed) return;
     this.push(null);

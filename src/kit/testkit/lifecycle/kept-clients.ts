@@ -15,7 +15,8 @@ const MAX_POLLS = 5;
 export async function repairConnections(kit: Core & { readonly time: Time }): Promise<void> {
   for (let poll = 0; poll < MAX_POLLS && kit.members.some(awaitsFaultyReply); poll++) await kit.time.settle();
   kit.pump.input(() => {
-    for (const link of [...kit.network.unansweredClients, ...kit.network.halfOpenClients]) link.destroy();
+    for (const link of [...kit.network.unansweredClients]) link.destroy();
+    kit.network.endHalfOpenClients();
   });
   forEachClient(kit, (session) => session.endFaults());
 }

@@ -57,6 +57,7 @@ export class SkippingTime {
     const { members: nodes, network, pump } = this.#kit;
     let nextMs = Number.POSITIVE_INFINITY;
     for (const dueAtMs of network.heldUntil.values()) nextMs = Math.min(nextMs, dueAtMs);
+    for (const { nextArrivalMs } of network.disturbedClients) nextMs = Math.min(nextMs, nextArrivalMs);
     for (const lane of network.waitingLanes) {
       const [first] = lane.waiting;
       if (first?.frame.traffic === 'clients' && first.dueAtMs !== null)

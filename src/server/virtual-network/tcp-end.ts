@@ -1,0 +1,272 @@
+/**
+ * One end of a TCP connection, with the timers of Linux. It knows no fault by name: segments are lost, a program does not read, or
+ * it closes its socket. Half-open connections, late resets and partial pipelines follow from that.
+ *
+ * A segment that is not lost arrives within the call that sends it, so there are no sequence numbers. Attempts whose result is
+ * known get no timer, and catchUp() counts them later, because each timer would end a skip of idle time.
+ */
+import type { ByteString } from '../resp/byte-string.js';
+import { Deque } from '../structures/deque.js';
+import type { Clock } from '../time/clock.js';
+import { type KeepAlive, ORPHAN_RETRIES, RETRIES, retransmissionAtMs } from './tcp-timeouts.js';
+
+const SEGMENT_BYTES = 1448;
+export const NEVER = Number.POSITIVE_INFINITY;
+const ALL = Number.POSITIVE_INFINITY;
+
+/** Null is the FIN. */
+export type Segment = ByteString | Uint8Array | null;
+
+export type TcpError = 'ETIMEDOUT' | 'ECONNRESET';
+
+/** The program that has the socket. */
+export interface TcpProgram {
+  /** The receive window in bytes. */
+  room(): number;
+  onSegment(segment: Segment): void;
+  onError(error: TcpError): void;
+  /** A segment of its own was lost. */
+  onLost(segment: Segment): void;
+}
+
+/** Times are on the steady clock. Call catchUp() on both ends before anything changes, and onTimer() at `dueAtMs`. */
+export class TcpEnd {
+  /** An orphan has been closed by its program, and its kernel still sends what is left. */
+  state: 'open' | 'orphan' | 'closed' = 'open';
+  /** What this end sends is lost. */
+  isCut = false;
+  /** False: it retransmits for ever. */
+  givesUp = true;
+  peer: TcpEnd = this;
+  /** Of the segments that have not reached the peer. */
+  queuedBytes = 0;
+  /** These include the bytes whose acknowledgement was lost. */
+  unacknowledgedBytes = 0;
+  readonly #clock: Clock;
+  readonly #program: TcpProgram;
+  #queue = new Deque<Segment>();
+  /** The peer's program is reading these. What it causes this end to send has to follow them. */
+  readonly #arriving = new Deque<Segment>();
+  /** Null while everything has been acknowledged. */
+  #waitingSinceMs: number | null = null;
+  #retries = 0;
+  /** Probes of a full window back off like retransmissions, but those with an answer do not count towards the limit. */
+  #answeredRetries = 0;
+  #isWindowFull = false;
+  #keepAlive: KeepAlive | null = null;
+  #heardAtMs: number;
+  #lostProbes = 0;
+  /** The earliest time of the next keep-alive probe. */
+  #probeAfterMs = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock, program: TcpProgram) {
+    this.#clock = clock;
+    this.#program = program;
+    this.#heardAtMs = clock.steadyMs();
+  }
+
+  get isWaiting(): boolean {
+    return this.#waitingSinceMs !== null;
+  }
+
+  get awaitsRetransmission(): boolean {
+    return this.isWaiting && !this.#isWindowFull;
+  }
+
+  /** Nothing is left of any fault. */
+  get isHealthy(): boolean {
+    const isBusy = this.isWaiting || this.#arriving.length > 0;
+    return this.state === 'open' && !this.isCut && !isBusy && this.#lostProbes === 0;
+  }
+
+  /** It sends no more data. After its last retransmission, Linux only waits. */
+  get hasGivenUp(): boolean {
+    return this.state === 'closed' || this.#retries >= this.#lastRetry;
+  }
+
+  get dueAtMs(): number {
+    if (this.state === 'closed' || this.#isAnswered) return NEVER;
+    if (this.isWaiting) return this.#retryAtMs(this.isCut ? this.#lastRetry : this.#retries);
+    const { count = 0, intervalMs = 0 } = this.#keepAlive ?? {};
+    return this.#probeAtMs + (this.isCut ? Math.max(0, count - this.#lostProbes) * intervalMs : 0);
+  }
+
+  send(segment: Segment): void {
+    if (this.state === 'closed') return;
+    this.#queue.pushTail(segment);
+    this.queuedBytes += segment?.length ?? 0;
+    this.unacknowledgedBytes += segment?.length ?? 0;
+    this.#waitingSinceMs ??= this.#clock.steadyMs();
+    if (this.#queue.length === 1) this.#transmit(ALL);
+  }
+
+  /** The program closes its socket. Its FIN is for the caller to send, because it may have been sent before. */
+  orphan(): void {
+    if (this.state === 'open') this.state = 'orphan';
+  }
+
+  /** A reset is sent only once. */
+  reset(): void {
+    this.discard();
+    if (!this.isCut) this.peer.#fail('ECONNRESET');
+  }
+
+  /** Forgets the connection, and tells nobody. */
+  discard(): void {
+    this.state = 'closed';
+    this.#waitingSinceMs = null;
+    if (this.#queue.length > 0) this.#take(ALL);
+  }
+
+  /** Keeps only so many bytes of the queue. */
+  truncate(bytes: number): void {
+    if (this.queuedBytes <= bytes) return;
+    this.#queue = new Deque(this.#take(bytes));
+    this.queuedBytes = bytes;
+  }
+
+  /** Linux goes on counting the lost probes, and probes at once if the silence is longer than the new delay. */
+  setKeepAlive(keepAlive: KeepAlive | null): void {
+    const settings = ['idleMs', 'intervalMs', 'count'] as const;
+    if (settings.every((name) => keepAlive?.[name] === this.#keepAlive?.[name])) return;
+    this.#keepAlive = keepAlive;
+    if (!this.#isAnswered) this.#probeAfterMs = this.#clock.steadyMs();
+  }
+
+  /** A segment of the peer has arrived. */
+  onHeard(atMs = this.#clock.steadyMs()): void {
+    this.#heardAtMs = Math.max(this.#heardAtMs, atMs);
+    this.#lostProbes = 0;
+    this.#probeAfterMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** The peer's program may have read something. */
+  onWindowUpdate(): void {
+    if (this.#isWindowFull && !this.peer.isCut && this.peer.#program.room() > 0) this.retransmitNow();
+  }
+
+  retransmitNow(): void {
+    if (this.isWaiting && !this.hasGivenUp) this.#transmit(ALL);
+  }
+
+  /** Counts the retransmissions and probes that have had no timer. */
+  catchUp(): void {
+    const nowMs = this.#clock.steadyMs();
+    const isAnswered = this.#isAnswered;
+    if (!isAnswered && !this.isCut) return;
+    if (this.isWaiting) {
+      while (this.#retryAtMs(this.#retries) < nowMs && (isAnswered || !this.hasGivenUp)) this.#retries++;
+      if (isAnswered) this.#answeredRetries = this.#retries;
+    } else if (!isAnswered) {
+      while (this.#probeAtMs < nowMs && this.#countProbe());
+    } else if (this.#keepAlive !== null && this.#probeAtMs <= nowMs)
+      this.#heardAtMs = nowMs - ((nowMs - this.#probeAtMs) % this.#keepAlive.idleMs);
+  }
+
+  /** Linux sends no keep-alive probes while it has data. */
+  onTimer(): void {
+    if (!this.isWaiting) this.#probe();
+    else if (this.hasGivenUp) this.#fail('ETIMEDOUT');
+    else {
+      this.#retries++;
+      // The peer can reply to the first segment before the others follow.
+      if (this.#transmit(SEGMENT_BYTES)) this.retransmitNow();
+    }
+  }
+
+  /** Its next probe, of keep-alive or of a full window, would get an answer that changes nothing. */
+  get #isAnswered(): boolean {
+    if (this.isCut || this.peer.isCut || this.peer.state === 'closed') return false;
+    return this.isWaiting ? this.#isWindowFull : this.#lostProbes === 0;
+  }
+
+  get #lastRetry(): number {
+    return this.givesUp
+      ? this.#answeredRetries + (this.state === 'orphan' ? ORPHAN_RETRIES : RETRIES)
+      : NEVER;
+  }
+
+  #retryAtMs(retriesBefore: number): number {
+    return (this.#waitingSinceMs ?? NEVER) + retransmissionAtMs(retriesBefore + 1);
+  }
+
+  get #probeAtMs(): number {
+    return Math.max(this.#heardAtMs + (this.#keepAlive?.idleMs ?? NEVER), this.#probeAfterMs);
+  }
+
+  /** @returns false if none is left. */
+  #countProbe(): boolean {
+    if (this.#keepAlive === null || this.#lostProbes >= this.#keepAlive.count) return false;
+    this.#lostProbes++;
+    this.#probeAfterMs = this.#probeAtMs + this.#keepAlive.intervalMs;
+    return true;
+  }
+
+  #probe(): void {
+    if (this.#countProbe()) this.#transmit(0);
+    else {
+      this.#fail('ETIMEDOUT');
+      this.reset();
+    }
+  }
+
+  /** @returns whether the peer has acknowledged it. */
+  #transmit(limit: number): boolean {
+    const { peer } = this;
+    if (this.isCut) {
+      if (this.#queue.length > 0) this.#program.onLost(this.#queue.at(0));
+      return false;
+    }
+    const isUnwanted = this.queuedBytes > 0 || (this.isWaiting && peer.hasGivenUp);
+    if (peer.state === 'closed' || (peer.state === 'orphan' && isUnwanted)) {
+      peer.reset();
+      return false;
+    }
+    const room = peer.#program.room();
+    this.#isWindowFull = this.queuedBytes > room;
+    const segments = this.#take(Math.min(limit, room));
+    if (!peer.isCut) this.#onAcknowledged(segments.length > 0);
+    if (segments.length > 0) peer.#onAcknowledged(false);
+    this.#deliver(segments);
+    return !peer.isCut;
+  }
+
+  #deliver(segments: readonly Segment[]): void {
+    const arriving = this.#arriving;
+    const isDelivering = arriving.length > 0;
+    for (const segment of segments) arriving.pushTail(segment);
+    if (isDelivering) return;
+    for (; arriving.length > 0; arriving.popHead()) this.peer.#program.onSegment(arriving.at(0));
+  }
+
+  #onAcknowledged(hasProgressed: boolean): void {
+    this.onHeard();
+    this.unacknowledgedBytes = this.queuedBytes;
+    if (this.#queue.length > 0 && !hasProgressed) return;
+    this.#waitingSinceMs = this.#queue.length > 0 ? this.#clock.steadyMs() : null;
+    this.#retries = 0;
+    this.#answeredRetries = 0;
+  }
+
+  /** Removes the first bytes from the queue. */
+  #take(bytes: number): Segment[] {
+    const taken: Segment[] = [];
+    for (let left = bytes; this.#queue.length > 0 && (left > 0 || this.queuedBytes === 0); ) {
+      let segment = this.#queue.popHead();
+      if (segment !== null && segment.length > left) {
+        this.#queue.pushHead(segment.slice(left));
+        segment = segment.slice(0, left);
+      }
+      left -= segment?.length ?? 0;
+      this.queuedBytes -= segment?.length ?? 0;
+      taken.push(segment);
+    }
+    return taken;
+  }
+
+  #fail(error: TcpError): void {
+    const hasProgram = this.state === 'open';
+    this.discard();
+    if (hasProgram) this.#program.onError(error);
+  }
+}
