@@ -12,6 +12,7 @@ import {
   LAZY_BUILTINS,
   LAZY_PARTS,
   PER_THREAD,
+  SHELL_PARSER,
   STAND_INS,
   START,
 } from './lazy-parts.js';
@@ -52,7 +53,7 @@ if (process.argv[2] !== 'run' || !require('./loader.cjs').loadBuilt(require.reso
 
 /** @param {import('rolldown').Plugin[]} plugins */
 export async function buildCode(plugins) {
-  const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS, PER_THREAD);
+  const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS, [...PER_THREAD, SHELL_PARSER]);
   const chunks = startChunks({
     // The handle of a shared cluster needs the pending calls, but none of the nodes.
     imported: [FOR_BOTH.index, 'src/api/calls/pending-calls.ts', 'src/api/calls/cancellation.ts'],
@@ -85,7 +86,13 @@ export async function buildCode(plugins) {
       dynamicImportInCjs: false,
     },
     EXTERNAL,
-    [builtStandIns(), builtinsInEsm(), portableComments(), ...plugins],
+    [
+      lazyImports({}, [], [SHELL_PARSER]).plugin,
+      builtStandIns(),
+      builtinsInEsm(),
+      portableComments(),
+      ...plugins,
+    ],
   );
   // Only `run --explore` loads it. As one more entry above, it would split the files that every child loads.
   await bundle(
@@ -94,7 +101,7 @@ export async function buildCode(plugins) {
     EXTERNAL,
     [portableComments(), ...plugins],
   );
-  for (const path of STAND_INS) {
+  for (const path of [...STAND_INS, SHELL_PARSER]) {
     const file = `${TARGET}/thread/${basename(path)}.cjs`;
     await bundle(`src/${path}.ts`, { ...PLAIN, file, format: 'cjs' }, EXTERNAL, [
       portableComments(),

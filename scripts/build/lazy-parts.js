@@ -92,6 +92,9 @@ export const PER_THREAD = [
 /** They lie in dist/src/thread too, but share no files with the others, which would then be more files for every process to load. */
 export const STAND_INS = ['run/stand-ins/launcher/program', 'run/stand-ins/member/testcontainers'];
 
+/** The same holds for the shell's parser, which both builds load on first use. */
+export const SHELL_PARSER = 'shell/bash-parser';
+
 /** Each takes milliseconds to load, and few clusters need them. */
 export const LAZY_BUILTINS = ['node:child_process', 'node:crypto', 'node:tls', 'node:v8'];
 

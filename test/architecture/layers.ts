@@ -29,7 +29,7 @@ const core = {
 /** The synchronous folders, which have no IO, real time or randomness. */
 export const CORE = Object.keys(core);
 
-const belowKit = ['base', 'fixtures', 'loading', ...CORE, 'io', 'runtime', 'api', 'runners'];
+const belowKit = ['base', 'shell', 'fixtures', 'loading', ...CORE, 'io', 'runtime', 'api', 'runners'];
 /** Each of these may import those before it. */
 const kit = [
   'routing',
@@ -53,6 +53,7 @@ const library = [...belowKit, ...kit];
 const ALLOWED: Record<string, readonly string[]> = {
   base: [],
   fixtures: ['base'],
+  shell: ['base'],
   loading: ['base', 'runtime'],
   ...core,
   io: ['base', 'fixtures', ...CORE, 'runtime'],

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { type Image, imageOf } from '../../src/run/stand-ins/images/image.js';
 import { MountedFiles } from '../../src/run/stand-ins/images/mounted-files.js';
 import { serverCommandOf } from '../../src/run/stand-ins/images/server-command.js';
-import { Shell } from '../../src/run/stand-ins/images/shell.js';
+import { Shell } from '../../src/shell/interpreter.js';
 import { needs, program } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
 
@@ -90,6 +90,8 @@ describe('the command of a container', () => {
     [['sh', '-c', 'redis-server --requirepass pa$$word'], "its shell script uses '$$'"],
     [['sh', '-c', 'cp /a /b && redis-server /b'], 'cp: /a: No such file or directory'],
     [['sh', '-c', 'echo /s > /s; /s'], 'start each other without end'],
+    [['sh', '-c', 'for p in 1 2; do redis-server --port $p; done'], "its shell script uses 'for'"],
+    [['sh', '-c', 'redis-server; if true'], 'has a syntax error'],
     [['sh', '-c', 'while true; do sleep 1; done'], 'has a loop that does not end'],
   ])('%j is refused with its cause', (command, cause) =>
     expect(argvOf('redis', command)).rejects.toThrow(cause),
@@ -104,6 +106,17 @@ describe('the command of a container', () => {
   ])('of %s with %j is refused', (name, command, cause) =>
     expect(argvOf(name, command)).rejects.toThrow(cause),
   );
+
+  it('may remove files first', async () => {
+    const script =
+      'echo a > /data/a; rm -f /data/a /data/b && redis-server $(cat /data/a) $(rm /data/a || echo gone)';
+    expect(await argvOf('redis', ['sh', '-c', script])).toEqual(['gone']);
+  });
+
+  it('may use the tests and braces of bash', async () => {
+    const script = '[[ -z $A && ! ab != a* ]] && redis-server {1..2} x{a,b}';
+    expect(await argvOf('redis', ['bash', '-c', script])).toEqual(['1', '2', 'xa', 'xb']);
+  });
 
   it('may have any tag in another registry', async () =>
     expect(await argvOf('example.com/redis:prod')).toEqual([]));
@@ -130,6 +143,12 @@ describe('the shell of a container', () => {
     `P="a b"; printf '[%s]' \${P:+--pass "$P"} \${N:-""} \${N:+x} x\${N:-1 "2 3"}y "\${N:-c d}"`,
     `set -e -- a "b c"; set -- "$@" d; set -o nounset; printf '[%s]' "$@" $# "$*"`,
     `A=1; B=2; export B; D=4 true; D=5; set -a; C=3; sh -c 'echo $A,$B,$C,$D'; echo $(echo $A)`,
+    'for a in 1 "2 3" 4 5; do [ "$a" = 1 ] && continue; echo $a; [ ! "$a" = 4 ] || break; done',
+    'f() { echo "$1"; shift; return $#; }; f a b c; echo $? `echo d` $((7000 + 2 * (3 - 1))) {1..2}',
+    'for a in b.conf x "*"; do case $a in "*") echo star;; *.conf|y) echo ${a%.*} ${a##*.};; [a-z]) echo letter;; esac; done',
+    'A=1; (A=2; exit 3); echo $? $A; { echo a; echo b; } | grep b; : ${B:=2}; unset A; echo $A$B',
+    'set -e; if true; then false && true; fi; ! true; echo on; (false); echo off',
+    'cat <<-END\n\t\\$A \\"\n\tEND',
     'sh -ec "false; echo off"; echo $?',
     'X=1; echo a | X=2; echo $X; echo a | exit 3; echo after $?; exit 300',
     `echo a1 | grep -E '^[[:lower:]][[:digit:]]+$'; echo 'a 1' | sed 's/[[:space:]]/-/'`,

@@ -1,6 +1,9 @@
 /** How a Compose service joins nodes to a cluster, which the launcher does in its place. */
+
 import { posix } from 'node:path';
 import { fromByteString } from '../../../server/resp/byte-string.js';
+import { predictSteps } from '../../../shell/predict.js';
+import { type Step, UNKNOWN } from '../../../shell/step.js';
 import type { Image } from '../images/image.js';
 import { DATA_FOLDER } from '../images/server-command.js';
 import type { Service } from './service.js';
@@ -20,62 +23,76 @@ export interface Creation {
 }
 
 /** A name stands for the address that such a command finds. */
-const LOOKUP = /\$\(\s*(?:dig|getent\s+\w+|host|nslookup)(?:\s+\+\w+)*\s+["']?([\w.-]+)[^)]*\)/g;
+const LOOKUP = /^(dig|getent|host|nslookup)$/;
 
 const STARTS_SERVER = /(redis|valkey)-server|\/bitnami\/\S*run\.sh/;
 
-/** The lines that matter here, from the mounted scripts that a command names. A creation with variables is not understood. */
-function linesOfScripts(command: string, service: Service): string[] {
-  const lines = (command.match(/[\w./-]+\.(ba)?sh\b/g) ?? [])
-    .map((path) =>
-      service.newFiles().read(posix.resolve('/', service.text('working_dir') ?? DATA_FOLDER, path)),
-    )
-    .flatMap((text) =>
-      fromByteString(text ?? '')
-        .replaceAll('\\\n', ' ')
-        .split('\n'),
-    )
-    .filter((line) => !/^\s*#/.test(line));
-  const creation = lines.find((line) => /--cluster\s+create\b[^$]*$/.test(line) && !/\$[\w{]/.test(line));
-  if (creation === undefined) return [];
-  return [
-    ...lines.flatMap((line) => (STARTS_SERVER.exec(line) ?? /CLI_AUTH/.exec(line))?.[0] ?? []),
-    creation,
-  ];
+/** The steps of its command and of the mounted scripts that this runs, and the text of both. */
+function commandOf(service: Service): { readonly steps: Step[]; readonly text: string } {
+  const argv = [service.words('entrypoint') ?? [], service.words('command') ?? []].flat();
+  const folder = posix.resolve('/', service.text('working_dir') ?? DATA_FOLDER);
+  const texts = [...argv];
+  const steps = predictSteps(argv, {
+    variables: Object.fromEntries(service.variables),
+    folder,
+    scriptsOf: ({ words }) =>
+      words
+        .filter((word) => /\.(ba)?sh$/.test(word))
+        .map((file) => {
+          const text = fromByteString(service.newFiles().read(posix.resolve(folder, file)) ?? '');
+          texts.push(text);
+          return { text, file, origin: 'indirect' };
+        }),
+    outputOf: ([first]) =>
+      first && LOOKUP.test(first.name)
+        ? first.words.slice(first.name === 'getent' ? 2 : 1).find((word) => !/^[-+]/.test(word))
+        : undefined,
+  });
+  return { steps, text: texts.join(' ') };
+}
+
+/** In a script file, a creation with unknown arguments is not understood. */
+function isCreation({ words, file }: Step): boolean {
+  return (
+    valueOfFlag(words, /^--cluster$/) === 'create' && (file === undefined || !words.join().includes(UNKNOWN))
+  );
+}
+
+function valueOfFlag(words: readonly string[], flag: RegExp): string | undefined {
+  return words.find((_, index) => flag.test(words[index - 1] ?? ''));
 }
 
 /** @returns null if it creates none. @throws Lacking */
 export function creationIn(service: Service, image: Image | null): Creation | null {
-  const own = [service.words('entrypoint'), service.words('command')].flat().join(' ');
-  const script = [own, ...linesOfScripts(own, service)].join(' ');
+  const { steps, text } = commandOf(service);
   const variables = new Map(service.variables);
   const bitnami = (name: string): string | undefined =>
     variables.get(`REDIS_${name}`) ?? variables.get(`VALKEY_${name}`);
-  const [, command] = /--cluster\s+create\b(.*)/s.exec(script) ?? [];
+  const command = steps.find(isCreation)?.words;
   const replicas =
     image?.kind === 'grokzen'
       ? variables.get('SLAVES_PER_MASTER') || '1'
       : command === undefined
         ? (bitnami('CLUSTER_REPLICAS') ?? (bitnami('CLUSTER_CREATOR') && '1'))
-        : (/--cluster-replicas['"\s]+(\d+)/.exec(script)?.[1] ?? '0');
+        : String(Number(valueOfFlag(command, /^--cluster-replicas$/)) || 0);
   if (replicas === undefined) return null;
   const words = (
-    command?.replace(LOOKUP, '$1').replace(/\$\w+/g, '') ??
+    command?.slice(command.indexOf('create')).join(' ') ??
     bitnami('NODES')?.replace(/(?<=[^\s,])(?<!:\d+)(?=[\s,]|$)/g, ':6379') ??
     ''
   ).toLowerCase();
-  const [, , given] = /\s(?:-a|--pass)\s+(["']?)(\S+?)\1(?=\s|$)/.exec(script) ?? [];
+  const given = valueOfFlag(command ?? [], /^(-a|--pass)$/);
   const password = given ?? variables.get('REDISCLI_AUTH') ?? variables.get('VALKEYCLI_AUTH') ?? '';
-  const isUnknown = /[$"'\\;)]/.test(given ?? '') || /CLI_AUTH|\s(-u|--user)\s/.test(script);
+  const isUnknown =
+    password.includes(UNKNOWN) ||
+    text.includes('CLI_AUTH') ||
+    valueOfFlag(command ?? [], /^(-u|--user)$/) !== undefined;
   return {
     by: command === undefined ? null : service,
-    isConfirmed: /yes/i.test([script, ...variables.keys()].join(' ')) || service.has('stdin_open'),
+    isConfirmed: /yes/i.test([text, ...variables.keys()].join(' ')) || service.has('stdin_open'),
     password: isUnknown ? null : password,
     replicas: Number(replicas),
-    addresses: [...words.matchAll(/([\w.-]*)["']?:(\d+)/g)].map(([, host = '', port]) => [
-      host,
-      Number(port),
-    ]),
-    isAllItDoes: command !== undefined && !STARTS_SERVER.test(script),
+    addresses: [...words.matchAll(/([\w.-]*):(\d+)/g)].map(([, host = '', port]) => [host, Number(port)]),
+    isAllItDoes: command !== undefined && !steps.some((step) => STARTS_SERVER.test(step.words.join(' '))),
   };
 }

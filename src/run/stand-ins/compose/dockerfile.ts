@@ -2,9 +2,9 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, posix, resolve } from 'node:path';
 import { show } from '../../../base/arguments.js';
+import { splitCommand } from '../../../shell/compose-words.js';
 import { Lacking } from '../images/lacking.js';
 import type { Mount, MountedFiles } from '../images/mounted-files.js';
-import { splitCommand } from './command-words.js';
 import { readText } from './compose-file.js';
 import { interpolate } from './variables.js';
 

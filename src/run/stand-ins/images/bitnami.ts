@@ -1,8 +1,8 @@
 /** The arguments that Bitnami's images make of their variables. https://github.com/bitnami/containers/tree/main/bitnami/redis */
 import { wordsOf } from '../../../server/releases/releases.js';
+import type { Surroundings } from '../../../shell/tools.js';
 import type { Image } from './image.js';
 import { Lacking } from './lacking.js';
-import type { Surroundings } from './shell-tools.js';
 
 /** @throws Lacking */
 export function bitnamiArguments({ kind, version }: Image, shell: Surroundings): string[] {

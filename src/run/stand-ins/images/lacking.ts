@@ -1,2 +1,2 @@
-/** A container needs something that no stand-in has. The message completes "because". */
-export class Lacking extends Error {}
+/** The shell of a container throws the same error as the other parts of a stand-in. */
+export { Unsupported as Lacking } from '../../../shell/unsupported.js';

@@ -1,7 +1,7 @@
 /** The files that a container is going to have, without any change to those of this machine. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import type { Files } from './shell-tools.js';
+import type { Files } from '../../../shell/tools.js';
 
 export interface Mount {
   /** A file or folder of this machine. */
@@ -21,6 +21,7 @@ export class MountedFiles implements Files {
   readonly #below: MountedFiles | undefined;
   readonly #written = new Map<string, string>();
   readonly #volumes: readonly string[] | undefined;
+  readonly #removed: string[] = [];
   readonly #made: string[] = [];
 
   /**
@@ -73,10 +74,16 @@ export class MountedFiles implements Files {
   }
 
   read(path: string): string | null {
+    if (this.#removed.some((one) => isWithin(path, one))) return this.#written.get(path) ?? null;
     const source = sourceOf(path, this.#mounts);
     return (
       this.#written.get(path) ?? (source === null ? this.#below?.read(path) : textOfFile(source)) ?? null
     );
+  }
+
+  remove(path: string): void {
+    this.#removed.push(path);
+    for (const one of this.#written.keys()) if (isWithin(one, path)) this.#written.delete(one);
   }
 
   write(path: string, text: string): void {

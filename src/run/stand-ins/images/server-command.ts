@@ -4,14 +4,14 @@ import { show } from '../../../base/arguments.js';
 import type { ConfigLine } from '../../../server/config/config.js';
 import { parseCommandLine, parseConfigFile } from '../../../server/config/config-file.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
+import { Shell } from '../../../shell/interpreter.js';
+import type { Files, Program, Streams, Surroundings } from '../../../shell/tools.js';
 import { bitnamiArguments } from './bitnami.js';
 import { type Image, titleOf } from './image.js';
 import { Lacking } from './lacking.js';
 import { moduleIn, moduleLoadedBy } from './loaded-modules.js';
 import { stackModuleFlags } from './module-arguments.js';
 import { assertServes } from './server-mistakes.js';
-import { Shell } from './shell.js';
-import type { Files, Program, Streams, Surroundings } from './shell-tools.js';
 
 export interface ContainerStart {
   readonly image: Image;

@@ -3,9 +3,9 @@ import { posix } from 'node:path';
 import { show } from '../../../base/arguments.js';
 import type { ConfigLine } from '../../../server/config/config.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
+import { type Files, whyNotWritable } from '../../../shell/tools.js';
 import type { Image } from './image.js';
 import { Lacking } from './lacking.js';
-import { type Files, whyNotWritable } from './shell-tools.js';
 
 interface Configured {
   readonly command: {

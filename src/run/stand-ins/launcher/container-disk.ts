@@ -1,8 +1,8 @@
 /** The files of a container: a folder of the launcher, and the folders of this machine that are mounted for writing. */
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, posix } from 'node:path';
+import type { Files } from '../../../shell/tools.js';
 import { type Mount, MountedFiles, sourceOf, textOfFile } from '../images/mounted-files.js';
-import type { Files } from '../images/shell-tools.js';
 import type { CreateOptions } from '../member/calls.js';
 
 export interface Bind extends Mount {
@@ -67,6 +67,11 @@ export class ContainerDisk implements Files {
 
   read(path: string): string | null {
     return textOfFile(this.realPathOf(path));
+  }
+
+  remove(path: string): void {
+    if (this.read(path) === null) this.clear(path);
+    else rmSync(this.realPathOf(path));
   }
 
   write(path: string, text: string): void {

@@ -1,12 +1,14 @@
 /** The programs of a container that its scripts commonly use, as far as they use them. */
 import { posix } from 'node:path';
-import { show } from '../../../base/arguments.js';
-import { Lacking } from './lacking.js';
+import { show } from '../base/arguments.js';
+import { Unsupported } from './unsupported.js';
 
 /** By absolute paths in the container. */
 export interface Files {
   read(path: string): string | null;
   write(path: string, text: string): void;
+  /** Removes a file, or a folder with its content. */
+  remove(path: string): void;
   /** Without these three, every folder exists and can be written. */
   hasFolder?(path: string): boolean;
   makeFolder?(path: string): void;
@@ -153,10 +155,33 @@ const mkdir: Program = (args, _, shell) => {
   return 0;
 };
 
-const test: Program = (given, _, shell) => {
-  const args = given.filter((arg, index) => index < given.length - 1 || !/^\]\]?$/.test(arg));
+const rm: Program = (args, { printError }, shell) => {
+  const flags = args.filter((arg) => arg.startsWith('-')).join('');
+  if (/[^-frR]/.test(flags)) throw lacksForm('rm', flags);
+  const { files } = shell;
+  const remove = (given: string): boolean => {
+    if (given.includes('*')) throw lacksForm('rm', given);
+    const path = shell.pathOf(given);
+    const exists = files.read(path) !== null || (/r/i.test(flags) && files.hasFolder?.(path) !== false);
+    if (!exists && flags.includes('f')) return true;
+    const problem = exists ? whyNotWritable(files, path) : 'No such file or directory';
+    if (problem === null) files.remove(path);
+    else printError(`rm: cannot remove '${given}': ${problem}\n`);
+    return problem === null;
+  };
+  return Number(
+    args
+      .filter((arg) => !arg.startsWith('-'))
+      .map(remove)
+      .includes(false),
+  );
+};
+
+const test: Program = (given, streams, shell) => {
+  const args = given.filter((arg, index) => index < given.length - 1 || arg !== ']');
   const [first = '', second = '', third] = args;
   if (args.length < 2) return Number(first === '');
+  if (first === '!' && !second.endsWith('=')) return Number(test(args.slice(1), streams, shell) === 0);
   if (args.length === 2 && /^-[nz]$/.test(first)) return Number((second === '') === (first === '-n'));
   if (args.length === 2 && first === '-f') return Number(shell.files.read(shell.pathOf(second)) === null);
   if (args.length === 3 && /^[=!]?=$/.test(second)) return Number((first === third) === (second === '!='));
@@ -176,10 +201,10 @@ export const TOOLS: Readonly<Record<string, Program>> = {
   awk,
   tee,
   mkdir,
+  rm,
   touch: (args, streams, shell) => tee(['-a', ...args], { ...streams, stdin: '' }, shell),
   test,
   '[': test,
-  '[[': test,
 };
 
 function read(program: string, path: string, { printError }: Streams, shell: Surroundings): string | null {
@@ -240,6 +265,6 @@ function unescaped(text: string): string {
   return text.replace(/\\(.)/g, (all, letter: string) => ESCAPES[letter] ?? all);
 }
 
-function lacksForm(program: string, word: string): Lacking {
-  return new Lacking(`it runs ${program} with ${show(word)}`);
+function lacksForm(program: string, word: string): Unsupported {
+  return new Unsupported(`it runs ${program} with ${show(word)}`);
 }

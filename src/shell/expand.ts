@@ -1,0 +1,206 @@
+/**
+ * Expands the words of a script. The functions are generators that yield each command substitution and get its output, because the
+ * interpreter runs those asynchronously, and the prediction only reads them.
+ */
+import type {
+  ArithmeticExpression,
+  HereDoc,
+  ParameterExpansionPart,
+  ParsedScript,
+  Word,
+  WordPart,
+} from 'unbash';
+
+export type Expansion<Result> = Generator<ParsedScript, Result, string>;
+
+export interface Scope {
+  readonly args: readonly string[];
+  /** Whether `{1..3}` and `{a,b}` stand for several words. */
+  readonly hasBraces: boolean;
+  get(name: string): string | undefined;
+  set(name: string, value: string): void;
+  /** The value of a variable that is not set. @param isRequired as in `${NAME?}`. */
+  missing(name: string, isRequired: boolean): string;
+  /** The value of a form that is not implemented. */
+  unsupported(part: WordPart): string;
+}
+
+/** `isSplit`: white space in it separates words. Null separates the words of "$@". */
+type Piece = { readonly text: string; readonly isSplit: boolean } | null;
+
+const MAX_RANGE = 100;
+const OPERATORS: Readonly<Record<string, (left: number, right: number) => number>> = {
+  '+': (left, right) => left + right,
+  '-': (left, right) => left - right,
+  '*': (left, right) => left * right,
+  '/': (left, right) => Math.trunc(left / right),
+  '%': (left, right) => left % right,
+};
+
+export function partsOf(word: Word): readonly WordPart[] {
+  const { text, value, pos, end, parts } = word;
+  return parts ?? [{ type: 'Literal', text, value, pos, end }];
+}
+
+/** The arguments that a word stands for. */
+export function* fieldsOf(word: Word, scope: Scope): Expansion<string[]> {
+  /** The last one is continued. It is null until a word has begun. */
+  const fields: (string | null)[] = [];
+  for (const parts of scope.hasBraces ? alternativesOf(partsOf(word)) : [partsOf(word)])
+    for (const piece of [null, ...(yield* piecesOf(parts, scope, false))]) {
+      if (piece === null) fields.push(null);
+      else if (!piece.isSplit) fields.push((fields.pop() ?? '') + piece.text);
+      else
+        for (const [index, text] of piece.text.split(/[ \t\n]+/).entries()) {
+          if (index > 0) fields.push(null);
+          if (text !== '') fields.push((fields.pop() ?? '') + text);
+        }
+    }
+  return fields.filter((field) => field !== null);
+}
+
+/** The value of a word that is not split, as in an assignment. */
+export function* textOf(parts: readonly WordPart[], scope: Scope): Expansion<string> {
+  return (yield* piecesOf(parts, scope, true)).map((piece) => piece?.text ?? ' ').join('');
+}
+
+export function* documentOf({ operator, delimiter, body }: HereDoc, scope: Scope): Expansion<string> {
+  const plain = delimiter?.quoted ? body.text : body.text.replace(/\\(?:([$`\\])|\n)/g, '$1');
+  const text = body.parts === undefined ? plain : yield* textOf(body.parts, scope);
+  return operator === '<<-' ? text.replace(/^\t+/gm, '') : text;
+}
+
+/** It matches the whole of a text, as a pattern of `case` does. */
+export function* patternOf(word: Word, scope: Scope): Expansion<RegExp> {
+  let source = '';
+  for (const part of partsOf(word))
+    if (part.type !== 'Glob') source += (yield* textOf([part], scope)).replace(/\W/g, '\\$&');
+    else if (part.kind !== 'bracket') source += part.kind === 'star' ? '.*' : '.';
+    else
+      source += /^\[!?(a-z|A-Z|[01]-9|[\w.])+\]$/.test(part.text)
+        ? part.text.replace('!', '^')
+        : scope.unsupported(part);
+  return new RegExp(`^${source}$`, 's');
+}
+
+/** Null if it is empty or too long. */
+export function rangeOf(first: number, last: number): string[] | null {
+  const length = last - first + 1;
+  return length > 0 && length <= MAX_RANGE
+    ? Array.from({ length }, (_, index) => String(first + index))
+    : null;
+}
+
+/** Only the first pair of braces is expanded. */
+function alternativesOf(parts: readonly WordPart[]): (readonly WordPart[])[] {
+  const braces = parts.find(({ type }) => type === 'BraceExpansion');
+  const [, first, last, list] =
+    /^\{(?:(0|[1-9]\d*)\.\.(\d+)|([\w:/-]*,[\w.:/,-]*))\}$/.exec(braces?.text ?? '') ?? [];
+  const values = list?.split(',') ?? rangeOf(Number(first), Number(last));
+  const withValue = (value: string): WordPart[] =>
+    parts.map((part) =>
+      part === braces ? { type: 'Literal', pos: part.pos, end: part.end, text: value, value } : part,
+    );
+  return values?.map(withValue) ?? [parts];
+}
+
+function* piecesOf(parts: readonly WordPart[], scope: Scope, isQuoted: boolean): Expansion<Piece[]> {
+  const pieces: Piece[] = [];
+  const add = (text: string, isSplit = !isQuoted): unknown => pieces.push({ text, isSplit });
+  for (const part of parts)
+    switch (part.type) {
+      case 'Literal':
+        // Only the default of a variable can have white space that is not quoted.
+        add(part.value, !isQuoted && part.text === part.value);
+        break;
+      case 'SingleQuoted':
+      case 'AnsiCQuoted':
+      case 'Glob':
+        add(part.value, false);
+        break;
+      case 'DoubleQuoted':
+        if (!/^"\$(@|\{@\})"$/.test(part.text)) add('', false);
+        pieces.push(...(yield* piecesOf(part.parts, scope, true)));
+        break;
+      case 'SimpleExpansion':
+      case 'ParameterExpansion':
+        pieces.push(...(yield* parameterOf(part, scope, isQuoted)));
+        break;
+      case 'CommandExpansion':
+        add(part.script === undefined ? scope.unsupported(part) : (yield part.script).replace(/\n+$/, ''));
+        break;
+      case 'ArithmeticExpansion': {
+        const number = numberOf(part.expression, scope);
+        add(Number.isSafeInteger(number) ? String(number) : scope.unsupported(part));
+        break;
+      }
+      default:
+        add(
+          part.type === 'BraceExpansion' && (isQuoted || !scope.hasBraces) && !/[$`'"\\]/.test(part.text)
+            ? part.text
+            : scope.unsupported(part),
+        );
+    }
+  return pieces;
+}
+
+function* parameterOf(part: WordPart, scope: Scope, isQuoted: boolean): Expansion<Piece[]> {
+  const {
+    parameter: name = part.text.slice(1),
+    prefix,
+    index,
+    operation,
+  } = part as Partial<ParameterExpansionPart>;
+  const one = (text: string): Piece[] => [{ text, isSplit: !isQuoted }];
+  if (prefix !== undefined || (index?.text ?? '0') !== '0' || !/^(\w+|[@*#?])$/.test(name))
+    return one(scope.unsupported(part));
+  if (name === '@' && operation === undefined)
+    return scope.args.flatMap((arg) => [null, ...one(arg)]).slice(1);
+  const value = variableOf(name, scope);
+  if (operation === undefined) return one(value ?? scope.missing(name, false));
+  if (operation.type === 'Remove')
+    return one(
+      without(
+        value ?? scope.missing(name, false),
+        yield* patternOf(operation.operand, scope),
+        operation.operator,
+      ),
+    );
+  if (operation.type !== 'Default') return one(scope.unsupported(part));
+  const { operator, operand } = operation;
+  const isSet = value !== undefined && (value !== '' || !operator.startsWith(':'));
+  if (isSet !== operator.endsWith('+')) return one(isSet ? value : '');
+  if (operator.endsWith('?')) return one(scope.missing(name, true));
+  if (!operator.endsWith('=')) return yield* piecesOf(partsOf(operand), scope, isQuoted);
+  const assigned = yield* textOf(partsOf(operand), scope);
+  scope.set(name, assigned);
+  return one(assigned);
+}
+
+function variableOf(name: string, scope: Scope): string | undefined {
+  if (name === '#') return String(scope.args.length);
+  if (name === '@' || name === '*') return scope.args.join(' ');
+  return /^[1-9]/.test(name) ? scope.args[Number(name) - 1] : scope.get(name);
+}
+
+/** `#` removes a prefix and `%` a suffix: the shortest, or if doubled the longest. */
+function without(value: string, pattern: RegExp, operator: string): string {
+  for (let count = 0; count <= value.length; count++) {
+    const at = operator === '#' || operator === '%%' ? count : value.length - count;
+    const [start, end] = [value.slice(0, at), value.slice(at)];
+    const [removed, kept] = operator.startsWith('#') ? [start, end] : [end, start];
+    if (pattern.test(removed)) return kept;
+  }
+  return value;
+}
+
+/** NaN for anything but the four basic operations and the remainder, on decimal numbers and variables. */
+function numberOf(node: ArithmeticExpression | undefined, scope: Scope): number {
+  if (node?.type === 'ArithmeticGroup') return numberOf(node.expression, scope);
+  if (node?.type === 'ArithmeticBinary')
+    return OPERATORS[node.operator]?.(numberOf(node.left, scope), numberOf(node.right, scope)) ?? Number.NaN;
+  const [, name] = (node?.type === 'ArithmeticWord' && /^\$?\{?(\w+)\}?$/.exec(node.value)) || [];
+  if (node?.type !== 'ArithmeticWord' || name === undefined) return Number.NaN;
+  const text = /^\d/.test(node.value) ? node.value : (variableOf(name, scope) ?? scope.missing(name, false));
+  return /^(0?|-?[1-9]\d*)$/.test(text) ? Number(text) : Number.NaN;
+}

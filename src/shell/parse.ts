@@ -1,0 +1,63 @@
+/** Turns the text of a script into a syntax tree, and the arguments of a shell into its options and its script. */
+import type { ParsedScript, Word } from 'unbash';
+import { parseBash } from './bash-parser.js';
+
+/** One program with its arguments, as in most scripts of package.json. */
+const PLAIN_WORDS = /^(?!coproc )[\w@./-]+( [\w@%+:,./= -]*)?$/;
+/** The arguments of these are assignments. */
+export const DECLARATION = /^(export|local|readonly|declare|typeset)( |$)/;
+
+export function parseScript(text: string): ParsedScript {
+  if (!PLAIN_WORDS.test(text) || DECLARATION.test(text)) return parseBash(text);
+  // Loading the parser would add 10 ms to every such spawn.
+  const [name, ...args] = [...text.matchAll(/\S+/g)].map(
+    ({ 0: value, index: pos }): Word => ({ type: 'Word', text: value, value, pos, end: pos + value.length }),
+  );
+  const span = { pos: 0, end: text.length };
+  const command = { type: 'Command', ...span, name, prefix: [], suffix: args, args, redirects: [] } as const;
+  return {
+    type: 'Script',
+    ...span,
+    shebang: undefined,
+    commands: [{ type: 'Statement', ...span, command, background: false }],
+  };
+}
+
+/** The script, or the name of its file, follows the flags. @param args those of a shell. */
+export function invocationOf(args: readonly string[]): {
+  readonly flags: readonly string[];
+  readonly isInline: boolean;
+} {
+  const end = args.findIndex((arg, at) => !arg.startsWith('-') && !/^-\w*o$/.test(args[at - 1] ?? ''));
+  const flags = end < 0 ? args : args.slice(0, end);
+  return { flags, isInline: flags.some((flag) => /^-\w*c/.test(flag)) };
+}
+
+/** The words of each program in a command of cmd.exe, which has only double quotes. */
+export function splitCmd(text: string): { readonly commands: string[][]; readonly hasPipe: boolean } {
+  const tokens: string[] = text.match(/\d?>&\d|&&|\|\||[&|()\n]|(?:"[^"]*"|\^.|[^\s&|()"])+/g) ?? [];
+  const commands: string[][] = [[]];
+  for (const token of tokens)
+    if (/^[&|()\n]/.test(token)) commands.push([]);
+    else commands.at(-1)?.push(token.replace(/^@|"|\^(.)/g, '$1'));
+  return { commands: commands.filter(({ length }) => length > 0), hasPipe: tokens.includes('|') };
+}
+
+/** The variables and recipes of a Makefile as a script of sh. */
+export function scriptOfMakefile(text: string): string {
+  const lines = text
+    .replaceAll('\\\n', ' ')
+    .replace(/\$\((\w+)\)/g, '$${$1}')
+    .replaceAll('$$', '$')
+    .split('\n');
+  return lines
+    .flatMap((line) => {
+      if (line.startsWith('\t')) return `(${line.replace(/^\s*[@+-]*/, '')}\n:)`;
+      if (line.startsWith('unexport ')) return line.replace('unexport', 'unset');
+      const [, name, isDefault, value = ''] =
+        /^(?:[\w.-]+: *)?(?:(?:export|override) +)*(\w+) *(?::*|(\?))= *(.*)/.exec(line) ?? [];
+      const word = `"${value.replaceAll('"', '')}"`;
+      return name === undefined ? [] : `${name}=${isDefault ? `\${${name}-${word}}` : word}`;
+    })
+    .join('\n');
+}

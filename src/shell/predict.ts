@@ -1,0 +1,410 @@
+/** Lists the steps that a command line may run, as far as its text shows them. It reads every branch, and runs nothing. */
+
+import { dirname, resolve } from 'node:path';
+import type { Assignment as AssignmentNode, Case, Command, SyntaxNode, Word, WordPart } from 'unbash';
+import { childrenOf } from './bash-parser.js';
+import {
+  assignmentsOf,
+  type Field,
+  fieldOfArgument,
+  fixedField,
+  type Insert,
+  insertInto,
+  leavesOf,
+  READ_ONLY,
+} from './edits.js';
+import { type Expansion, fieldsOf, partsOf, patternOf, rangeOf, type Scope, textOf } from './expand.js';
+import { DECLARATION, invocationOf, parseScript, splitCmd } from './parse.js';
+import { quote } from './quote.js';
+import {
+  type Assignment,
+  assignmentIn,
+  callOf,
+  nameOfProgram,
+  ORIGINS,
+  type Setting,
+  type Step,
+  UNKNOWN,
+} from './step.js';
+
+type Variables = Record<string, string | undefined>;
+
+/** A script that a step runs, and that is not on the command line. */
+export interface Script extends Pick<Setting, 'origin' | 'file'> {
+  readonly text: string;
+  readonly isCmd?: boolean;
+}
+
+export interface Surroundings {
+  readonly variables: Readonly<Variables>;
+  readonly folder: string;
+  /** @param file the file that the step gives to a shell, if it does. */
+  scriptsOf(step: Step, file: Field | undefined): readonly Script[];
+  /** The output of a command substitution with these steps, if the caller knows it. */
+  outputOf?(steps: readonly Step[]): string | undefined;
+}
+
+/** What a script can change in its shell. */
+interface State {
+  variables: Variables;
+  folder: string;
+  args: readonly string[];
+}
+
+interface Context {
+  readonly state: State;
+  readonly setting: Setting;
+  /** Into the text of the present script. */
+  readonly insert: Insert;
+  readonly depth: number;
+}
+
+const SHELL = /^(sh|bash|dash|zsh|ash|ksh)$/;
+/** They do not run their arguments, or not on this machine. */
+const RUNS_NOTHING = /^(echo|printf|grep|sed|docker|podman|ssh|kubectl|node)$/;
+/** Of scripts and functions within each other. */
+const MAX_DEPTH = 6;
+/** Beyond this many nodes, loops are read once, and scripts and functions are not entered. */
+const MAX_NODES = 5000;
+/** A longer value counts as unknown, since a loop can double one in each round. */
+const MAX_VALUE = 32_768;
+
+/** @param argv the program and its arguments. The edits of the steps count from there. */
+export function predictSteps(argv: readonly string[], surroundings: Surroundings): Step[] {
+  return new Prediction(surroundings).read(argv);
+}
+
+class Prediction {
+  readonly #steps: Step[] = [];
+  readonly #surroundings: Surroundings;
+  readonly #functions = new Map<
+    string,
+    { readonly body: SyntaxNode; readonly context: Context; isCalled: boolean }
+  >();
+  /** The output of each command substitution when it was last read. */
+  readonly #outputs = new Map<SyntaxNode, string>();
+  #nodes = 0;
+
+  constructor(surroundings: Surroundings) {
+    this.#surroundings = surroundings;
+  }
+
+  read(argv: readonly string[]): Step[] {
+    const { variables, folder } = this.#surroundings;
+    const state = { variables: { ...variables }, folder, args: [] };
+    this.#call(argv.map(fieldOfArgument), [], {
+      state,
+      setting: { origin: 'command' },
+      insert: READ_ONLY,
+      depth: 0,
+    });
+    for (const { body, context, isCalled } of this.#functions.values())
+      if (!isCalled) this.#walk(body, inSubshell(context, { isConditional: true }));
+    return this.#steps;
+  }
+
+  /** @returns what it prints. */
+  #walk(node: SyntaxNode, context: Context): string {
+    const all = (nodes: readonly SyntaxNode[], within = context): string =>
+      nodes.map((one) => this.#walk(one, within)).join('');
+    this.#nodes++;
+    switch (node.type) {
+      case 'Script':
+        // What the parser has not understood may be any program.
+        if (node.errors?.length) this.#call([{ ...fixedField(UNKNOWN), text: 'sh' }], [], context);
+        return all(node.commands, node.source === undefined ? context : { ...context, insert: READ_ONLY });
+      case 'Statement':
+        return all([node.command], node.background ? inSubshell(context, { isInBackground: true }) : context);
+      case 'Command':
+        return this.#command(node, context);
+      case 'Pipeline':
+        if (node.commands.length < 2) return all(node.commands);
+        for (const one of node.commands) this.#walk(one, inSubshell(context, { isInPipeline: true }));
+        return UNKNOWN;
+      case 'AndOr': {
+        const end = node.operators.indexOf('||') + 1 || node.commands.length;
+        const output = all(node.commands.slice(0, end));
+        for (const one of node.commands.slice(end)) this.#branch(one, context);
+        return output;
+      }
+      case 'If':
+        this.#walk(node.clause, context);
+        for (const one of childrenOf(node).slice(1)) this.#branch(one, context);
+        return UNKNOWN;
+      case 'Case':
+        this.#case(node, context);
+        return UNKNOWN;
+      case 'For': {
+        const values =
+          node.wordlist?.flatMap((word) => this.#fields(word, context).map(({ value }) => value)) ??
+          context.state.args;
+        return (values.length === 0 || this.#nodes > MAX_NODES ? [UNKNOWN] : values)
+          .map((value) => {
+            context.state.variables[node.name.value] = value;
+            return this.#walk(node.body, context);
+          })
+          .join('');
+      }
+      case 'While':
+      case 'ArithmeticFor':
+        // The number of rounds is unknown.
+        for (const one of childrenOf(node)) this.#branch(one, context);
+        return UNKNOWN;
+      case 'Function':
+        this.#functions.set(node.name.value, { body: node.body, context, isCalled: false });
+        return '';
+      case 'Subshell':
+        return all([node.body], inSubshell(context, {}));
+      case 'Coproc':
+        return all([node.body], inSubshell(context, { isInBackground: true }));
+      case 'CommandExpansion':
+      case 'ProcessSubstitution':
+        return all(childrenOf(node), inSubshell(context, { isSubstituted: true }));
+      default:
+        return all(childrenOf(node));
+    }
+  }
+
+  /** What a branch assigns is unknown behind it. */
+  #branch(node: SyntaxNode, context: Context): void {
+    const inner = inSubshell(context, context.setting.file === undefined ? {} : { isConditional: true });
+    this.#walk(node, inner);
+    const { variables } = context.state;
+    for (const [name, value] of Object.entries(inner.state.variables))
+      if (variables[name] !== value) variables[name] = UNKNOWN;
+  }
+
+  #case({ word, items }: Case, context: Context): void {
+    const scope = this.#scopeOf(context);
+    const value = this.#expand(textOf(partsOf(word), scope), context);
+    const matches = (pattern: Word): boolean =>
+      !value.includes(UNKNOWN) && this.#expand(patternOf(pattern, scope), context).test(value);
+    const taken = items.find(({ pattern }) => pattern.some(matches));
+    for (const item of items)
+      if (taken === undefined) this.#branch(item.body, context);
+      else this.#walk(item.body, item === taken ? context : inSubshell(context, { isConditional: true }));
+  }
+
+  #command(node: Command, context: Context): string {
+    const words = [node.name ?? [], node.args].flat().filter((one) => one.type === 'Word');
+    const fields = words.flatMap((word) => this.#fields(word, context));
+    const assignments = [...node.prefix, ...node.args].flatMap((one) =>
+      one.type === 'Assignment' ? this.#assignment(one, context) : [],
+    );
+    for (const redirect of node.redirects) this.#walk(redirect, context);
+    if (DECLARATION.test(fields[0]?.value ?? '')) assignments.push(...fields.flatMap(assignmentIn));
+    return this.#call(fields, assignments, context, node);
+  }
+
+  #call(
+    fields: readonly Field[],
+    assignments: readonly Assignment[],
+    context: Context,
+    node?: Command,
+  ): string {
+    const { state, setting, insert } = context;
+    const call = callOf(fields, assignments);
+    const words = call.fields.map(({ value }) => value);
+    const [program = '', ...args] = words;
+    const assigned = Object.fromEntries(call.assignments.map(({ name, value }) => [name, value]));
+    const variables: Variables = { ...(call.removal?.names !== 'all' && state.variables), ...assigned };
+    const name = nameOfProgram(program);
+    const defined = this.#functions.get(program);
+    const step: Step = {
+      ...call,
+      ...setting,
+      // A function is no program.
+      words: defined === undefined ? words : [],
+      name: name.includes(UNKNOWN) ? nameOfProgram(call.fields[0]?.text ?? '') : name,
+      folder: state.folder,
+      path: variables['PATH'],
+      hasInner: false,
+      assignBefore: (added) => (node ? insert(node.pos, `${assignmentsOf(added)} `) : []),
+      exportAfter: (added) =>
+        node ? [...insert(node.pos, '{ '), ...insert(node.end, `; export${assignmentsOf(added)}; }`)] : [],
+    };
+    this.#steps.push(step);
+    if (program === '' || DECLARATION.test(program)) state.variables = variables;
+    else if (program === 'unset' || program === 'read')
+      for (const one of args) state.variables[one] = program === 'read' ? UNKNOWN : undefined;
+    else if (program === 'cd' || program === 'pushd')
+      state.folder = resolve(state.folder, args.at(-1) ?? UNKNOWN);
+    else if (program === 'shift') state.args = state.args.slice(Number(args[0] ?? 1));
+    else if (context.depth >= MAX_DEPTH || this.#nodes > MAX_NODES) return UNKNOWN;
+    else if (defined !== undefined) {
+      defined.isCalled = true;
+      return this.#walk(defined.body, {
+        state: { ...state, args },
+        setting,
+        insert: defined.context.insert,
+        depth: context.depth + 1,
+      });
+    } else {
+      this.#enter(step, {
+        ...context,
+        state: /^(\.|source|eval)$/.test(program) ? state : { variables, folder: state.folder, args },
+      });
+      return outputOf(step);
+    }
+    return '';
+  }
+
+  /** Reads the scripts and the commands that a step runs in turn. */
+  #enter(step: Step, outer: Context): void {
+    const { state } = outer;
+    const [{ name }, [, ...args], [, ...fields]] = [step, step.words, step.fields];
+    const within = ({ origin, file = step.file }: Omit<Script, 'text'>, insert = READ_ONLY): Context => {
+      const isFarther = ORIGINS.indexOf(origin) > ORIGINS.indexOf(step.origin);
+      return {
+        state,
+        insert,
+        depth: outer.depth + 1,
+        setting: { ...outer.setting, file, origin: isFarther ? origin : step.origin },
+      };
+    };
+    const run = (script: Script, insert?: Insert): void => {
+      step.hasInner ||= script.origin === 'command' || script.origin === 'inner';
+      this.#script(script, within(script, insert));
+    };
+    const origin = outer.depth === 0 && step.prefixes.length === 0 ? 'command' : 'inner';
+    const { flags, isInline } = invocationOf(args);
+    const first = fields[flags.length];
+    const isShell = SHELL.test(name);
+    const resetsPath = isShell
+      ? flags.some((flag) => /^(-[a-z]*l|--login)/.test(flag))
+      : name === 'sudo' || (name === 'command' && args[0] === '-p');
+    if (resetsPath) state.variables['PATH'] = undefined;
+    if (isShell) state.args = args.slice(flags.length + (isInline ? 2 : 1));
+    const own = isShell ? args[flags.length + Number(isInline)] : step.words[0];
+    if (isShell || own?.includes('/')) Object.assign(state.variables, { 0: own, BASH_SOURCE: own });
+
+    if (name === 'cmd') {
+      const text = args.slice(args.findIndex((arg) => /^\/c$/i.test(arg)) + 1 || args.length).join(' ');
+      // Node.js puts the command of cmd.exe in quotes.
+      if (text !== '') run({ text: text.replace(/^"(.*)"$/s, '$1'), origin, isCmd: true });
+    } else if (isShell && isInline && first) run({ text: first.value, origin }, first.insert);
+    else if (name === 'trap') {
+      if (first && args[0] !== '-' && first !== fields.at(-1))
+        this.#script({ text: first.value }, inSubshell(within({ origin: 'inner' }, first.insert), {}));
+    } else if (name === 'eval' && first && fields.length === 1)
+      this.#script({ text: first.value }, within({ origin: 'guess' }, first.insert));
+    else {
+      for (const script of this.#surroundings.scriptsOf(
+        step,
+        isShell || /^(\.|source)$/.test(name) ? first : undefined,
+      ))
+        run(script);
+      // Programs such as xargs and flock run the rest of their arguments.
+      const runsAll = !isShell && (resetsPath || name === 'eval');
+      const at = runsAll
+        ? flags.length
+        : args.map(nameOfProgram).findIndex((one) => one === 'env' || SHELL.test(one));
+      if (at >= 0 && !RUNS_NOTHING.test(name))
+        this.#call([fixedField('exec'), ...fields.slice(at)], [], within({ origin: 'guess' }));
+    }
+  }
+
+  #script({ text, isCmd }: Pick<Script, 'text' | 'isCmd'>, context: Context): void {
+    if (!isCmd) {
+      this.#walk(parseScript(text), context);
+      return;
+    }
+    const { commands, hasPipe } = splitCmd(text);
+    for (const words of commands) {
+      const setting = {
+        ...context.setting,
+        isInPipeline: hasPipe,
+        isInBackground: /^start$/i.test(words[0] ?? ''),
+      };
+      this.#call(words.map(fixedField), [], { ...context, setting });
+    }
+  }
+
+  #fields(word: Word, context: Context): Field[] {
+    const values = this.#expand(fieldsOf(word, this.#scopeOf(context)), context);
+    return values.map((value) =>
+      this.#field(word, value, values.length === 1 ? context : { ...context, insert: READ_ONLY }),
+    );
+  }
+
+  #assignment({ name, value: word, append, text }: AssignmentNode, context: Context): Assignment {
+    if (word.type !== 'Word' || append) {
+      this.#walk(word, context);
+      return { ...fixedField(UNKNOWN), name, text, isLiteral: false };
+    }
+    const value = this.#expand(textOf(partsOf(word), this.#scopeOf(context)), context);
+    return { ...this.#field(word, value, context), name };
+  }
+
+  #field(word: Word, value: string, context: Context): Field {
+    const scope = { ...this.#scopeOf(context), unsupported: () => UNKNOWN };
+    const lengthOf = (part: WordPart): number =>
+      finish(textOf([part], scope), (script) => this.#outputs.get(script) ?? '').length;
+    const insert = insertInto(partsOf(word), context.insert, lengthOf);
+    return {
+      value,
+      text: word.text,
+      isLiteral: leavesOf(partsOf(word)).every(([part]) => 'value' in part),
+      insert: (offset, text) => (offset === 0 ? context.insert(word.pos, quote(text)) : insert(offset, text)),
+      assign: (variables) => context.insert(word.end, assignmentsOf(variables)),
+    };
+  }
+
+  #expand<Result>(expansion: Expansion<Result>, context: Context): Result {
+    return finish(expansion, (script) => {
+      const start = this.#steps.length;
+      const printed = this.#walk(script, inSubshell(context, { isSubstituted: true }));
+      const output = this.#surroundings.outputOf?.(this.#steps.slice(start)) ?? (printed || UNKNOWN);
+      this.#outputs.set(script, output);
+      return output;
+    });
+  }
+
+  #scopeOf(context: Context): Scope {
+    const { state } = context;
+    return {
+      args: state.args,
+      hasBraces: true,
+      get(name) {
+        const value = name === 'PWD' ? state.folder : state.variables[name];
+        return value === undefined || (typeof value === 'string' && value.length < MAX_VALUE)
+          ? value
+          : UNKNOWN;
+      },
+      set(name, value) {
+        state.variables[name] = value;
+      },
+      // A file that the script has loaded may have set it.
+      missing: () => UNKNOWN,
+      unsupported: (part) => {
+        this.#walk(part, context);
+        return UNKNOWN;
+      },
+    };
+  }
+}
+
+function finish<Result>(expansion: Expansion<Result>, substitute: (script: SyntaxNode) => string): Result {
+  let next = expansion.next('');
+  while (!next.done) next = expansion.next(substitute(next.value));
+  return next.value;
+}
+
+function inSubshell(context: Context, setting: Partial<Setting>): Context {
+  const { state } = context;
+  return {
+    ...context,
+    state: { ...state, variables: { ...state.variables } },
+    setting: { ...context.setting, ...setting },
+  };
+}
+
+/** Of the programs with which scripts compute paths and ports. */
+function outputOf({ name, words: [, ...args], folder }: Step): string {
+  const last = args.at(-1) ?? '';
+  if (name === 'pwd') return `${folder}\n`;
+  if (name === 'dirname' && !last.includes(UNKNOWN)) return `${dirname(last)}\n`;
+  if (name === 'which' || (name === 'command' && args[0] === '-v')) return `${last}\n`;
+  const range = name === 'seq' && args.length < 3 ? rangeOf(Number(args.at(-2) ?? 1), Number(last)) : null;
+  return range === null ? UNKNOWN : `${range.join('\n')}\n`;
+}
