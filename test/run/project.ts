@@ -1,7 +1,17 @@
 /** A project with the built package, in which tests start `redis-test-cluster run`. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -9,6 +19,11 @@ import { afterAll, beforeAll, onTestFinished } from 'vitest';
 
 const root = resolve(import.meta.dirname, '../..');
 const BUILD = "await (await import('./scripts/build/code.js')).buildCode([])";
+
+/** The imitation is a copy of the package that takes Linux for macOS and finds no /proc, so it reads the process table with ps. */
+export type System = 'this system' | 'imitated macOS';
+export const SYSTEMS: readonly System[] =
+  process.platform === 'linux' ? ['this system', 'imitated macOS'] : ['this system'];
 
 export interface Outcome {
   readonly code: number | null;
@@ -23,12 +38,20 @@ interface Settings {
   readonly env?: Readonly<Record<string, string>>;
   /** The launcher leads a process group. */
   readonly hasGroup?: boolean;
+  readonly system?: System;
+  /** It needs the program `script` of Linux. All output is then in `stdout`. */
+  readonly hasTerminal?: boolean;
+  /** False: the launcher gets only `env`, and an empty home folder. */
+  readonly inheritsEnv?: boolean;
+  /** Linked as node_modules into the folder of the run. */
+  readonly modules?: string;
   /** Written into the folder of the run. */
   readonly files?: Readonly<Record<string, string>>;
 }
 
 export interface Running {
   readonly launcher: ChildProcess;
+  readonly cwd: string;
   /** The launcher's folder for temporary files. */
   readonly temporary: string;
   readonly outcome: Promise<Outcome>;
@@ -51,16 +74,35 @@ export class Project {
 
   start(
     command: readonly string[],
-    { options = {}, flags = [], env = {}, files = {}, hasGroup = false }: Settings = {},
+    {
+      options = {},
+      flags = [],
+      env = {},
+      files = {},
+      hasGroup = false,
+      system,
+      hasTerminal,
+      inheritsEnv = true,
+      modules,
+    }: Settings = {},
   ): Running {
     const cwd = mkdtempSync(join(this.#folder, 'c'));
     const temporary = mkdtempSync(join(this.#folder, 't'));
     const all = { 'package.json': JSON.stringify({ redisTestCluster: options }), ...files };
     for (const [name, text] of Object.entries(all)) writeFileSync(join(cwd, name), text);
     const inherited = Object.entries(process.env).filter(([name]) => !/^(REDIS|VITEST)/.test(name));
-    const launcher = spawn(process.execPath, [this.cli, 'run', ...flags, '--', ...command], {
+    if (modules !== undefined) symlinkSync(modules, join(cwd, 'node_modules'), 'dir');
+    const cli = system === 'imitated macOS' ? this.#cliForMacOs() : this.cli;
+    const words = [process.execPath, cli, 'run', ...flags, '--', ...command];
+    const [file = '', ...args] = hasTerminal ? inTerminal(words) : words;
+    const launcher = spawn(file, args, {
       cwd,
-      env: { ...Object.fromEntries(inherited), NO_COLOR: '1', TMPDIR: temporary, ...env },
+      env: {
+        ...(inheritsEnv ? Object.fromEntries(inherited) : { HOME: temporary }),
+        NO_COLOR: '1',
+        TMPDIR: temporary,
+        ...env,
+      },
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: hasGroup,
     });
@@ -70,7 +112,12 @@ export class Project {
       launcher[name].setEncoding('utf8').on('data', (text: string) => {
         printed[name] += text;
       });
-    return { launcher, temporary, outcome: once(launcher, 'close').then(([code]) => ({ code, ...printed })) };
+    return {
+      launcher,
+      cwd,
+      temporary,
+      outcome: once(launcher, 'close').then(([code]) => ({ code, ...printed })),
+    };
   }
 
   /** Runs one scenario of a program. The outcome has the JSON that it has printed last. */
@@ -82,6 +129,19 @@ export class Project {
     const outcome = await this.start([process.execPath, this.path(program), scenario], settings).outcome;
     const last = outcome.stdout.trim().split('\n').at(-1) ?? '';
     return { ...outcome, result: /^[[{]/.test(last) ? JSON.parse(last) : outcome };
+  }
+
+  #cliForMacOs(): string {
+    const copy = join(this.#folder, 'macos/node_modules/redis-test-cluster');
+    if (!existsSync(copy)) {
+      cpSync(this.path('redis-test-cluster/'), copy, { recursive: true });
+      for (const name of readdirSync(copy, { recursive: true, encoding: 'utf8' })) {
+        if (!/\.[cm]?js$/.test(name)) continue;
+        const source = readFileSync(join(copy, name), 'utf8').replaceAll('process.platform', '"darwin"');
+        writeFileSync(join(copy, name), source.replace(/(["'`])\/proc\b/g, '$1/no-proc'));
+      }
+    }
+    return join(copy, 'dist/src/cli.js');
   }
 
   /** From a copy, so that a build in the working tree and this one do not meet. */
@@ -101,4 +161,9 @@ export class Project {
     writeFileSync(join(modules, 'redis-test-cluster/dist/page/index.html'), '<!--data-->');
     cpSync(join(import.meta.dirname, 'programs'), join(this.#folder, 'programs'), { recursive: true });
   }
+}
+
+function inTerminal(words: readonly string[]): string[] {
+  const line = words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  return ['script', '-qec', `stty cols 120 rows 40; exec ${line}`, '/dev/null'];
 }

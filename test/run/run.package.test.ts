@@ -13,10 +13,11 @@ import { isRunning } from '../../src/cli/starters.js';
 import { startServer } from '../../src/index.js';
 import { startPostgres } from '../support/databases.js';
 import { needs, postgres, program } from '../support/needs.js';
-import { Project, type Running } from './project.js';
+import { Project, type Running, SYSTEMS } from './project.js';
 
 const project = new Project();
 const node = process.execPath;
+const isWindows = process.platform === 'win32';
 const LONG = { timeout: 120_000 };
 
 const foldersOf = ({ temporary }: Running): string[] =>
@@ -166,7 +167,8 @@ describe('behind a task runner', LONG, () => {
   it('a task reaches the nodes with a copy of process.env as in Nx, or with only NODE_OPTIONS as in Turborepo', async () => {
     const program = project.path('nodes.cjs');
     const all = JSON.parse(await firstOutput(project.start([node, program, 'awaitsTask'])));
-    const visit = async (env: NodeJS.ProcessEnv) => (await promisify(execFile)(node, [program, 'visit'], { env })).stdout;
+    const visit = async (env: NodeJS.ProcessEnv) =>
+      (await promisify(execFile)(node, [program, 'visit'], { env })).stdout;
     expect([await visit(all), await visit({ NODE_OPTIONS: all.NODE_OPTIONS })]).toEqual(['[1]\n', '[2]\n']);
   });
 
@@ -213,6 +215,100 @@ describe('a Redis server at an unlisted address', LONG, () => {
   });
 });
 
+describe.each(SYSTEMS)(
+  'the common clock beside other programs on %s',
+  { ...LONG, ...(!isWindows && needs(program('ps'))) },
+  (system) => {
+    const run = (scenario: string) => project.run('clock.cjs', scenario, { system });
+
+    it('does not jump until a watcher has reported a changed file', async () => {
+      expect((await run('watchers')).result).toEqual([0, 0, 0]);
+    });
+
+    it.skipIf(isWindows)(
+      'does not jump while a program runs that a shell has left in the background',
+      async () => {
+        expect((await run('background')).result).toEqual([true, true, true, true]);
+        expect((await run('daemons')).result).toEqual([]);
+      },
+    );
+
+    it.skipIf(isWindows)('jumps beside node --watch in the background', async () => {
+      expect((await run('watchInBackground')).result).toEqual([1]);
+    });
+
+    it('does not jump while the program timeout counts real time', needs(program('timeout')), async () => {
+      expect((await run('timeout')).result).toEqual([124, null]);
+    });
+
+    it('loses no race between a message and a timeout', async () => {
+      const { result } = await project.run('races.cjs', process.env['RUN_RACES'] ?? '40', { system });
+      expect(result).toEqual({
+        races: expect.toSatisfy((count: number) => count > 250),
+        lost: [],
+        disordered: [],
+      });
+    });
+
+    it('does not jump while a program in another language runs', needs(program('sleep')), async () => {
+      expect((await run('otherProgram')).result).toEqual([0]);
+    });
+
+    it(
+      'does not jump while a script works beside its idle Node.js child',
+      needs(program('mkfifo')),
+      async () => {
+        expect((await run('script')).result).toEqual([0]);
+      },
+    );
+
+    it.skipIf(isWindows)('jumps while an executable script only waits for Node.js', async () => {
+      const files = { 'job.sh': `#!/bin/sh\n"${node}" -e "setTimeout(() => {}, 3_600_000)"\necho done\n` };
+      const { stderr } = await project.start(['sh', '-c', 'chmod +x job.sh; exec ./job.sh'], {
+        files,
+        system,
+      }).outcome;
+      expect(stderr).toContain('skipped 60 min');
+    });
+
+    it('jumps after a watcher has been closed, or has failed to start', async () => {
+      expect((await run('closedWatchers')).result).toEqual([1]);
+    });
+
+    it.skipIf(isWindows)(
+      'jumps while an unknown program only waits for Node.js, also in a synchronous call',
+      needs(program('perl')),
+      async () => {
+        expect((await run('wrappers')).result).toEqual([1, 1]);
+      },
+    );
+
+    it.skipIf(isWindows)(
+      'jumps beside a program that waits for its input, but not before its reply',
+      async () => {
+        expect((await run('reader')).result).toEqual([]);
+      },
+    );
+
+    it.skipIf(isWindows)(
+      'does not jump while the parent of an idle Node.js process computes',
+      needs(program('perl')),
+      async () => {
+        expect((await run('computingWrapper')).result).toEqual([0]);
+      },
+    );
+
+    // ps does not show what a process waits for.
+    it.runIf(process.platform === 'linux' && system === 'this system')(
+      'does not jump while the parent of an idle Node.js process waits for a timer',
+      needs(program('perl')),
+      async () => {
+        expect((await run('sleepingWrappers')).result).toEqual([0, 0]);
+      },
+    );
+  },
+);
+
 describe('the common clock', LONG, () => {
   it('is shown by every clock of a process, its sandboxes, its children and the nodes', async () => {
     const { result } = await project.run('clock.cjs', 'clocks');
@@ -237,29 +333,6 @@ describe('the common clock', LONG, () => {
       isFile: true,
       wasIdle: true,
     });
-  });
-
-  it.runIf(process.platform === 'linux')(
-    'does not jump until a watcher has reported a changed file',
-    async () => {
-      expect((await project.run('clock.cjs', 'watchers')).result).toEqual([0, 0, 0]);
-    },
-  );
-
-  it.runIf(process.platform === 'linux')(
-    'does not jump while a program runs that a shell has left in the background',
-    async () => {
-      expect((await project.run('clock.cjs', 'background')).result).toEqual([true, true, true, true]);
-      expect((await project.run('clock.cjs', 'daemons')).result).toEqual([]);
-    },
-  );
-
-  it.runIf(process.platform === 'linux')('jumps beside node --watch in the background', async () => {
-    expect((await project.run('clock.cjs', 'watchInBackground')).result).toEqual([1]);
-  });
-
-  it('does not jump while the program timeout counts real time', needs(program('timeout')), async () => {
-    expect((await project.run('clock.cjs', 'timeout')).result).toEqual([124, null]);
   });
 
   it('does not jump while a reply to a UDP datagram may come', async () => {
@@ -298,37 +371,6 @@ describe('the common clock', LONG, () => {
   it('skips a sleep of a week', async () => {
     expect((await project.run('clock.cjs', 'week')).result).toEqual([168]);
   });
-
-  it('loses no race between a message and a timeout', async () => {
-    const { result } = await project.run('races.cjs', process.env['RUN_RACES'] ?? '40');
-    expect(result).toEqual({
-      races: expect.toSatisfy((count: number) => count > 250),
-      lost: [],
-      disordered: [],
-    });
-  });
-
-  it('does not jump while a program in another language runs', needs(program('sleep')), async () => {
-    expect((await project.run('clock.cjs', 'otherProgram')).result).toEqual([0]);
-  });
-
-  it(
-    'does not jump while a script works beside its idle Node.js child',
-    needs(program('mkfifo')),
-    async () => {
-      expect((await project.run('clock.cjs', 'script')).result).toEqual([0]);
-    },
-  );
-
-  it.runIf(process.platform === 'linux')(
-    'jumps while an executable script only waits for Node.js',
-    async () => {
-      const files = { 'job.sh': `#!/bin/sh\n"${node}" -e "setTimeout(() => {}, 3_600_000)"\necho done\n` };
-      const { stderr } = await project.start(['sh', '-c', 'chmod +x job.sh; exec ./job.sh'], { files })
-        .outcome;
-      expect(stderr).toContain('skipped 60 min');
-    },
-  );
 
   it('does not jump while the thread of module hooks loads a module, or its own hooks', async () => {
     expect((await project.run('clock.cjs', 'moduleHooks')).result).toEqual([0, 0]);

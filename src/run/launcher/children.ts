@@ -1,23 +1,35 @@
-/** Decides whether every process and thread that has been started is accounted for. One that is no member runs in real time. */
-import { readlinkSync } from 'node:fs';
+/** Decides whether every process and thread that has been started is a member, or only waits for one. Any other runs in real time. */
 import { basename } from 'node:path';
-import { isRunning, procFile } from '../../cli/starters.js';
-import { nameOfProgram } from '../../kit/processes/commands.js';
+import { isRunning } from '../../cli/starters.js';
 import type { Journal } from '../member/journal.js';
 import { SERVICE } from '../member/programs.js';
-import type { Answer, Child } from '../member/protocol.js';
-import { Background } from './background.js';
+import { type Answer, type Child, machineMs } from '../member/protocol.js';
 import type { Hold } from './hold.js';
+import { IdlePrograms } from './idle-programs.js';
 import type { Member, MemberListener } from './members.js';
+import { hasProcTable, ProcTable } from './process-table/proc-table.js';
+import type { ProcessEntry, ProcessTable } from './process-table/process-table.js';
+import { PsTable } from './process-table/ps-table.js';
 
-/** While one of these sleeps and has children, it waits for them. */
-const WRAPPER = /^(sh|bash|dash|zsh|ash|ksh|make|env|time|nice|xargs|pnpm|dotenv|direnv)$/;
-/** With one of these flags, Node.js is a wrapper that loads no preload. */
-const WRAPPER_FLAG = /^--(run|watch|watch-path)(=|$)/;
-/** While one of these sleeps, it waits for its input. */
-const FILTER = /^(cat|tee|grep|sed|awk|head)$/;
 /** Jest starts this daemon where it is installed. It only answers Jest. */
 const WATCHER = 'watchman';
+/** The real time for which the reading of a slow table is used at most, if it allows jumps and if it does not. */
+const [IDLE_READING_MS, BUSY_READING_MS] = [1000, 250];
+const STARTING: Hold = { kind: 'starting', what: '' };
+
+interface Started extends Child {
+  /** Undefined for the command, and for a process whose parent has ended. */
+  readonly starter?: Member;
+}
+
+interface Verdict {
+  readonly hold: Hold | null;
+  /** The members that may wake a program by writing to it. */
+  readonly starters: readonly (Member | undefined)[];
+  /** Any member may wake a program by printing. */
+  readonly hasReader: boolean;
+  readonly untilMs: number;
+}
 
 export class Children implements MemberListener {
   readonly #journal: Journal;
@@ -25,19 +37,23 @@ export class Children implements MemberListener {
   readonly #known = new Map<string, Child & { readonly parent: string }>();
   /** The command itself, and the processes whose parent has ended. */
   readonly #orphans = new Set<Child>();
-  readonly #background: Background;
-  /** A script that has put a program in the background, where the launcher cannot see it end. */
+  readonly #table: ProcessTable;
+  /** A script that has put a program in the background. Without a process table, the launcher cannot see it end. */
   #unseen: Hold | null = null;
+  #verdict: Verdict = { hold: STARTING, starters: [], hasReader: false, untilMs: 0 };
+  /** What has happened since the last reading began. */
+  #news = { hasChanged: false, hasPrinted: false, active: new Set<Member | undefined>() };
+  #busySinceMs = 0;
 
-  /** @param folder that of the run. */
+  /** Call it before the command starts. @param folder that of the run. */
   constructor(journal: Journal, folder: string) {
     this.#journal = journal;
-    this.#background = new Background(basename(folder));
+    this.#table = openProcessTable(basename(folder));
     journal.onEntry((entry) => {
-      if (entry.kind === 'background' && !this.#background.isVisible)
-        this.#unseen ??= { kind: 'unseen', what: entry.name };
-      if (entry.kind === 'child')
-        this.#known.set(entry.child.token, { ...entry.child, parent: entry.parent });
+      if (entry.kind === 'background') this.#unseen ??= { kind: 'unseen', what: entry.name };
+      if (entry.kind !== 'child') return;
+      this.#known.set(entry.child.token, { ...entry.child, parent: entry.parent });
+      this.#news.hasChanged = true;
     });
   }
 
@@ -45,7 +61,19 @@ export class Children implements MemberListener {
     this.#orphans.add(child);
   }
 
+  onJoin(): void {
+    this.#news.hasChanged = true;
+  }
+
+  onAnswer(member: Member, { isActive, hasPrinted, offspring }: Answer): void {
+    const news = this.#news;
+    news.hasChanged ||= offspring.join() !== member.answer?.offspring.join();
+    news.hasPrinted ||= hasPrinted;
+    if (isActive) news.active.add(member);
+  }
+
   onLeave({ id }: Member): void {
+    this.#news.hasChanged = true;
     this.#journal.catchUp();
     for (const [token, child] of this.#known) {
       if (child.parent !== id) continue;
@@ -54,83 +82,102 @@ export class Children implements MemberListener {
     }
   }
 
-  hold(members: readonly Member[]): Hold | null {
-    for (const { name, answer } of members)
-      for (const token of (answer as Answer).offspring) {
-        const hold = holdOf(
-          this.#known.get(token) ?? { token, pid: null, name: 'a child', waitsFor: 'none' },
-          members,
-        );
-        if (hold !== null) return { ...hold, who: name };
-      }
-    for (const child of this.#orphans) {
-      const hold = holdOf(child, members);
-      if (hold !== null && isRunning(child.pid as number)) return hold;
-      if (hold !== null) this.#orphans.delete(child);
-    }
-    return this.#unseen ?? this.#holdInBackground(members);
+  /** As of the last look(). */
+  get hold(): Hold | null {
+    return this.#verdict.hold ?? (this.#news.hasChanged ? STARTING : null);
   }
 
-  /** It comes last, so that it finds whatever a child that has just ended has left behind. */
-  #holdInBackground(members: readonly Member[]): Hold | null {
-    const children = [...this.#orphans].map(({ pid }) => pid);
-    for (const { answer } of members)
-      for (const token of (answer as Answer).offspring) children.push(this.#known.get(token)?.pid ?? null);
-    const pids = this.#background.find(
-      new Set(members.map(({ pid }) => pid)),
-      new Set(children.filter((pid) => pid !== null)),
+  /**
+   * Call it when all members are idle.
+   * @returns whether they have to be asked again: a program may have written to one before it fell asleep, or time has passed.
+   */
+  async look(members: readonly Member[]): Promise<boolean> {
+    this.#journal.catchUp();
+    if (this.#table.isSlow && this.#isCurrent()) return false;
+    if (this.#news.hasChanged || this.#verdict.hold === null) this.#busySinceMs = machineMs();
+    this.#news = { hasChanged: false, hasPrinted: false, active: new Set() };
+    const children = this.#childrenOf(members);
+    const open = children.filter((child) => !isAwaited(child, members));
+    const accounted = pidsOf([...members, ...children.filter((child) => !open.includes(child))]);
+    const reading = await this.#table.read({ accounted, started: pidsOf(open) });
+    const entries = typeof reading === 'string' ? [] : reading;
+    const programs = new IdlePrograms(entries, members);
+    let hold: Hold | null = null;
+    for (const child of open) hold ??= this.#holdOf(child, entries, programs);
+    if (typeof reading === 'string') hold ??= reading === 'changing' ? STARTING : this.#unseen;
+    for (const root of programs.rootsBeside(accounted)) hold ??= unlessService(programs.holdOf(root));
+    const nowMs = machineMs();
+    this.#verdict = {
+      hold,
+      starters: open.map(({ starter }) => starter),
+      hasReader: programs.hasReader,
+      // The longer a program has been working, the less often it is checked.
+      untilMs:
+        nowMs +
+        (hold === null ? IDLE_READING_MS : Math.min(BUSY_READING_MS, (nowMs - this.#busySinceMs) / 4)),
+    };
+    return this.#table.isSlow || (hold === null && entries.length > 0);
+  }
+
+  #isCurrent(): boolean {
+    const { hold, starters, hasReader, untilMs } = this.#verdict;
+    const { hasChanged, hasPrinted, active } = this.#news;
+    const mayHaveWoken = (hasReader && hasPrinted) || starters.some((starter) => active.has(starter));
+    return !hasChanged && machineMs() < untilMs && (hold !== null || !mayHaveWoken);
+  }
+
+  #childrenOf(members: readonly Member[]): Started[] {
+    for (const child of this.#orphans)
+      if (!isAwaited(child, members) && !isRunning(child.pid as number)) this.#orphans.delete(child);
+    const children = members.flatMap((starter) =>
+      (starter.answer?.offspring ?? []).map(
+        (token): Started => ({
+          token,
+          pid: null,
+          name: 'a child',
+          waitsFor: 'none',
+          ...this.#known.get(token),
+          starter,
+        }),
+      ),
     );
-    if (pids === null) return { kind: 'starting', what: '' };
-    for (const pid of pids) {
-      const working = workingIn(pid, members);
-      if (working !== null && !SERVICE.test(working) && working !== WATCHER) return holdFor(working, working);
-    }
-    return null;
+    return [...children, ...this.#orphans];
+  }
+
+  #holdOf(child: Started, entries: readonly ProcessEntry[], programs: IdlePrograms): Hold | null {
+    const { pid, name, waitsFor, starter } = child;
+    const entry = entries.find((one) => one.pid === pid);
+    const hold = entry === undefined ? ({ kind: 'child', what: name } as const) : programs.holdOf(entry);
+    if (hold === null || this.#blocksForMember(child, programs)) return null;
+    return { ...(waitsFor === 'any' ? STARTING : hold), who: starter?.name };
+  }
+
+  /** The pid of a synchronous child is unknown, so it is checked with the programs in the background. */
+  #blocksForMember({ token, starter }: Started, programs: IdlePrograms): boolean {
+    if (!starter?.answer?.isBlocked || token !== starter.answer.offspring.at(-1)) return false;
+    return programs.leadsToMember(starter.pid, pidsOf([...this.#known.values()]));
   }
 }
 
-function holdOf({ token, pid, name, waitsFor }: Child, members: readonly Member[]): Hold | null {
+function openProcessTable(mark: string): ProcessTable {
+  if (process.platform === 'win32') return { isSlow: false, read: () => 'unavailable' };
+  return hasProcTable() ? new ProcTable(mark) : new PsTable(mark);
+}
+
+/** Whether the child is a member, or its command shows that it only waits for one that has joined. */
+function isAwaited({ token, pid, waitsFor }: Child, members: readonly Member[]): boolean {
   // After process.execve(), the child has another token.
-  const isAwaited = (member: Member): boolean =>
-    member.pid === pid ||
-    (member.token === token && (waitsFor === 'any' || (waitsFor === 'child' && member.parentPid === pid)));
-  if (members.some(isAwaited)) return null;
-  if (waitsFor === 'any') return { kind: 'starting', what: name };
-  const working = pid === null ? name : workingIn(pid, members);
-  return working === null ? null : holdFor(working, name);
+  return members.some(
+    (member) =>
+      member.pid === pid ||
+      (member.token === token && (waitsFor === 'any' || (waitsFor === 'child' && member.parentPid === pid))),
+  );
 }
 
-function holdFor(working: string, name: string): Hold {
-  // A wrapper that computes, or a Node.js that is no member yet, is on its way to the next member.
-  const isStarting = name === '' || working === 'node' || WRAPPER.test(working);
-  return { kind: isStarting ? 'starting' : 'child', what: working || name };
+function unlessService(hold: Hold | null): Hold | null {
+  return hold !== null && (SERVICE.test(hold.what) || hold.what === WATCHER) ? null : hold;
 }
 
-/** A stand-in has the name of the real program, also before it joins and after it has left. @returns null for a real one. */
-function interpreterOf(pid: number): string | null {
-  try {
-    const path = readlinkSync(`/proc/${pid}/exe`);
-    return path === process.execPath ? 'node' : (WRAPPER.exec(basename(path))?.[0] ?? null);
-  } catch (error) {
-    // A process that is ending has no program any more.
-    return Object(error).code === 'ENOENT' ? 'node' : null;
-  }
-}
-
-/** Looks into a script or a pipeline. @returns the name of a process in it that may be working; '' if that is unknown, as without /proc. */
-function workingIn(pid: number, members: readonly Member[]): string | null {
-  if (members.some((member) => member.pid === pid)) return null;
-  const [, title = '', state] = /^\d+ \((.*)\) (\w)/s.exec(procFile(pid, 'stat')) ?? [];
-  // Node.js 24 names its first thread.
-  const name = /^(redis|valkey)-|MainThread$/.test(title) ? (interpreterOf(pid) ?? title) : title;
-  if (state !== 'S') return name;
-  if (FILTER.test(name)) return null;
-  // A script that is started by its first line has its own name, and its shell as the first argument.
-  const [program = '', ...flags] = WRAPPER.test(name) ? [name] : procFile(pid, 'cmdline').split('\0');
-  const isWrapper =
-    WRAPPER.test(nameOfProgram(program)) ||
-    (nameOfProgram(program) === 'node' && flags.some((flag) => WRAPPER_FLAG.test(flag)));
-  const children = isWrapper ? (procFile(pid, `task/${pid}/children`).match(/\d+/g) ?? []) : [];
-  if (children.length === 0) return name;
-  return children.map((child) => workingIn(Number(child), members)).find((found) => found !== null) ?? null;
+function pidsOf(processes: readonly Pick<Child, 'pid'>[]): Set<number> {
+  return new Set(processes.flatMap(({ pid }) => pid ?? []));
 }

@@ -143,7 +143,9 @@ export class TreeDriver {
       const busy = await this.#round();
       if (busy !== null) return busy;
     }
-    return null;
+    const { members, children } = this.#parts;
+    if (members.all.some(({ answer }) => answer?.hold)) return null;
+    return (await children.look(members.all)) ? await this.#round() : null;
   }
 
   /** Why the clock may not jump although no member runs any code. */
@@ -157,7 +159,7 @@ export class TreeDriver {
       if (doubt !== null) return { kind: 'timers', what: doubt, who };
       if (answer?.hold) return { ...answer.hold, who };
     }
-    return children.hold(all) ?? onSockets ?? (nodes.isCalled ? { kind: 'call', what: '' } : null);
+    return children.hold ?? onSockets ?? (nodes.isCalled ? { kind: 'call', what: '' } : null);
   }
 
   /** @returns null if it has jumped. */

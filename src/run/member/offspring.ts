@@ -60,10 +60,11 @@ export class Offspring {
       const program = inspect(args[0]);
       const wait = (): unknown => real.apply(self, args);
       // Its timeout is a timer of libuv, which no jump reaches.
-      const isSkippable = program?.waitsFor === 'any' && !(Object(args[0]).timeout > 0);
-      const token = isSkippable
-        ? this.#add({ pid: null, name: program.name, waitsFor: 'any' }, () => true)
-        : '';
+      const isSkippable = program !== null && !(Object(args[0]).timeout > 0);
+      const token =
+        program === null
+          ? ''
+          : this.#add({ pid: null, name: program.name, waitsFor: program.waitsFor }, () => true);
       try {
         const result = isSkippable ? owner.whileBlocked(wait) : wait();
         if (program !== null && Object(result).pid > 0) noteProgram(journal, program);

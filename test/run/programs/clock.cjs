@@ -21,6 +21,13 @@ async function hoursDuring(work) {
   return hours(Date.now() - startMs);
 }
 
+/** The hours that are skipped while Perl runs `code` beside its idle Node.js child. */
+function hoursInPerl(code) {
+  const script = `$pid = open(CHILD, '-|', @ARGV); <CHILD>; ${code}; kill 9, $pid`;
+  const child = [process.execPath, '-e', 'setInterval(() => {}, 1e6); console.log()'];
+  return hoursDuring(() => once(spawn('perl', ['-e', script, ...child]), 'exit'));
+}
+
 void main({
   async loopDelay() {
     const monitor = monitorEventLoopDelay();
@@ -274,6 +281,42 @@ void main({
     execFileSync('mkfifo', ['ready']);
     return [await hoursDuring(() => once(spawn('exec ./job.sh', { shell: true }), 'exit'))];
   },
+
+  async closedWatchers() {
+    watch('.').close();
+    require('node:assert').throws(() => watch('missing'));
+    return [await hoursDuring(() => sleep(HOUR_MS))];
+  },
+
+  async wrappers() {
+    const args = ['-e', 'system(@ARGV)', process.execPath, '-e', `setTimeout(() => {}, ${HOUR_MS})`];
+    return [
+      await hoursDuring(() => once(spawn('perl', args), 'exit')),
+      await hoursDuring(() => execFileSync('perl', args)),
+    ];
+  },
+
+  /** Returns the requests whose reply a jump has overtaken. */
+  async reader() {
+    const shell = spawn('sh', [
+      '-c',
+      'while read n; do while [ $n -gt 0 ]; do n=$((n - 1)); done; echo; done',
+    ]);
+    const overtaken = [];
+    for (let count = 0; count < 2000; count += 100) {
+      await sleep(HOUR_MS / 2);
+      shell.stdin.write(`${count}\n`);
+      if ((await hoursDuring(() => once(shell.stdout, 'data'))) > 0) overtaken.push(count);
+    }
+    return overtaken;
+  },
+
+  computingWrapper: async () => [await hoursInPerl('1 while times < 0.2')],
+
+  sleepingWrappers: async () => [
+    await hoursInPerl('sleep 1'),
+    await hoursInPerl('select(undef, undef, undef, 0.5)'),
+  ],
 
   async moduleHooks() {
     const hooks = `export async function load(url, context, next) {

@@ -1,0 +1,71 @@
+/** Reads from /proc what a sleeping process waits for. */
+import { readdirSync, readlinkSync } from 'node:fs';
+import { procFile } from '../../../cli/starters.js';
+import { type ProcessState, sleepingStateOf } from './process-table.js';
+
+interface SystemCall {
+  /** Its number on each architecture that has it. */
+  readonly x64: number;
+  readonly arm64?: number;
+  /** For `input`, the first argument is a file descriptor. */
+  readonly awaits: 'child' | 'input' | 'event';
+  /** The position of its timeout among the arguments. */
+  readonly timeoutAt?: number;
+}
+
+/** The calls in which a program can wait without a timer. */
+const CALLS: Readonly<Record<string, SystemCall>> = {
+  wait4: { x64: 61, arm64: 260, awaits: 'child' },
+  waitid: { x64: 247, arm64: 95, awaits: 'child' },
+  read: { x64: 0, arm64: 63, awaits: 'input' },
+  readv: { x64: 19, arm64: 65, awaits: 'input' },
+  splice: { x64: 275, arm64: 76, awaits: 'input' },
+  pause: { x64: 34, awaits: 'event' },
+  rt_sigsuspend: { x64: 130, arm64: 133, awaits: 'event' },
+  rt_sigtimedwait: { x64: 128, arm64: 137, awaits: 'event', timeoutAt: 2 },
+  futex: { x64: 202, arm64: 98, awaits: 'event', timeoutAt: 3 },
+  poll: { x64: 7, awaits: 'event', timeoutAt: 2 },
+  ppoll: { x64: 271, arm64: 73, awaits: 'event', timeoutAt: 2 },
+  select: { x64: 23, awaits: 'event', timeoutAt: 4 },
+  pselect6: { x64: 270, arm64: 72, awaits: 'event', timeoutAt: 4 },
+  epoll_wait: { x64: 232, awaits: 'event', timeoutAt: 3 },
+  epoll_pwait: { x64: 281, arm64: 22, awaits: 'event', timeoutAt: 3 },
+  epoll_pwait2: { x64: 441, arm64: 441, awaits: 'event', timeoutAt: 3 },
+};
+/** A null pointer, or -1 milliseconds. */
+const NO_TIMEOUT = /^0x(0|f{8}|f{16})$/;
+
+/** Call it for a process whose main thread sleeps. Only that thread's timeout counts, since idle threads of a pool always have one. */
+export function stateOfSleeper(pid: number, name: string, hasThreads: boolean): ProcessState {
+  if (hasThreads && !areThreadsAsleep(pid)) return 'running';
+  if (procFile(pid, 'timers') !== '') return 'real-time';
+  const { arch } = process;
+  const [number = '', ...args] = procFile(pid, 'syscall').trim().split(' ');
+  if (number === 'running') return 'running';
+  // The event loop of `node --watch` has the timers of the garbage collector.
+  if (number === '' || name === 'node' || (arch !== 'x64' && arch !== 'arm64')) return sleepingStateOf(name);
+  const call = Object.values(CALLS).find((one) => one[arch] === Number(number));
+  if (call === undefined) return 'real-time';
+  if (call.timeoutAt !== undefined && !NO_TIMEOUT.test(args[call.timeoutAt] ?? '')) return 'real-time';
+  if (call.awaits === 'input' && !isInput(pid, Number(args[0]))) return 'real-time';
+  return hasThreads || call.awaits === 'event' ? sleepingStateOf(name) : 'passive';
+}
+
+function areThreadsAsleep(pid: number): boolean {
+  try {
+    return readdirSync(`/proc/${pid}/task`).every((id) =>
+      /\) S [^)]*$/.test(procFile(pid, `task/${id}/stat`)),
+    );
+  } catch {
+    return false;
+  }
+}
+
+/** Standard input or a pipe, as opposed to a connection. */
+function isInput(pid: number, fd: number): boolean {
+  try {
+    return fd === 0 || !readlinkSync(`/proc/${pid}/fd/${fd}`).startsWith('socket:');
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,160 @@
+/** The process table of Linux. */
+import { openSync, readdirSync, readlinkSync, readSync } from 'node:fs';
+import { basename } from 'node:path';
+import { procFile } from '../../../cli/starters.js';
+import { stateOfSleeper } from './proc-state.js';
+import {
+  type KnownProcesses,
+  type ProcessEntry,
+  type ProcessTable,
+  type Reading,
+  SHELL,
+} from './process-table.js';
+
+/** A process that ends during a search may have left a child that the list did not have yet. */
+const MAX_SEARCHES = 3;
+/** The positions of `num_threads`, `vsize` and `startcode` among the numbers after the state in /proc/PID/stat. */
+const [THREADS, MEMORY_SIZE, CODE_START] = [16, 19, 22];
+
+interface Status {
+  readonly title: string;
+  /** Such as S for sleeping, or Z for a zombie. */
+  readonly letter: string;
+  readonly threads: number;
+  readonly parent: number;
+  readonly group: number;
+  readonly session: number;
+  /** The address of the program's code. It is '0' during exec(), and null for a kernel thread. */
+  readonly code: string | null;
+}
+
+export function hasProcTable(): boolean {
+  return statusOf(process.pid) !== null;
+}
+
+export class ProcTable implements ProcessTable {
+  readonly isSlow = false;
+  readonly #own = statusOf(process.pid);
+  readonly #mark: string;
+  #lastPid = lastPid();
+  #seen = new Set(allPids());
+  /** The processes of the command that are alive. */
+  readonly #ours = new Set<number>();
+  /** How many the searches have added. */
+  #found = 0;
+
+  /** Call it before the command starts. @param mark a text that is in the environment of every process of the command. */
+  constructor(mark: string) {
+    this.#mark = mark;
+  }
+
+  read({ accounted, started }: KnownProcesses): Reading {
+    const ours = this.#ours;
+    for (const pid of [...accounted, ...started]) ours.add(pid);
+    if (!this.#update()) return 'changing';
+    const pids = new Set([...ours].filter((pid) => !accounted.has(pid)));
+    const entries: ProcessEntry[] = [];
+    for (const pid of pids) {
+      const status = statusOf(pid);
+      // The parent of a zombie is about to go on.
+      if (status !== null && (status.letter !== 'Z' || pids.has(status.parent)))
+        entries.push(entryOf(pid, status));
+      else ours.delete(pid);
+    }
+    if (entries.length < pids.size) {
+      // The child of a process that has ended may have had its pid, but no entry in /proc, during the search.
+      this.#lastPid = 0;
+      return 'changing';
+    }
+    if (pids.size === 0) return entries;
+    // A shell may have started a child after the search, and have fallen asleep again.
+    const found = this.#found;
+    return this.#update() && found === this.#found ? entries : 'changing';
+  }
+
+  /** @returns false if processes are coming and going. */
+  #update(): boolean {
+    for (let searches = 0; searches < MAX_SEARCHES; searches++) if (this.#search()) return true;
+    return false;
+  }
+
+  /** @returns false if it has to be repeated. */
+  #search(): boolean {
+    const last = lastPid();
+    if (last > 0 && last === this.#lastPid) return true;
+    this.#lastPid = last;
+    const pids = new Set(allPids());
+    let isComplete = true;
+    for (const pid of pids) {
+      if (this.#seen.has(pid)) continue;
+      const before = statusOf(pid);
+      const isMarked = this.#ours.has(pid) || procFile(pid, 'environ').includes(this.#mark);
+      const status = statusOf(pid);
+      if (status !== null && (isMarked || this.#ours.has(status.parent) || this.#isAdopted(status))) {
+        this.#ours.add(pid);
+        this.#found++;
+      } else if (status === null || status.letter === 'Z') isComplete = false;
+      else if (this.#own?.code !== '0' && (status.code === '0' || status.code !== before?.code)) {
+        // The environment reads as empty during exec(), so the next search looks again.
+        pids.delete(pid);
+        isComplete = false;
+      }
+    }
+    for (const pid of this.#ours) if (!pids.has(pid)) this.#ours.delete(pid);
+    this.#seen = pids;
+    if (!isComplete) this.#lastPid = 0;
+    return isComplete;
+  }
+
+  /** A program with an empty environment is still in the launcher's process group when its parent has ended. */
+  #isAdopted({ parent, group, session }: Status): boolean {
+    return group === this.#own?.group && (parent === 1 || statusOf(parent)?.session !== session);
+  }
+}
+
+function entryOf(pid: number, { parent, title, letter, threads }: Status): ProcessEntry {
+  // Node.js 24 names its first thread.
+  const name = /^(redis|valkey)-|MainThread$/.test(title)
+    ? (interpreterOf(pid) ?? title.replace(/.*MainThread$/, 'node'))
+    : title;
+  return { pid, parent, name, state: letter === 'S' ? stateOfSleeper(pid, name, threads > 1) : 'running' };
+}
+
+/** A stand-in has the name of the real program, also before it joins and after it has left. @returns null for a real one. */
+function interpreterOf(pid: number): string | null {
+  try {
+    const path = readlinkSync(`/proc/${pid}/exe`);
+    return path === process.execPath ? 'node' : (SHELL.exec(basename(path))?.[0] ?? null);
+  } catch (error) {
+    // A process that is ending has no program any more.
+    return Object(error).code === 'ENOENT' ? 'node' : null;
+  }
+}
+
+/** Null if there is no such process. */
+function statusOf(pid: number): Status | null {
+  const [, title = '', letter, rest = ''] = /^\d+ \((.*)\) (\w) (.*)/s.exec(procFile(pid, 'stat')) ?? [];
+  if (letter === undefined) return null;
+  const numbers = rest.split(' ');
+  const [parent = 0, group = 0, session = 0] = numbers.map(Number);
+  const code = numbers[MEMORY_SIZE] === '0' ? null : (numbers[CODE_START] ?? null);
+  return { title, letter, threads: Number(numbers[THREADS]), parent, group, session, code };
+}
+
+function allPids(): number[] {
+  return readdirSync('/proc').map(Number).filter(Boolean);
+}
+
+let loadFile: number | undefined;
+const loadText = Buffer.alloc(128);
+
+/** That of the newest process or thread of the machine; 0 if it is unknown. It is read before every jump. */
+function lastPid(): number {
+  try {
+    loadFile ??= openSync('/proc/loadavg', 'r');
+    const size = readSync(loadFile, loadText, 0, loadText.length, 0);
+    return Number(loadText.toString('latin1', 0, size).split(' ')[4]) || 0;
+  } catch {
+    return 0;
+  }
+}

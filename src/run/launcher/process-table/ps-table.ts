@@ -1,0 +1,120 @@
+/** The process table of systems without /proc. It uses the options and keywords of `ps` that macOS documents. */
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import {
+  type KnownProcesses,
+  type ProcessEntry,
+  type ProcessTable,
+  type Reading,
+  sleepingStateOf,
+} from './process-table.js';
+
+/** The name comes last, because it can contain spaces. */
+const COLUMNS = ['pid', 'ppid', 'pgid', 'etime', 'state', 'ucomm'].flatMap((name) => ['-o', `${name}=`]);
+const ROW = /^ *(\d+) +(\d+) +(\d+) +([\d:-]+) +(\S+) *(.*)$/gm;
+/** After 20 s of sleep, macOS shows I instead of S. An E marks a process that is exiting. */
+const SLEEPING = /^[SI][^E]*$/;
+
+interface Row extends ProcessEntry {
+  readonly group: number;
+  /** The digits of `[[dd-]hh:]mm:ss`, which only serve for comparisons. */
+  readonly age: number;
+  readonly isZombie: boolean;
+}
+
+/** @returns the output of `ps`, which is empty if it has failed. */
+export type Ps = (args: readonly string[]) => Promise<string>;
+
+export class PsTable implements ProcessTable {
+  readonly isSlow = true;
+  readonly #mark: string;
+  readonly #ps: Ps;
+  /** The processes of the command. */
+  readonly #ours = new Set<number>();
+  /** The processes whose environment lacks the mark. */
+  readonly #others = new Set<number>();
+  /** The pids of the last reading. */
+  #listed = '';
+
+  /** @param mark a text that is in the environment of every process of the command. */
+  constructor(mark: string, ps: Ps = runPs) {
+    this.#mark = mark;
+    this.#ps = ps;
+  }
+
+  async read({ accounted, started }: KnownProcesses): Promise<Reading> {
+    const rows = rowsIn(await this.#ps(['-A', '-ww', ...COLUMNS]));
+    if (!rows.has(process.pid)) return 'unavailable';
+    const ours = this.#ours;
+    for (const pid of [...accounted, ...started]) if (rows.has(pid)) ours.add(pid);
+    const count = ours.size;
+    for (const pids of [ours, this.#others]) for (const pid of pids) if (!rows.has(pid)) pids.delete(pid);
+    // A process that has just ended may have left a child that the list does not have yet.
+    const isComplete = ours.size === count && (await this.#adoptOrphans(rows));
+    for (const pid of ours) for (const row of rows.values()) if (row.parent === pid) ours.add(row.pid);
+    const isListed = (pid: number): boolean => ours.has(pid) && !accounted.has(pid);
+    const entries = [...rows.values()].filter(
+      (row) => isListed(row.pid) && (!row.isZombie || isListed(row.parent)),
+    );
+    // ps reads the states after the list. A shell may have started a child in between, so a list counts when it repeats.
+    const listed = entries.map(({ pid }) => pid).join();
+    const isStable = listed === this.#listed;
+    this.#listed = listed;
+    return isComplete && isStable ? entries : 'changing';
+  }
+
+  /** Finds the processes of the command that have outlived their parent. @returns false if the reading has to be repeated. */
+  async #adoptOrphans(rows: ReadonlyMap<number, Row>): Promise<boolean> {
+    const own = rows.get(process.pid) as Row;
+    const reapers = new Set([1, own.parent]);
+    for (const pid of reapers) reapers.add(rows.get(pid)?.parent ?? 1);
+    const unknown: number[] = [];
+    for (const { pid, parent, group, age, isZombie } of rows.values()) {
+      const isNew = age < own.age || (age === own.age && pid > own.pid);
+      if (!isNew || isZombie || !reapers.has(parent) || this.#ours.has(pid) || this.#others.has(pid))
+        continue;
+      if (this.#ours.has(group) || (parent === 1 && group === own.group)) this.#ours.add(pid);
+      else unknown.push(pid);
+    }
+    if (unknown.length === 0) return true;
+    const args = ['-ww', '-o', 'pid=', '-o', 'command=', '-p', [own.pid, ...unknown].join()];
+    // Outside macOS, the option for the environment is `e`.
+    const lines = ((await this.#ps(['-E', ...args])) || (await this.#ps(['e', ...args]))).split('\n');
+    for (const pid of unknown) {
+      const line = lines.find((one) => Number.parseInt(one, 10) === pid) ?? '';
+      if (line.includes(this.#mark)) this.#ours.add(pid);
+      // The environment reads as empty during exec().
+      else if (/ PATH=/.test(line) || (rows.get(pid) as Row).age > 0) this.#others.add(pid);
+    }
+    return unknown.every((pid) => this.#ours.has(pid) || this.#others.has(pid));
+  }
+}
+
+function rowsIn(output: string): Map<number, Row> {
+  const rows = new Map<number, Row>();
+  for (const [, pid, parent, group, elapsed = '', state = '', title = ''] of output.matchAll(ROW)) {
+    // On Linux, Node.js 24 names its first thread.
+    const name = title.trim().replace(/.*MainThread$/, 'node');
+    rows.set(Number(pid), {
+      pid: Number(pid),
+      parent: Number(parent),
+      group: Number(group),
+      age: Number(elapsed.replace(/\D/g, '')),
+      name,
+      state: SLEEPING.test(state) ? sleepingStateOf(name) : 'running',
+      isZombie: state.startsWith('Z'),
+    });
+  }
+  return rows;
+}
+
+/** It does not block, because the launcher also serves the nodes. */
+function runPs(args: readonly string[]): Promise<string> {
+  return new Promise<string>((resolve) => {
+    const options = { timeout: 10_000, maxBuffer: 2 ** 26 };
+    execFile(existsSync('/bin/ps') ? '/bin/ps' : 'ps', args, options, (error, output) =>
+      resolve(error === null ? output : ''),
+    );
+    // In a sandbox that forbids ps, execFile() throws.
+  }).catch(() => '');
+}
