@@ -5,7 +5,7 @@ import type { ApiEvent } from '../kit/report/api-event.js';
 const MEANINGS: Readonly<Record<string, string>> = {
   '+monitor': 'starts to monitor %',
   '-monitor': 'no longer monitors %',
-  '+reset-master': 'forgets what it knew about % and its replicas',
+  '+reset-master': 'forgets everything about % and its replicas',
   '+slave': 'lists % as a replica',
   '+sentinel': 'discovers the Sentinel %',
   '+reboot': 'notices that % has restarted',
@@ -13,7 +13,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
   '-sdown': 'gets replies from % again',
   '+odown': 'has a quorum that % is down: objectively down',
   '-odown': 'no longer has a quorum that % is down',
-  '+tilt': 'has stalled or seen its clock jump, and only observes for 30 s',
+  '+tilt': 'has stalled or seen the clock jump, and will only observe for 30 s',
   '-tilt': 'acts again',
   '+try-failover': 'tries to replace %',
   '+elected-leader': 'leads the failover of %',

@@ -24,7 +24,22 @@ describeWithBrowser('the page', ['scripts/build/pages.js'], () => {
     expect(await page.locator('.timeline li').allInnerTexts()).toEqual([
       expect.stringContaining('is now master of 5461 slots'),
     ]);
+    await page.getByLabel('Search the timeline').fill('role-seen');
+    expect(await page.locator('.timeline li').first().innerText()).toMatch(/4 nodes\s+see \S+ as a master/);
   });
+
+  it.each([1400, 1000, 400])(
+    'keeps Advance in its place during a failover, at a width of %i',
+    async (width) => {
+      const { cluster, page } = await open();
+      await page.setViewportSize({ width, height: 900 });
+      const advance = page.getByRole('button', { name: 'Advance' });
+      const before = await advance.boundingBox();
+      await cluster.nodeForSlot(0).kill();
+      await page.locator('header .badge.bad').waitFor();
+      expect(await advance.boundingBox()).toEqual(before);
+    },
+  );
 
   it.each(['master', 'replica'])(
     'fails a standalone server over from the card of its %s, and shows no slots or epochs',

@@ -55,7 +55,7 @@ describeWithBrowser('a Sentinel group', ['scripts/build/pages.js'], () => {
       .poll(() => page.locator('.timeline li').allInnerTexts(), { timeout: 30_000 })
       .toEqual([
         expect.stringMatching(
-          `2 Sentinels\\s+\\+switch-master gives clients ${group.primary.port} instead of ${old.port}`,
+          `2 Sentinels\\s+\\+switch-master give clients ${group.primary.port} instead of ${old.port}`,
         ),
       ]);
   });

@@ -5,6 +5,7 @@ import type { JSX } from 'preact';
 import { listed } from '../../base/words.js';
 import type { ApiEvent } from '../../kit/report/api-event.js';
 import { type EventRow, foldEvents } from '../fold-events.js';
+import { withPluralVerb } from '../plural.js';
 import { explained, SENTINEL_GROUPS, topicOf } from '../sentinel-events.js';
 import {
   act,
@@ -155,6 +156,7 @@ function explanationOf({ event }: ApiEvent): string | null {
 
 function Row({ first, nodes, times, untilMs }: EventRow): JSX.Element {
   const explanation = explanationOf(first);
+  const worded = (text: string): string => (nodes.size > 1 ? withPluralVerb(text) : text);
   const several = `${nodes.size} ${first.kind === 'sentinel' ? 'Sentinels' : 'nodes'}`;
   return (
     <li class={`kind-${first.kind}`}>
@@ -162,10 +164,10 @@ function Row({ first, nodes, times, untilMs }: EventRow): JSX.Element {
       <b title={listed([...nodes], 20)}>{nodes.size > 1 ? several : shortName(first.node)}</b>
       <span>
         {explanation === null ? (
-          first.text
+          worded(first.text)
         ) : (
           <>
-            <code title={first.text}>{topicOf(first)}</code> {explanation}
+            <code title={first.text}>{topicOf(first)}</code> {worded(explanation)}
           </>
         )}
         {times > nodes.size && <small> {times} times</small>}
