@@ -24,6 +24,7 @@ const AS_TYPED: Partial<Record<Kind, string>> = {
 
 export function usage(): string {
   return `Usage:
+  redis-test-cluster run -- <command>            Run any suite on built-in nodes, and skip its idle time. See run --help.
   redis-test-cluster start [masters] [replicas]  Start a cluster. Ctrl-C stops it.
   redis-test-cluster start --standalone          Start a server without cluster mode.
   redis-test-cluster start --sentinel            Start a primary, replicas and Sentinels.
@@ -31,12 +32,13 @@ export function usage(): string {
   redis-test-cluster <method> [arguments]        Control one that was started with --control: advance 15s,
                                                  kill 7001, failover 7000, command 7000 GET key, stop, ...
   redis-test-cluster methods                     List the methods. <method> --help describes one.
-  redis-test-cluster run -- <command>            Run any suite on built-in nodes, and skip its idle time. See run --help.
   redis-test-cluster explore --exec <command>    Run a test under every fault. See explore --help.
   redis-test-cluster server [redis.conf | -] [--directive value ...]
                                                  Run one node with the arguments of redis-server.
                                                  REDIS_TEST_CLUSTER_VERSION selects the release.
   redis-test-cluster --version                   Print the version of this program.
+
+The manual begins at node_modules/redis-test-cluster/README.md. Its pages are in docs/ beside that file.
 
 Options of start:
 ${table(startFlags(), false)}

@@ -494,6 +494,14 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     expect(dead).toEqual([]);
   });
 
+  it("lists every page of the manual in docs/README.md, which is also the site's sidebar", () => {
+    const listed = linksIn(readFileSync(join(root, 'docs/README.md'), 'utf8')).map(
+      ({ path }) => `docs/${path}`,
+    );
+    const pages = packed.filter((path) => /^docs\/[^/]+\.md$/.test(path));
+    expect(pages.filter((page) => !listed.includes(page))).toEqual(['docs/README.md']);
+  });
+
   it('has a manual whose examples type check', () => {
     linkPackages(USED_BY_EXAMPLES, project, root);
     const examples = examplesIn(root, 'ts').map(({ code }) => code);
@@ -555,7 +563,9 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
 
   it('has a command line with --help', () => {
     const cli = join(project, 'node_modules/.bin/redis-test-cluster');
-    expect(execFileSync(cli, ['--help'], { encoding: 'utf8' })).toContain('redis-test-cluster start');
+    const help = execFileSync(cli, ['--help'], { encoding: 'utf8' });
+    expect(help).toMatch(/^Usage:\n +redis-test-cluster run .*\n +redis-test-cluster start /);
+    expect(existsSync(join(project, /manual begins at (\S+\.md)/.exec(help)![1]!))).toBe(true);
   });
 
   it('has a command that runs a cluster with directives of redis.conf until it is interrupted', async () => {
