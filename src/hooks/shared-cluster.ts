@@ -38,6 +38,9 @@ const sharedOptions = (): Record<keyof UseSharedClusterOptions, Schema> => ({
 /**
  * The global setup of a test run.
  *
+ * In vitest, projects that pass the same arguments share one cluster. Other runners have one for the whole run. If
+ * REDIS_TEST_CLUSTER_ADDRESS is already set, the cluster there is used.
+ *
  * @param masters number of masters, default 3; or one object with all options of startCluster.
  * @example
  * export const { setup, teardown } = sharedCluster(3, 1); // vitest: globalSetup
@@ -85,6 +88,9 @@ export interface UseSharedClusterOptions {
    * `'exclusive'` (default): the file waits for an exclusive lease on the cluster and holds it until its last test
    * ends.
    * `'shared'`: it runs alongside other such files, and must not change the time, the nodes or their keys.
+   *
+   * A file that does not reset between tests finds the previous file's data, unless that file did reset or left the cluster
+   * unhealthy.
    */
   readonly turn?: 'exclusive' | 'shared';
   /**

@@ -136,7 +136,11 @@ export type CommandHandlerOf<Node> = (call: CommandCallOf<Node>) => HandlerReply
 
 /** Options of `node.refuseConnections()`. */
 export interface RefuseOptions extends HitOptions {
-  /** What a new connection gets: ECONNREFUSED (`'refuse'`, default), a `'reset'`, or no reply (`'stall'`). */
+  /**
+   * What a new connection gets: ECONNREFUSED (`'refuse'`, default), a `'reset'`, or no reply (`'stall'`).
+   *
+   * To refuse only some with `times`, `after` or `probability`, use `'reset'`.
+   */
   readonly how?: 'refuse' | 'reset' | 'stall';
 }
 

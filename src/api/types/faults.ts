@@ -50,7 +50,12 @@ export interface MessageFilterOf<Node> {
    * cluster.delayMessages('200ms', { between: [a, b] });
    */
   readonly between?: readonly Node[];
-  /** `'bus'` (default), `'replication'`, or both. The type `'STREAM'` implies `'replication'`. */
+  /**
+   * `'bus'` (default), `'replication'`, or both. The type `'STREAM'` implies `'replication'`.
+   *
+   * Without cluster mode the default is `'replication'`, which includes the links of Sentinels unless you pass `between:
+   * group.nodes`.
+   */
   readonly scope?: 'bus' | 'replication' | readonly ('bus' | 'replication')[];
   /**
    * One or more message types.

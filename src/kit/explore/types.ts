@@ -50,7 +50,12 @@ export interface ExploreSettings {
   readonly runTimeout?: Duration;
   /** Chooses the sample when not all schedules fit, and seeds the cluster. Default 1. */
   readonly seed?: number;
-  /** The `replay` string of a finding. The scenario runs once, with just that schedule. */
+  /**
+   * The `replay` string of a finding. The scenario runs once, with just that schedule.
+   *
+   * If two clients send the same command at once, it can take up to 12 runs to hit the right one. A replay makes no
+   * experiments, so its cause is only a guess.
+   */
   readonly replay?: string | undefined;
   /** How many runs overlap, each on its own cluster, up to 64. Raise it only if runs share no state. Default 1. */
   readonly concurrency?: number;
@@ -232,7 +237,12 @@ export interface FindingPattern {
   readonly failure?: string;
 }
 
-/** A known finding: a whole cause, or a pattern. */
+/**
+ * A known finding: a whole cause, or a pattern.
+ *
+ * In a pattern, `key` has to match one key of the command, and `keys` have to cover all of them. Of a run with several
+ * faults, only the last is compared with `faults`.
+ */
 export type AcceptedFinding = FindingCause | FindingPattern;
 
 /**

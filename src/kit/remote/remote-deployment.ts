@@ -175,7 +175,11 @@ export abstract class RemoteDeployment extends ShownCluster implements AsyncDisp
     return this.call('writeReport', { failure });
   }
 
-  /** Closes this connection, which removes its faults, aborts its migrations and releases its lease. */
+  /**
+   * Closes this connection, which removes its faults, aborts its migrations and releases its lease.
+   *
+   * Killed and paused nodes, skewed clocks and a paused clock stay as they are.
+   */
   close(): Promise<void> {
     return this.parts.nodes.close();
   }

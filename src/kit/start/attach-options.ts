@@ -31,7 +31,11 @@ export interface AttachOptions {
   readonly username?: string;
   /** The password of `username`, or of the default user. */
   readonly password?: string;
-  /** Connect with TLS: true, or options for `tls.connect()` such as `{ ca, cert, key, servername }`. */
+  /**
+   * Connect with TLS: true, or options for `tls.connect()` such as `{ ca, cert, key, servername }`.
+   *
+   * Without `servername`, a certificate must match the node's address, its announced hostname or the host that you attach to.
+   */
   readonly tls?: boolean | ConnectionOptions;
   /**
    * Maps the `host:port` that a node announces to an address that this process can reach, like ioredis's `natMap`.

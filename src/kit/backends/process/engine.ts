@@ -10,7 +10,13 @@ import { nearestVersion } from '../../../server/releases/read-version.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import { WANTS_REAL_SERVER } from './real-server.js';
 
-/** A real server: a name on the PATH, a path, a command with its first arguments, or an image for a container (`docker:IMAGE` too). */
+/**
+ * A real server: a name on the PATH, a path, a command with its first arguments, or an image for a container (`docker:IMAGE` too).
+ *
+ * The package appends `--version` or a configuration file to the command, so directives belong in `config`. The command may
+ * be a wrapper script. If the wrapper passes `--aclfile`, list that flag in `command` too: the handle then logs in as the
+ * default user instead of its own hidden one, `redis-test-cluster`.
+ */
 export type EngineOption =
   | string
   | {

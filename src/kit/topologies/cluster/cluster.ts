@@ -106,6 +106,9 @@ export class Cluster extends Deployment {
 
   /**
    * Fails a shard over and waits until all nodes know. It waits at most the node timeout for partitioned nodes.
+   *
+   * It refuses a paused master and, on Redis, one without slots. A stopped master needs `force` or `takeover`. If the master
+   * is cut off, `graceful` waits for the automatic failover instead, which can lose writes.
    * @param target the shard's master, or the replica to promote.
    * @returns the promoted and the demoted node, the elapsed virtual time, and the partition of `oldMaster:
    *   'partitioned'`.
@@ -191,6 +194,8 @@ export class Cluster extends Deployment {
    * Replaces every node in turn, replicas first, as a managed service does in an upgrade. Each new node joins as a
    * replica, takes over if it replaces a master, and the old node leaves. Afterwards none of the original addresses
    * is in use.
+   *
+   * The cluster must be healthy. Stopped nodes are skipped.
    * @param options `onStep`: awaited after each replacement.
    * @returns the replacements.
    * @example
@@ -239,6 +244,8 @@ export class Cluster extends Deployment {
    * Restarts a node on other ports with its nodes.conf and its data, like a rescheduled container. It waits until
    * the other nodes know, and until the cluster is ok again if it was before. A node that is already stopped has only
    * the data that it had saved.
+   *
+   * If CONFIG SET has turned `appendonly` off, send CONFIG REWRITE first, or the node loads its outdated AOF.
    * @throws RedisTestClusterError INVALID_ARGUMENT, PORT_IN_USE, START_FAILED; TIMEOUT during a partition.
    * @example
    * await cluster.changeAddress(cluster.masters[0]);

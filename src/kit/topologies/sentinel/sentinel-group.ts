@@ -67,6 +67,9 @@ export class SentinelGroup extends PrimaryDeployment {
   /**
    * Makes the Sentinels promote a replica, and fast-forwards until they name it. An old primary that is still running **accepts
    * writes for about ten more seconds**, as on real servers: `waitFor('ok')` ends that, and lostWrites() then lists them.
+   *
+   * It waits up to 30 s for the other replicas, because node-redis rejects a primary that is still failing over. A plain
+   * forced failover waits at most 6 s, so that the test can still write to the old primary.
    * @returns the promoted and the demoted node, the elapsed virtual time, and the partition of `oldMaster: 'partitioned'`.
    * @throws RedisTestClusterError INVALID_ARGUMENT without a running replica or enough Sentinels; COMMAND_FAILED when the Sentinel
    *   refuses; TIMEOUT; STOPPED.
@@ -79,6 +82,8 @@ export class SentinelGroup extends PrimaryDeployment {
 
   /**
    * Starts a replica of the current primary, and fast-forwards until it is in sync and the Sentinels have discovered it.
+   *
+   * While the primary is cut off, it first waits for the failover, because Sentinels discover members through the primary.
    * @throws RedisTestClusterError INVALID_ARGUMENT while the primary is not running; PORT_IN_USE, START_FAILED; TIMEOUT.
    * @example
    * const replica = await group.addNode();
@@ -100,6 +105,9 @@ export class SentinelGroup extends PrimaryDeployment {
   /**
    * Stops a replica or a Sentinel for good, and sends SENTINEL RESET to each running Sentinel in turn, so that it is forgotten.
    * As on real servers, they also forget the other members that are stopped. The quorum stays the same.
+   *
+   * It first waits for a failover in progress. While the primary is cut off it sends no reset, which would make the Sentinels
+   * forget the replicas that they could promote.
    * @throws RedisTestClusterError INVALID_ARGUMENT for the primary and the last Sentinel, and while the primary is not running.
    */
   removeNode(node: TestNode): Promise<void> {

@@ -60,6 +60,9 @@ export class Server extends PrimaryDeployment {
   /**
    * Promotes a replica and makes the other nodes replicate it. As on managed services, new connections to `url` reach the new
    * primary, while open ones stay with the old primary and get READONLY for writes. There is no automatic failover.
+   *
+   * A graceful failover gives the replica 30 s to catch up. Afterwards the call waits up to 15 s for the other nodes, unless a
+   * fault keeps them behind.
    * @returns the promoted and the demoted node, the elapsed virtual time, and the partition of `oldMaster: 'partitioned'`.
    * @throws RedisTestClusterError INVALID_ARGUMENT without a running replica; TIMEOUT when it does not catch up; STOPPED.
    * @example
