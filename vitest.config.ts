@@ -47,7 +47,12 @@ const COMBINATIONS = [
 
 /** A file belongs to the first kind that matches it. */
 const KINDS: readonly Kind[] = [
-  { name: 'matrix', tier: 'matrix', include: [within('matrix')], sequence: { groupOrder: 2 } },
+  {
+    name: 'matrix',
+    tier: 'matrix',
+    include: [within('matrix'), within('third-party')],
+    sequence: { groupOrder: 2 },
+  },
   { name: 'package', tier: 'package', include: [named('package'), within('package')] },
   {
     name: 'mutants',

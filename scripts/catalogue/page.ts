@@ -25,6 +25,7 @@ const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
     'In a test runner',
     "These methods of a runner's own classes are replaced when a hook of this package, such as `useCluster()`, is first used, and stay replaced until the process ends.",
   ],
+  exploration: ['During an exploration', 'This function is replaced while `explore()` runs.'],
   cancellation: [
     'After a cancelled call',
     'This function is replaced when the package first [cancels a pending call](runners.md#when-a-test-ends), such as a `waitFor()` whose test has ended. It stays replaced until the process ends.',

@@ -2,6 +2,7 @@
 import { RedisTestClusterError } from '../base/error.js';
 import { type CallSites, captureCallSites } from '../runtime/call-sites.js';
 import type { RunnerFrames } from '../runtime/clocks/timeout-holders.js';
+import { filesWith } from '../runtime/libraries.js';
 import type { MochaHooks, Runner, RunnerAdapter, RunnerTimer } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
 import { jestAdapter } from './jest.js';
@@ -14,7 +15,8 @@ const ADAPTERS: readonly RunnerAdapter[] = [vitest, jestAdapter, mocha, nodeTest
 
 /** What lies between the caller of setTimeout() and our hook. vitest 5 keeps its spies among the files of its runner. */
 const PLUMBING =
-  /^node:(internal\/(async_hooks|timers|per_context)|timers)|[\\/]node_modules[\\/]((jsdom|happy-dom)[\\/]|vitest[\\/]dist[\\/]chunks[\\/]spy\.)/;
+  /^node:(internal\/(async_hooks|timers|per_context)|timers)|[\\/]node_modules[\\/]vitest[\\/]dist[\\/]chunks[\\/]spy\./;
+const BROWSERS = filesWith('browser');
 /** The function that starts a timeout is at most this far from the call. */
 const NEAR_FRAMES = 3;
 /** Enough to get from a hook through the functions of this package to the runner. */
@@ -49,7 +51,9 @@ export function testOf(self: unknown, context: unknown): RunningTest | undefined
 
 /** @param sites the callers of our async hook. @returns null for a timer of the test or the application. */
 export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
-  const first = sites.findIndex((site) => fileOf(site) !== '' && !PLUMBING.test(fileOf(site)));
+  const first = sites.findIndex(
+    (site) => fileOf(site) !== '' && !PLUMBING.test(fileOf(site)) && !BROWSERS.test(fileOf(site)),
+  );
   const file = fileOf(sites[first]);
   const adapter = ADAPTERS.find(({ files }) => files?.test(file));
   if (adapter === undefined) return null;
@@ -69,7 +73,7 @@ export const RUNNER_FRAMES: RunnerFrames = {
   startsTimeout: (sites) => runnerTimerOf(sites) === 'timeout',
   checksDuration: (sites) =>
     sites
-      .filter((site) => !PLUMBING.test(fileOf(site)))
+      .filter((site) => !PLUMBING.test(fileOf(site)) && !BROWSERS.test(fileOf(site)))
       .slice(0, NEAR_FRAMES)
       .some((site) =>
         ADAPTERS.some(

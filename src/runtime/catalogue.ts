@@ -9,10 +9,18 @@ import { threadGlobals } from './thread.js';
  * - `run`: for the whole life of each Node.js process and thread under `redis-test-cluster run`, which also has the guard.
  * - `connections`: from a deployment's first virtual time until it stops.
  * - `virtual time`: while code runs in virtual time.
+ * - `exploration`: while explore() runs.
  * - `cancellation`: from the first cancelled call until the process ends.
  * - `runner`: from the first hook of this package in a test runner until the process ends.
  */
-export type Period = 'guard' | 'run' | 'connections' | 'virtual time' | 'cancellation' | 'runner';
+export type Period =
+  | 'guard'
+  | 'run'
+  | 'connections'
+  | 'virtual time'
+  | 'exploration'
+  | 'cancellation'
+  | 'runner';
 
 export interface Group {
   readonly purpose: string;
@@ -423,6 +431,12 @@ export const CATALOGUE = [
     purpose:
       'The error of a cancelled call is not reported as an unhandled rejection or an uncaught exception.',
     periods: ['cancellation'],
+    targets: ['process.emit'],
+  },
+  {
+    purpose:
+      'An unhandled rejection or an uncaught exception of a scenario fails its run, and does not reach the test runner.',
+    periods: ['exploration'],
     targets: ['process.emit'],
   },
   {

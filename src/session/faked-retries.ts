@@ -1,9 +1,8 @@
 /** A client that loses its connection under fake timers sets a fake timer to reconnect, which is lost when they are turned off. */
 import type { Kit } from '../kit/testkit/kit.js';
+import { LIBRARIES } from '../runtime/libraries.js';
 import { type FakeClock, timersOf } from '../server/io/fake-timers.js';
 
-/** The callback with which ioredis and iovalkey reconnect. A fake timer keeps nothing else that tells who has set it. */
-const RETRY = /\.reconnectTimeout = null;[\s\S]*\.connect\(\)\.catch\(/;
 /** A client of a cluster or of Sentinels opens several connections in a row, each after a process.nextTick() that may be faked too. */
 const PASSES = 8;
 
@@ -15,7 +14,7 @@ export async function fireFakedRetries({ time }: Kit): Promise<void> {
     // A client may have yet to hear that its connection is closed.
     await time.settle();
     for (const { id, func } of timersOf(clock)) {
-      if (!RETRY.test(String(func))) continue;
+      if (!LIBRARIES.ioredis.retry.test(String(func))) continue;
       clock.clearTimeout?.(id);
       func();
     }

@@ -15,7 +15,8 @@ import { Places } from '../../src/kit/explore/suite/places.js';
 import { reportOf } from '../../src/kit/explore/suite/report.js';
 import { type SuitePlan, SuiteSearch } from '../../src/kit/explore/suite/search.js';
 import { isTestFile, Senders } from '../../src/kit/explore/suite/senders.js';
-import { isCalledByRedisClient, isClientFile } from '../../src/kit/guard/clients.js';
+import { isCalledByRedisClient } from '../../src/kit/guard/clients.js';
+import { isClientFile } from '../../src/runtime/client-files.js';
 import { SLOW } from '../support/slow.js';
 
 type Suite = (redis: Redis, url: string) => Promise<unknown>;

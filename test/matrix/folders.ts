@@ -7,10 +7,13 @@ import { run } from './run.js';
 
 const root = join(import.meta.dirname, '../..');
 const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'redis-test-cluster/matrix');
+/** The longest name that file systems accept. */
+const MAX_NAME = 255;
 
 /** The folder of these packages, installed when it is not there yet. */
 export async function folderWith(packages: readonly string[]): Promise<string> {
-  const folder = join(cache, packages.join('+').replace(/[^\w.@+-]/g, '-') || 'nothing');
+  const name = packages.join('+').replace(/[^\w.@+-]/g, '-') || 'nothing';
+  const folder = join(cache, name.length > MAX_NAME ? createHash('sha256').update(name).digest('hex') : name);
   if (existsSync(join(folder, 'node_modules'))) return folder;
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: 'project', private: true }));

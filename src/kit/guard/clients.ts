@@ -1,45 +1,17 @@
 /** Recognises a client by its code, or by the first bytes that it sends. */
-import { readFileSync } from 'node:fs';
 import { captureCallSites } from '../../runtime/call-sites.js';
-import { withRealFiles } from '../../runtime/real-files.js';
+import { isClientFile } from '../../runtime/client-files.js';
 
-const CLIENT =
-  /[\\/]node_modules[\\/](ioredis|iovalkey|redis|@(node-)?redis[\\/]client|@valkey[\\/]client)[\\/]/;
-/** Rarer clients, and releases that are installed under an alias such as `redis-v3`. */
-const OTHER_CLIENT = /[\\/]node_modules[\\/](thunk-redis|tedis|redis-client|(io)?redis-?v?\d+)[\\/]/;
 const HTTP_CLIENT = /^node:(_http_|https?$|internal\/(http|deps\/undici))|[\\/]node_modules[\\/]undici[\\/]/;
 /** The frames between a client and this function: those of this package, of its built files, and of Node.js's sockets. */
 const PLUMBING = /^$|^node:net$|[\\/](src[\\/](kit|runtime|thread)|\.build)[\\/]/;
 /** Enough to get from the router through tls.connect() and the wrappers of other tools. */
 const FRAMES = 24;
-const PACKAGE_FOLDER = /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+[\\/]/;
-const namesByFolder = new Map<string, string>();
-
-/** A client that is installed under an alias is recognised by the name in its package.json. */
-export function isClientFile(file: string): boolean {
-  if (CLIENT.test(file)) return true;
-  const folder = PACKAGE_FOLDER.exec(file)?.[0];
-  if (folder === undefined) return false;
-  if (!namesByFolder.has(folder)) namesByFolder.set(folder, packageNameIn(folder));
-  return CLIENT.test(`/node_modules/${namesByFolder.get(folder)}/`);
-}
-
-function packageNameIn(folder: string): string {
-  try {
-    return String(
-      (JSON.parse(withRealFiles(() => readFileSync(`${folder}package.json`, 'utf8'))) as { name?: unknown })
-        .name,
-    );
-  } catch {
-    // Folders such as node_modules/.vite are not packages.
-    return '';
-  }
-}
 
 export function isCalledByRedisClient(): boolean {
   return captureCallSites(isCalledByRedisClient, FRAMES)
     .map((site) => site.getFileName() ?? '')
-    .some((file) => OTHER_CLIENT.test(file) || isClientFile(file));
+    .some(isClientFile);
 }
 
 /** Only the direct caller counts, or a request's own createConnection(), since the handler of a request may connect to Redis. */

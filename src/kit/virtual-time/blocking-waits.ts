@@ -1,5 +1,6 @@
 /** Lets the clock of a whole file count the time for which a synchronous call has blocked the thread. */
 import { captureCallSites } from '../../runtime/call-sites.js';
+import { filesWith, LIBRARIES } from '../../runtime/libraries.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Handler } from '../../runtime/registry.js';
@@ -11,8 +12,7 @@ import { current } from './context.js';
  * add up to a step, it may be polling with them, and further calls count in full.
  */
 const STEP_MS = 1000;
-/** They wait only while their cache is cold, so their time would make two runs differ. */
-const COMPILERS = /[\\/]node_modules[\\/](esbuild|esbuild-wasm|esbuild-register|tsx|synckit)[\\/]/;
+const COMPILERS = filesWith('compiler');
 /** From our handler through node:child_process to the caller. */
 const FRAMES = 10;
 
@@ -41,7 +41,7 @@ export function patchBlockingWaits(patches: Patches): void {
   patches.intercept('spawn_sync.spawn', counting);
   patches.intercept('process.dlopen', (real, self, args) => {
     // Node.js cannot run setImmediate() callbacks within one another, and the clock runs the application in such callbacks.
-    if (String(args[1]).endsWith('deasync.node'))
+    if (String(args[1]).endsWith(LIBRARIES.deasync.addon))
       warn(
         'deasync runs the event loop inside a call, which can hang or crash in virtual time. Use redis-test-cluster run. virtualTime: false helps only if deasync waits for no Redis command.',
       );

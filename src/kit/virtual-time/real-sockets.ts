@@ -4,6 +4,7 @@ import type { OutsidePeers } from '../../api/types/time.js';
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { hasHttpRequest } from '../../runtime/internals/http.js';
 import { wireStateOf } from '../../runtime/internals/sockets.js';
+import { LIBRARIES } from '../../runtime/libraries.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
 import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
 import type { Patches } from '../../runtime/patches.js';
@@ -51,8 +52,6 @@ export interface SocketWork {
 }
 
 const UNREAD: Work<SlowKind> = { ...IN_FLIGHT, isSelfContained: true };
-/** It reports each loaded module to the tsx command. It connects before this package is loaded, so only its writes can be seen. */
-const TSX_CLIENT = /[\\/]node_modules[\\/]tsx[\\/]dist[\\/]client-/;
 /** From onWrite() through our patches and node:stream to the writer. */
 const FRAMES = 16;
 const CONNECTING: Work = { kind: 'work', what: 'a connection attempt', isSelfContained: false };
@@ -126,9 +125,10 @@ export class RealSockets {
     const state = wireStateOf(socket);
     if (state === null) return;
     const tracked = this.add(socket, false);
+    // tsx connects before this package is loaded, so only its writes can be seen.
     if (!state.hasRef && state.bytesRead === 0)
       tracked.isOneWay ||= captureCallSites(this.onWrite, FRAMES).some((site) =>
-        TSX_CLIENT.test(site.getFileName() ?? ''),
+        LIBRARIES.tsx.reporter.test(site.getFileName() ?? ''),
       );
     tracked.readAtLastWrite = state.bytesRead;
     if (tracked.isAccepted) this.hasResponded = true;

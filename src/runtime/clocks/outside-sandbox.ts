@@ -3,12 +3,13 @@
  * another class. These libraries get the file's clock there. All other code outside is the runner's, and keeps real time.
  */
 import { captureCallSites } from '../call-sites.js';
+import { filesWith } from '../libraries.js';
 import { type Patches, type Source, substituting } from '../patches.js';
 import { threadGlobals } from '../thread.js';
 import type { Clock } from './clock.js';
 import { virtualDateOf } from './date.js';
 
-const SERVES_TEST = /[\\/]node_modules[\\/](@jest[\\/]fake-timers|jsdom|happy-dom|tough-cookie)[\\/]/;
+const SERVES_TEST = filesWith('outside-sandbox');
 const TIMES_TESTS = /[\\/]node_modules[\\/](@vitest[\\/]runner|vitest[\\/]dist)[\\/]/;
 /** The frames of our wrappers, and their caller. */
 const FRAMES = 6;

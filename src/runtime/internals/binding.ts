@@ -1,4 +1,5 @@
 /** The native bindings of Node.js, which only the deprecated process.binding() shows (lib/internal/bootstrap/realm.js, 20 to 26). */
+import { LIBRARIES } from '../libraries.js';
 
 /** @returns undefined where the permission model denies it. */
 export function binding(name: string): object | undefined {
@@ -15,17 +16,17 @@ export function binding(name: string): object | undefined {
   }
 }
 
-/** mock-fs 5 diverts the calls of this object while it has the property. */
-let files: { _mockedBinding?: unknown } | undefined;
+const MOCK = LIBRARIES['mock-fs'].bindingProperty;
+let files: { [MOCK]?: unknown } | undefined;
 
 export function withoutMockFs<Result>(run: () => Result): Result {
   files ??= binding('fs') ?? {};
-  const mock = files._mockedBinding;
+  const mock = files[MOCK];
   if (mock === undefined) return run();
-  files._mockedBinding = undefined;
+  files[MOCK] = undefined;
   try {
     return run();
   } finally {
-    files._mockedBinding = mock;
+    files[MOCK] = mock;
   }
 }

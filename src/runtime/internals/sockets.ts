@@ -2,6 +2,7 @@
 import { createHook } from 'node:async_hooks';
 import net, { type Socket } from 'node:net';
 import { constants } from 'node:os';
+import { LIBRARIES } from '../libraries.js';
 import { divertEvents } from '../net/divert-events.js';
 import { originalOf, perThread } from '../thread.js';
 import { symbolOf } from './symbols.js';
@@ -75,7 +76,7 @@ export function isMocked(socket: Socket): boolean {
 
 /** nock 15 and MSW 3 mark a socket before they pass its connect() on, when it has no handle yet. */
 export function isIntercepted(socket: Socket): boolean {
-  return symbolOf(socket, 'kPatched') !== undefined;
+  return symbolOf(socket, LIBRARIES.nock.socketSymbol) !== undefined;
 }
 
 export interface Endpoint {

@@ -3,11 +3,13 @@ import type { AddressBook } from '../../kit/addresses/address-book.js';
 import { addressesIn } from '../../kit/addresses/environment.js';
 import { addressesOfUrls, REDIS_PORT } from '../../kit/addresses/urls.js';
 import { type Address, canonicalHost } from '../../kit/routing/hosts.js';
+import { packagesWith } from '../../runtime/libraries.js';
 import { codeOf, codesFrom } from './project-files.js';
 
 /** Many setup files only set variables or mocks. */
-const CLIENT_IMPORT =
-  /(\bfrom|\b(require|import)\s*\(?)\s*["'`](ioredis|iovalkey|redis|@redis\/client|bull(mq)?)["'`]/;
+const CLIENT_IMPORT = new RegExp(
+  `(\\bfrom|\\b(require|import)\\s*\\(?)\\s*["'\`](${packagesWith('client').join('|')}|bull(mq)?)["'\`]`,
+);
 /** Not in a shell's comment, or among the scripts of a package.json. */
 const CLI_CALL = /\b(redis|valkey)-(cli|benchmark)\b(?<!^\s*(#|"[^"\n]+":).*)/m;
 const CLIENT_CREATION =

@@ -1,11 +1,10 @@
 /** Only the words of a Redis client or of a socket are evidence. An application can say "timed out" about anything. */
+
+import { isPartOfClient } from '../../../runtime/client-files.js';
 import { isAssertion } from '../failure-id.js';
 import { messageOf } from '../report/error-text.js';
 import { callersIn } from '../stack-frames.js';
 
-/** With the suffixes of a second release that is installed under another name. */
-const CLIENT =
-  /^(?:@(?:node-redis|redis|valkey)[\\/].*|(?:ioredis|iovalkey|redis(?:-parser|-errors)?)(?:-?v?[\d.]+)?)$/;
 const MAX_CAUSES = 4;
 
 /** The name and message of the error, or of one of its causes, if a client created it. Otherwise it is empty. */
@@ -25,5 +24,5 @@ function isFromClient(error: unknown): boolean {
   // node-redis drops the stack of an error reply.
   if (name !== undefined && stack === undefined)
     return /(?:Simple|Blob)Error|ErrorReply/.test(Object(error).constructor?.name);
-  return CLIENT.test(callersIn(stack)[0]?.library ?? '');
+  return isPartOfClient(callersIn(stack)[0]?.file ?? '');
 }

@@ -3,11 +3,11 @@
  * reach their usual listeners.
  */
 import { AsyncLocalStorage, createHook } from 'node:async_hooks';
-import { runInThisContext } from 'node:vm';
 import { clearRealTimer, isOwnTimer } from '../../../runtime/natives.js';
+import { Patches } from '../../../runtime/patches.js';
+import type { Handler } from '../../../runtime/registry.js';
+import { threadGlobals } from '../../../runtime/thread.js';
 import type { RunFailure } from '../trace.js';
-
-type Emit = (event: string, ...args: unknown[]) => boolean;
 
 const owners = new AsyncLocalStorage<CodeOwner>();
 /** Those whose timers are dropped when no exploration is left. */
@@ -84,21 +84,20 @@ export async function watchingOwners<T>(work: () => Promise<T>): Promise<T> {
 
 /** A listener would not do: those of the test runner would still fail the whole file. */
 function install(): () => void {
-  // Jest gives tests a copy of `process`.
-  const target = runInThisContext('process') as { emit: Emit };
-  const original = target.emit;
+  const patches = new Patches();
   const taken = new WeakSet<object>();
-  const emit: Emit = (event, ...args) => {
-    const [error, promise] = args;
+  const emit: Handler = (real, self, args) => {
+    const [event, error, promise] = args;
     if (event === 'rejectionHandled' && taken.has(error as object)) return true;
     const onStray = owners.getStore()?.onStray;
     if (onStray === undefined || (event !== 'unhandledRejection' && event !== 'uncaughtException'))
-      return original.call(target, event, ...args);
+      return real.apply(self, args);
     if (event === 'unhandledRejection') taken.add(Object(promise));
     onStray({ source: event, error });
     return true;
   };
-  target.emit = emit;
+  // Jest gives tests a copy of `process`.
+  patches.intercept('process.emit', emit, threadGlobals.process);
   const callbacks = {
     trackPromises: false,
     init(_id: number, type: string, _trigger: number, resource: object): void {
@@ -110,7 +109,7 @@ function install(): () => void {
     for (const owner of abandoned) owner.stop();
     abandoned.clear();
     hook.disable();
-    if (target.emit === emit) target.emit = original;
+    patches.undo();
     // It slows down every promise of the process.
     owners.disable();
   };

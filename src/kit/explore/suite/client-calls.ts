@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { promiseHooks } from 'node:v8';
 import { type CallSites, captureCallSites } from '../../../runtime/call-sites.js';
-import { isClientFile } from '../../guard/clients.js';
+import { isClientFile } from '../../../runtime/client-files.js';
 import { libraryOf } from '../stack-frames.js';
 
 export const STACK_FRAMES = 50;

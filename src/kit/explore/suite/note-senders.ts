@@ -6,6 +6,7 @@ import { openSync, writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { threadId } from 'node:worker_threads';
 import { type CallSites, captureCallSites, stackOf } from '../../../runtime/call-sites.js';
+import { NEAR_CLIENT } from '../../../runtime/client-files.js';
 import { splitData, tapSocket } from '../../../runtime/net/socket-tap.js';
 import { ReplyDecoder } from '../../../server/resp/reply-decoder.js';
 import { beginsCommand } from '../../guard/clients.js';
@@ -17,8 +18,6 @@ const [write, { stringify }, { nextTick }, enqueue] = [writeSync, JSON, process,
 /** Bounds the file of a process that sends commands in an endless loop. */
 const MAX_NOTES = 750_000;
 const MOST_CALLERS = 100;
-/** A client under an alias matches by its dependencies, such as redis-errors. */
-const NEAR_CLIENT = /[\\/]node_modules[\\/](?!redis-test-cluster)[^\\/]*(?:redis|valkey)/;
 
 /** A line of the file. `port` is the client's end of a connection, `at` and `read` count its bytes, and `stack` is an id. */
 export type SenderNote =

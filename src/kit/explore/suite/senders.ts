@@ -2,13 +2,14 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { dirname, relative, sep } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
-import { isClientFile } from '../../guard/clients.js';
+import { isClientFile, isPartOfClient } from '../../../runtime/client-files.js';
+import { packagesWith } from '../../../runtime/libraries.js';
 import { PRELOAD } from '../../processes/preload.js';
 import { type Frame, framesOf, placeOf } from '../stack-frames.js';
 import type { SenderNote } from './note-senders.js';
 
 const READ_BYTES = 65_536;
-const PART_OF_CLIENT = /^(?:bluebird|redis-parser|standard-as-callback|@(?:io|node-)?redis[\\/].*)$/;
+const PROMISES = packagesWith('promises');
 /** A library that wraps emit() is on the stack of what a client sends once it has connected, but has not called the client. */
 const EMIT_OF_LIBRARY = /(\(node:events:.*)\n.*\bemit\]? \(.*node_modules.*/g;
 const TEST_FOLDER = /(?:^|\/)(?:tests?|specs?|e2e|__(?:tests?|mocks|fixtures)__|test-(?:utils|helpers))\//;
@@ -195,7 +196,7 @@ function senderIn(stack: string): Sender | null {
   const ownFolder = PRELOAD === null ? '\0' : dirname(PRELOAD) + sep;
   const frames = framesOf(stack.replace(EMIT_OF_LIBRARY, '$1')).filter(
     ({ file, library }) =>
-      !file.startsWith(ownFolder) && !isClientFile(file) && !PART_OF_CLIENT.test(library ?? ''),
+      !file.startsWith(ownFolder) && !isPartOfClient(file) && !PROMISES.includes(library ?? ''),
   );
   const own = frames.filter(({ library }) => library === null);
   const frame = own[0] ?? frames[0];

@@ -1,0 +1,85 @@
+/**
+ * The libraries that get special treatment, and the private names by which they are recognised. test/third-party/ runs each of them,
+ * and does not compile while one has no test. The names of the test runners are in their adapters.
+ */
+
+type Role =
+  /** A Redis client that connects with the sockets of Node.js. */
+  | 'client'
+  /** It creates the errors of a client. */
+  | 'parser'
+  /** It stands between a client and its caller on a stack. */
+  | 'promises'
+  /** It blocks only while its cache is cold, so counting that time would make two runs differ. */
+  | 'compiler'
+  /** A simulated browser, whose setTimeout() calls that of Node.js. */
+  | 'browser'
+  /** A runner loads it outside the sandbox of a test file, but it reads the clock for the test. */
+  | 'outside-sandbox';
+
+interface Library {
+  readonly roles?: readonly Role[];
+  readonly [privateName: string]: string | RegExp | readonly Role[] | undefined;
+}
+
+/** Both mark a socket with this symbol before they pass its connect() on, and then replace `connect` on its handle. */
+const HTTP_MOCK = { socketSymbol: 'kPatched' } as const;
+const IOREDIS = {
+  roles: ['client'],
+  /** The text of the callback that reconnects. A fake timer keeps nothing else that tells who has set it. */
+  retry: /\.reconnectTimeout = null;[\s\S]*\.connect\(\)\.catch\(/,
+} as const;
+
+export const LIBRARIES = {
+  ioredis: IOREDIS,
+  iovalkey: IOREDIS,
+  redis: { roles: ['client'] },
+  '@redis/client': { roles: ['client'] },
+  '@node-redis/client': { roles: ['client'] },
+  '@valkey/client': { roles: ['client'] },
+  'redis-client': { roles: ['client'] },
+  tedis: { roles: ['client'] },
+  'thunk-redis': { roles: ['client'] },
+  'redis-parser': { roles: ['parser'] },
+  'redis-errors': { roles: ['parser'] },
+  'standard-as-callback': { roles: ['promises'] },
+  /** ioredis 2 and 3 send some commands from its callbacks, which keep no stack of their call. */
+  bluebird: { roles: ['promises'] },
+
+  nock: HTTP_MOCK,
+  msw: HTTP_MOCK,
+  /** It diverts the calls of the binding of node:fs while that has this property. */
+  'mock-fs': { bindingProperty: '_mockedBinding' },
+
+  /** Its child process lives on between two builds. */
+  esbuild: { roles: ['compiler'], service: /^esbuild$/ },
+  'esbuild-wasm': { roles: ['compiler'] },
+  'esbuild-register': { roles: ['compiler'] },
+  synckit: { roles: ['compiler'] },
+  /** This file reports each loaded module to the tsx command, which never replies. */
+  tsx: { roles: ['compiler'], reporter: /[\\/]node_modules[\\/]tsx[\\/]dist[\\/]client-/ },
+  /** It runs the event loop inside a call, which virtual time cannot follow. */
+  deasync: { addon: 'deasync.node' },
+  /** It sends a port to its worker, and ref()s the other one for the duration of each task. */
+  piscina: {},
+
+  jsdom: { roles: ['browser', 'outside-sandbox'] },
+  'happy-dom': { roles: ['browser', 'outside-sandbox'] },
+  'tough-cookie': { roles: ['outside-sandbox'] },
+  '@jest/fake-timers': { roles: ['outside-sandbox'] },
+  /** Its `Date` cannot be replaced. */
+  '@edge-runtime/vm': {},
+  /** It wraps the refresh() of each timer, and replaces the methods of EventEmitter. */
+  'zone.js': {},
+} as const satisfies Record<string, Library>;
+
+export function packagesWith(role: Role): string[] {
+  return Object.entries<Library>(LIBRARIES).flatMap(([name, { roles }]) =>
+    roles?.includes(role) ? name : [],
+  );
+}
+
+/** Matches the paths of the files of those packages. */
+export function filesWith(role: Role): RegExp {
+  return new RegExp(`/node_modules/(${packagesWith(role).join('|')})/`.replaceAll('/', '[\\\\/]'));
+}
