@@ -1,6 +1,6 @@
 /** ioredis 6 as it is, against a test cluster over real sockets. */
 import { type ClusterOptions, Cluster as IoRedis } from 'ioredis';
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type Cluster,
   keyForNode,
@@ -295,8 +295,10 @@ describe.each([2, 3] as const)('ioredis with RESP%i during a failover', (protoco
     const key = keyForNode(victim!);
     await redis.set(key, '1');
     await victim!.kill();
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     const pending = redis.incr(key);
     await cluster.waitFor('ok', { what: 'the failover' });
+    expect(warn).toHaveBeenCalledOnce();
     expect(await pending).toBe(2);
   });
 
@@ -360,6 +362,7 @@ describe('ioredis', () => {
   });
 
   it('waits for a node that does not answer, until it does', async () => {
+    vi.spyOn(process, 'emitWarning').mockReturnValue();
     await using cluster = await startCluster(3, 0);
     const redis = connect(cluster, 3);
     const [master] = cluster.masters;
@@ -377,6 +380,7 @@ describe('ioredis', () => {
   });
 
   it('retries on CLUSTERDOWN until the cluster is up', async () => {
+    vi.spyOn(process, 'emitWarning').mockReturnValue();
     await using cluster = await startCluster(3, 0);
     const redis = connect(cluster, 3, { maxRedirections: 100, retryDelayOnClusterDown: 5 });
     const [victim, survivor] = cluster.masters;

@@ -7,7 +7,7 @@
  * that were waiting then fail at once with a DisconnectsClientError, so it also has to repeat them.
  */
 import { createCluster, DisconnectsClientError, type RedisClusterOptions, TimeoutError } from 'redis';
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type Cluster,
   keyForNode,
@@ -225,6 +225,7 @@ describe.each([2, 3] as const)('node-redis with RESP%i during a failover', (prot
   });
 
   it('fails commands for a dead master on its timeout, or when it learns of the new master', async () => {
+    vi.spyOn(process, 'emitWarning').mockReturnValue();
     await using cluster = await startCluster(3, 1);
     const [victim] = cluster.masters;
     const key = keyForNode(victim!);

@@ -235,12 +235,12 @@ describe('waitFor()', () => {
     await expect(failed).rejects.toMatchObject(
       failure(
         'TIMEOUT',
-        /^waitFor\(\): waited 30000 ms of virtual time for the cluster to be ok: master \S+ is stopped and has not been replaced\nlast events \(seed 4\):\n/,
+        /^waitFor\(\): waited 30000 ms of virtual time for the cluster to be ok: master \S+ is stopped and has not been replaced\nNo replica can be elected: .*\(2 of 3\), and 1 can vote.*\nlast events \(seed 4\):\n/,
       ),
     );
     const lines = await failed.then(
       () => [],
-      (error: Error) => error.message.split('\n').slice(2, -2),
+      (error: Error) => error.message.split('\n').slice(3, -2),
     );
     expect(lines.length).toBeGreaterThan(5);
     expect(lines.length).toBeLessThanOrEqual(25);

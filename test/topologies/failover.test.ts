@@ -139,3 +139,19 @@ it.each(['force', 'takeover'] as const)('replaces a master that is already stopp
   expect(cluster.nodeForSlot(0)).toBe(promoted);
   expect(master.state).toBe('stopped');
 });
+
+it.each([1, 2])(
+  'names the missing majority when one of %i masters crashes, and a remedy that works',
+  async (masters) => {
+    const cluster = await startStill({ masters, replicas: 1 });
+    const replica = cluster.replicas[0]!;
+    const error = failure(
+      'TIMEOUT',
+      `majority of the masters (${masters} of ${masters}), and ${masters - 1} can vote`,
+    );
+    await expect(cluster.failover(replica, { mode: 'crash' })).rejects.toMatchObject(error);
+    await expect(cluster.waitFor('ok', { timeout: '1s' })).rejects.toMatchObject(error);
+    await cluster.failover(replica, { mode: 'takeover' });
+    await cluster.waitFor('ok');
+  },
+);

@@ -1,6 +1,7 @@
 import { unlessCancelled } from '../../api/calls/cancellation.js';
 import type { Welcome } from '../../api/protocol.js';
 import type { AdvanceOptions, WhenOptions } from '../../api/types/time.js';
+import { UserCondition } from '../../api/user-condition.js';
 import { invalid } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -77,22 +78,37 @@ export class RemoteTime {
   async #stepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
     await this.refresh();
     if (this.#owner.welcome.hasCommonClock) return await this.#sleepUntil(condition, limitMs);
+    const { call, welcome } = this.#owner;
+    const startMs = realNowMs();
     let tookMs = 0;
+    const elapsedMs = (): number => (welcome.hasVirtualTime ? tookMs : Math.round(realNowMs() - startMs));
+    const isNeeded = async (): Promise<boolean> => (await call('problem', { condition: 'ok' })) !== null;
+    const asked = new UserCondition(condition, limitMs, {
+      elapsedMs,
+      // This process does not see the events, so every step may have had one.
+      fastForward: welcome.hasVirtualTime ? { eventCount: elapsedMs, isNeeded } : null,
+    });
     for (;;) {
-      const held = condition();
-      if (await unlessCancelled(Promise.resolve(held))) return tookMs;
-      if (tookMs >= limitMs) return null;
+      const held = asked.holds();
+      if (await unlessCancelled(Promise.resolve(held))) return elapsedMs();
+      const limit = limitMs - elapsedMs();
+      if (limit <= 0) return (await asked.holdsAfterAll()) ? tookMs : null;
       // An asynchronous condition may query more than the mirrored state, so it is checked at every instant.
       const until = typeof held === 'boolean' ? 'news' : 'instant';
-      tookMs += await this.#owner.call<number>('step', { until, limit: limitMs - tookMs });
+      tookMs += await call<number>('step', { until, limit });
     }
   }
 
   /** On a common clock, time also passes between the steps, and this process changes without any news from the nodes. */
   async #sleepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
     const startMs = await this.#owner.call<number>('now');
+    const localStartMs = realNowMs();
+    const asked = new UserCondition(condition, limitMs, {
+      elapsedMs: () => realNowMs() - localStartMs,
+      fastForward: null,
+    });
     for (;;) {
-      const isMet = await unlessCancelled(Promise.resolve(condition()));
+      const isMet = await unlessCancelled(Promise.resolve(asked.holds()));
       const tookMs = (await this.#owner.call<number>('now')) - startMs;
       if (isMet) return tookMs;
       if (tookMs >= limitMs) return null;

@@ -48,6 +48,8 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   ): string | null;
   /** Advice for a wait that has timed out, if the nodes are waiting for a longer timeout of their own. */
   longerWait?(condition: HealthCondition, limitMs: number): string | undefined;
+  /** For any wait that has timed out: what keeps the nodes from recovering, however long it lasts. */
+  obstacle?(): string | undefined;
   /** Whether problem() is null, if that costs less than finding the reason. Waits ask after every timer. */
   holds?(condition: HealthCondition): boolean;
   /** What the nodes would do as time passes, such as a failover; null if nothing. advance() on real servers cannot skip it. */

@@ -212,7 +212,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * - `'converged'`: all running nodes agree on roles, slots and epochs, and none suspects another of failing.
    * - `'in-sync'`: every running replica has received everything that its running master has sent.
    * - An object such as `{ role: 'master', node }` or `{ event: 'promoted' }`: see NamedMoment.
-   * - A function of this handle.
+   * - A function of this handle. It may ask a client: while its promise is pending, an outage is still fast-forwarded, and the
+   *   timeout still applies.
    *
    * Clients run in real time: wait for them with whenCommand(), whenBlocked() or when().
    * @returns the elapsed virtual time in milliseconds.
@@ -222,7 +223,10 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * await cluster.waitFor(() => replica.role === 'master');
    */
   waitFor(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<number> {
-    return this.#services.reported(this, this.parts.time.waitFor(asked(condition, this), options));
+    return this.#services.reported(
+      this,
+      this.parts.time.waitFor(this.#conditionOf('waitFor()', condition, options), options),
+    );
   }
 
   /**
@@ -233,7 +237,13 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * const failedOver = await cluster.runUntil(() => replica.role === 'master', { timeout: '10s' });
    */
   runUntil(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<boolean> {
-    return this.parts.time.runUntil(asked(condition, this), options);
+    return this.parts.time.runUntil(this.#conditionOf('runUntil()', condition, options), options);
+  }
+
+  #conditionOf(call: string, condition: WaitCondition<this> | NamedMoment, options: WaitOptions) {
+    return typeof condition === 'function'
+      ? this.parts.time.userCondition(call, asked(condition, this), options)
+      : condition;
   }
 
   /**

@@ -205,6 +205,7 @@ export class Scope implements DriverHost {
   }
 
   #include(kit: Kit): void {
+    kit.time.clientTimers = this.application.timers;
     scopes.set(kit, this);
     this.#rules.push(...kit.rules);
     kit.pump.moveToOwner = () => this.#driver.reachPresent();

@@ -3,16 +3,11 @@
  * Neither touches a socket or a timer inside, so the command is recognised by its promise. The clock waits for the reply.
  */
 import { promiseHooks } from 'node:v8';
-import { captureCallSites } from '../../runtime/call-sites.js';
+import { isCreatingCommand } from '../../runtime/command-promises.js';
 import { hasDroppedClient } from '../../server/io/dropped-clients.js';
 import type { Kit } from '../testkit/kit.js';
 import type { Application } from './application.js';
 import { current } from './context.js';
-
-/** Where ioredis, iovalkey and node-redis create the promise of a command. */
-const COMMAND = /[\\/](built[\\/]command|client[\\/]commands-queue)\.js$/i;
-/** Those of Node.js's hooks, the constructor of Promise, and its caller. */
-const FRAMES = 4;
 
 export class UnsentCommands {
   readonly #kit: Kit;
@@ -69,8 +64,7 @@ export class UnsentCommands {
     if (this.#stopWatching !== null || !hasDroppedClient(this.#kit.pump)) return;
     const init = (promise: object, parent: object | undefined): void => {
       if (parent !== undefined || current() !== this.#application) return;
-      if (captureCallSites(init, FRAMES).some((site) => COMMAND.test(site.getFileName() ?? '')))
-        this.#pending.set(promise, this.#moves);
+      if (isCreatingCommand(init)) this.#pending.set(promise, this.#moves);
     };
     const settled = (promise: object): void => void this.#pending.delete(promise);
     this.#stopWatching = promiseHooks.createHook({ init, settled }) as () => void;

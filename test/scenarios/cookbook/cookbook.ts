@@ -1,7 +1,7 @@
 /** Helpers of the recipes. Each recipe is a complete test; the numbers in the suite titles are explained in index.test.ts. */
 import { Cluster as IoRedis } from 'ioredis';
 import { createCluster } from 'redis';
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished, vi } from 'vitest';
 import { type Cluster, type ClusterOptions, startCluster, type TestNode } from '../../../src/index.js';
 
 const START_TIME = Date.UTC(2030, 0, 1);
@@ -19,6 +19,10 @@ export function needsVirtualTime(skip: Skip, why: string): void {
 
 /** Three masters with a replica each, on time that only the test moves. It ends with the test. */
 export async function start(options: ClusterOptions = {}): Promise<Cluster> {
+  const { calls } = vi.spyOn(process, 'emitWarning').mock;
+  onTestFinished(() =>
+    expect(calls.join('\n'), 'a recipe must not rely on two clocks').not.toContain('fast-forward'),
+  );
   if (isOnRealServers && Object.keys(options).length === 0) return await startOnce();
   const cluster = await startCluster({ clock: 'manual', seed: 1, startTime: START_TIME, ...options });
   onTestFinished(() => cluster.stop());

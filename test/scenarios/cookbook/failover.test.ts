@@ -1,21 +1,24 @@
 // Recipes: failovers while clients are connected.
 import { describe, expect, it } from 'vitest';
 import { keyForSlot } from '../../../src/index.js';
-import { ioredis, needsVirtualTime, nodeRedis, rejection, start } from './cookbook.js';
+import { ioredis, needsVirtualTime, nodeRedis, rejection, start, withoutWaiting } from './cookbook.js';
 
 const key = keyForSlot(0);
 
 describe('1. a failover while the client has the old slot map', () => {
-  it('the old master is dead: ioredis retries until the replica has taken over', async ({ skip }) => {
-    needsVirtualTime(skip, 'ioredis gives up before a real failover is over');
-    const cluster = await start();
-    const redis = ioredis(cluster);
-    await redis.set(key, 1);
-    await cluster.waitFor('in-sync');
-    await cluster.nodeForSlot(0).kill();
-    const incremented = redis.incr(key);
-    await cluster.waitFor('ok'); // some 20 s of virtual time
-    expect(await incremented).toBe(2);
+  it('the old master is dead: ioredis gives up before the replica takes over, unless it may retry for longer', async () => {
+    const cluster = await start({ nodeTimeout: 5000 });
+    await withoutWaiting(cluster, async () => {
+      const usual = ioredis(cluster);
+      const patient = ioredis(cluster, { maxRedirections: 1000 });
+      await usual.set(key, 0);
+      await patient.incr(key);
+      await cluster.waitFor('in-sync');
+      await cluster.nodeForSlot(0).kill();
+      const incremented = patient.incr(key);
+      expect(await rejection(usual.incr(key))).toContain('Too many Cluster redirections');
+      expect(await incremented).toBe(2);
+    });
   });
 
   it('the old master has become a replica: clients follow MOVED', async () => {

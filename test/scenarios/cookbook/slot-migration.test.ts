@@ -175,18 +175,20 @@ describe('5. a pipeline in the middle of a failover', () => {
     '%s, after 37 commands: every INCR is counted once',
     async (mode) => {
       const cluster = await start();
-      const redis = ioredis(cluster, { redisOptions: { autoResendUnfulfilledCommands: false } });
-      await redis.set(key, 0);
-      await cluster.waitFor('in-sync');
-      const failedOver = cluster.failover(cluster.nodeForSlot(0), {
-        mode,
-        after: { commands: 37, command: 'INCR' },
+      await withoutWaiting(cluster, async () => {
+        const redis = ioredis(cluster, { redisOptions: { autoResendUnfulfilledCommands: false } });
+        await redis.set(key, 0);
+        await cluster.waitFor('in-sync');
+        const failedOver = cluster.failover(cluster.nodeForSlot(0), {
+          mode,
+          after: { commands: 37, command: 'INCR' },
+        });
+        const answers = await Promise.allSettled(Array.from({ length: 50 }, () => redis.incr(key)));
+        const { promoted } = await failedOver;
+        const acknowledged = answers.filter(({ status }) => status === 'fulfilled').length;
+        expect(acknowledged).toBeGreaterThanOrEqual(37);
+        expect(await promoted.command('GET', key)).toBe(String(acknowledged));
       });
-      const answers = await Promise.allSettled(Array.from({ length: 50 }, () => redis.incr(key)));
-      const { promoted } = await failedOver;
-      const acknowledged = answers.filter(({ status }) => status === 'fulfilled').length;
-      expect(acknowledged).toBeGreaterThanOrEqual(37);
-      expect(await promoted.command('GET', key)).toBe(String(acknowledged));
     },
   );
 });

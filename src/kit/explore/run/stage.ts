@@ -227,7 +227,8 @@ export class Stage {
     const move = await cluster.migrateSlot({ slot, to, pauseAt: 'migrating' });
     const route = `from ${this.labelOf(source)} to ${to === joined ? 'the new ' : ''}${this.labelOf(to)}`;
     const finish = async (): Promise<string> => {
-      await move.continue();
+      // Single steps take no time, so the fault stays at the command that the schedule names.
+      while (!move.isFinished) await move.step();
       await this.waitFor('ok');
       return 'the migration finishes';
     };

@@ -55,7 +55,20 @@ export class Clients {
     this.faults = new ClientFaults(kit);
     const ledger = new WriteLedger(kit.members, () => TOPOLOGIES[kit.topology.kind].staleMasterCause);
     kit.log.onEvent((entry) => ledger.onEvent(entry));
-    this.#shared = { clock: kit.pump.clock, faults: this.faults, watchers: new Set(), ledger, hazards: null };
+    this.#shared = {
+      clock: kit.pump.clock,
+      faults: this.faults,
+      watchers: new Set(),
+      ledger,
+      twoClocks: kit.time.twoClocks,
+      hazards: null,
+      commandCount: 0,
+    };
+  }
+
+  /** Grows with each command of a client. */
+  get commandCount(): number {
+    return this.#shared.commandCount;
   }
 
   connect(node?: TestNode): Duplex {

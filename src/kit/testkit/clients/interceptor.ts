@@ -19,6 +19,7 @@ import { callOf } from '../faults/command-call.js';
 import { LatestCommands } from '../faults/latest-commands.js';
 import type { HazardDetector } from '../hazards/hazard-detector.js';
 import type { TestNode } from '../nodes/test-node.js';
+import type { TwoClocks } from '../time/two-clocks.js';
 import type { CommandCall } from '../types.js';
 import { ClientCounters } from './counters.js';
 
@@ -31,7 +32,9 @@ export interface Interception {
   readonly faults: ClientFaults;
   readonly watchers: Set<CallWatcher>;
   readonly ledger: WriteLedger;
+  readonly twoClocks: TwoClocks;
   hazards: HazardDetector | null;
+  commandCount: number;
 }
 
 export class Interceptor implements ClientInterceptor {
@@ -57,16 +60,19 @@ export class Interceptor implements ClientInterceptor {
 
   onAccepted(): void {
     this.counters.opened++;
+    this.#shared.twoClocks.onClient();
   }
 
   onCommand(session: Session, argv: readonly ByteString[]): CommandAction | null {
-    const { clock, faults, watchers, hazards } = this.#shared;
+    const { clock, faults, watchers, hazards, twoClocks } = this.#shared;
     const node = this.#node;
     const { commands } = node.instance.node;
     const command = commands.resolve(argv);
+    this.#shared.commandCount++;
     this.counters.countCommand(command, argv);
     this.latest.add(session, argv, commands.get(argv[0] ?? '')?.fullName);
     hazards?.onCommand(node, session, argv);
+    if (command !== undefined) twoClocks.onCommand(command, argv);
     if (watchers.size === 0 && faults.isEmpty) return null;
     let call: CommandCall | undefined;
     const incoming: IncomingCall = {
@@ -91,7 +97,9 @@ export class Interceptor implements ClientInterceptor {
     this.latest.addReply(argv, reply);
   }
 
-  onErrorReply(_session: Session, { code }: ErrorReply): void {
+  onErrorReply(_session: Session, error: ErrorReply): void {
+    const { code } = error;
+    this.#shared.twoClocks.onErrorReply(error);
     if (code === 'MOVED') this.counters.moved++;
     else if (code === 'ASK') this.counters.ask++;
   }
@@ -101,6 +109,8 @@ export class Interceptor implements ClientInterceptor {
   }
 
   onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[], outcome: WriteOutcome): void {
+    // The commands of a script do not pass through onCommand().
+    if (session.kind !== 'normal') this.#shared.twoClocks.onCommand(command, argv);
     this.#shared.ledger.onWrite(this.#node, session, command, argv, outcome, this.#shared.clock.nowMs());
   }
 

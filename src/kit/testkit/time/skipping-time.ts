@@ -4,6 +4,7 @@
  */
 import { holdProcessFor, startRealTimer } from '../../../runtime/natives.js';
 import type { Core } from '../core.js';
+import { clientDeadlines } from './client-deadlines.js';
 import type { TimeControl } from './time-control.js';
 
 /** Real time without traffic after which the clients count as waiting. */
@@ -54,25 +55,10 @@ export class SkippingTime {
 
   /** Unix ms: the next time that a client waits for; null: none does. */
   get #nextDeadlineMs(): number | null {
-    const { members: nodes, network, pump } = this.#kit;
-    let nextMs = Number.POSITIVE_INFINITY;
-    for (const dueAtMs of network.heldUntil.values()) nextMs = Math.min(nextMs, dueAtMs);
-    for (const { nextArrivalMs } of network.disturbedClients) nextMs = Math.min(nextMs, nextArrivalMs);
-    for (const lane of network.waitingLanes) {
-      const [first] = lane.waiting;
-      if (first?.frame.traffic === 'clients' && first.dueAtMs !== null)
-        nextMs = Math.min(nextMs, first.dueAtMs);
-    }
-    for (const { state, process } of nodes) {
-      if (state !== 'running') continue;
-      // Timeouts are on the node's own clock, which jumpClock() may have set.
-      const skewMs = process.clock.nowMs() - pump.clock.nowMs();
-      for (const { blocked } of process.node.sessions.values()) {
-        if (blocked === null) continue;
-        if (blocked.timeoutAtMs > 0) nextMs = Math.min(nextMs, blocked.timeoutAtMs - skewMs);
-        else if (blocked.kind === 'pause') nextMs = Math.min(nextMs, pump.clock.nextEventMs);
-      }
-    }
+    const nextMs = clientDeadlines(this.#kit).reduce(
+      (one, other) => Math.min(one, other),
+      Number.POSITIVE_INFINITY,
+    );
     return nextMs === Number.POSITIVE_INFINITY ? null : nextMs;
   }
 }

@@ -101,9 +101,11 @@ export class TimeControl implements BackendTime {
     timers: SteppedTimers | null = null,
   ): Promise<boolean> {
     await this.#begin(timers);
-    if (await condition()) return true;
-    const targetMs = Math.min(Math.floor(this.nowMs + limitMs), LAST_MS);
     const pump = this.#pump;
+    const startMs = pump.clock.steadyMs();
+    if (await condition()) return true;
+    const leftMs = limitMs - (pump.clock.steadyMs() - startMs);
+    const targetMs = Math.min(Math.floor(this.nowMs + leftMs), LAST_MS);
     if (timers !== null) {
       const owner = clockOwners.get(pump);
       return await (owner === undefined

@@ -2,6 +2,7 @@
 
 import { assertNotCancelled, unlessCancelled } from '../../../api/calls/cancellation.js';
 import type { AdvanceOptions, StepOptions, WaitOptions, WhenOptions } from '../../../api/types/time.js';
+import { CLIENT_PATIENCE_MS, UserCondition } from '../../../api/user-condition.js';
 import { invalid } from '../../../base/arguments.js';
 import { isPromise } from '../../../base/at-once.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../../base/duration.js';
@@ -11,11 +12,13 @@ import type { ClockMode } from '../../../server/io/real-time-pump.js';
 import type { BackendTime, UnderWay } from '../../backends/backend.js';
 import { type Core, stopped } from '../core.js';
 import type { Events } from '../events/events.js';
+import { clientDeadlines } from './client-deadlines.js';
 import { type Condition, withPredicate } from './conditions.js';
 import { IdleTime } from './idle-time.js';
 import { RealTimeWaits } from './real-time-waits.js';
 import { SkippingTime } from './skipping-time.js';
 import { type ClockOwner, clockOwners, TimeControl } from './time-control.js';
+import { TwoClocks } from './two-clocks.js';
 
 const DEFAULT_WAIT_MS = 120_000;
 
@@ -29,6 +32,9 @@ type Parts = Core & { readonly events: Events };
 
 export class Time {
   readonly idle: IdleTime;
+  readonly twoClocks: TwoClocks;
+  /** The timers of the user's code while it runs in virtual time. */
+  clientTimers: { readonly msToNext: number } | null = null;
   readonly #kit: Parts;
   readonly #virtual: TimeControl;
   /** The same, unless the nodes have a clock of their own. */
@@ -46,6 +52,7 @@ export class Time {
     this.#kit = kit;
     const idleTime = new IdleTime(kit);
     this.idle = idleTime;
+    this.twoClocks = new TwoClocks(kit);
     this.#virtual = new TimeControl(pump);
     this.#virtual.idleTime = idleTime;
     this.#control = kit.backend.createTime?.(inProgress) ?? this.#virtual;
@@ -70,9 +77,7 @@ export class Time {
   }
 
   async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
-    const durationMs = toMilliseconds(duration, 'advance(duration)');
-    await this.#control.advanceBy(durationMs, inStep(options), options.skipIdle ?? true);
-    this.#kit.assertRunning();
+    await this.#advanceBy(toMilliseconds(duration, 'advance(duration)'), options);
   }
 
   async advanceTo(time: number | Date, options: AdvanceOptions = {}): Promise<void> {
@@ -85,7 +90,12 @@ export class Time {
         call,
         `takes Unix milliseconds or a Date that is not in the past (now is ${nowMs}); virtual time never goes back; got ${String(time)}`,
       );
-    await this.#control.advanceBy(targetMs - nowMs, inStep(options), options.skipIdle ?? true);
+    await this.#advanceBy(targetMs - nowMs, options);
+  }
+
+  async #advanceBy(durationMs: number, options: AdvanceOptions): Promise<void> {
+    const advance = () => this.#control.advanceBy(durationMs, inStep(options), options.skipIdle ?? true);
+    await (durationMs > 0 && options.timers === undefined ? this.twoClocks.during(advance) : advance());
     this.#kit.assertRunning();
   }
 
@@ -96,13 +106,50 @@ export class Time {
     return this.#control.nowMs - startMs;
   }
 
-  async runUntil(condition: Condition, options: WaitOptions = {}, call = 'runUntil()'): Promise<boolean> {
+  async runUntil(
+    condition: Condition | UserCondition,
+    options: WaitOptions = {},
+    call = 'runUntil()',
+  ): Promise<boolean> {
     const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
-    const held = await withPredicate(this.#kit, condition, (holds) =>
-      this.#control.advanceUntil(cancellable(holds), limitMs, inStep(options)),
-    );
+    const isUsers = condition instanceof UserCondition;
+    const advance = () =>
+      withPredicate(this.#kit, isUsers ? condition.holds : condition, (holds) =>
+        this.#control.advanceUntil(cancellable(holds), limitMs, inStep(options)),
+      );
+    const held = await (options.timers === undefined
+      ? this.twoClocks.during(advance, () => isUsers && condition.isAsync)
+      : advance());
     this.#kit.assertRunning();
-    return held;
+    return held || (isUsers && (await condition.holdsAfterAll()));
+  }
+
+  /** A wait stands still for the answer of our own functions, but not for that of the user's. */
+  userCondition(
+    call: string,
+    condition: () => boolean | Promise<boolean>,
+    options: WaitOptions,
+  ): UserCondition {
+    const kit = this.#kit;
+    const isVirtual = this.#control === this.#virtual;
+    const read = (): number => {
+      if (kit.pump.mode !== 'manual') kit.pump.sync();
+      return isVirtual ? kit.pump.clock.steadyMs() : this.#control.nowMs;
+    };
+    const startMs = read();
+    // A worker that was already blocked is not what the answer waits for.
+    const earlierDeadlines = isVirtual ? clientDeadlines(kit).length : 0;
+    const isNeeded = (pendingMs: number): boolean =>
+      kit.isStopped ||
+      options.timers !== undefined ||
+      kit.topology.problem('ok') !== null ||
+      clientDeadlines(kit).length > earlierDeadlines ||
+      (pendingMs > CLIENT_PATIENCE_MS && kit.members.some(({ state }) => state === 'paused'));
+    return new UserCondition(condition, limitOf(call, options) ?? DEFAULT_WAIT_MS, {
+      elapsedMs: () => read() - startMs,
+      fastForward:
+        isVirtual && !clockOwners.has(kit.pump) ? { eventCount: () => kit.log.total, isNeeded } : null,
+    });
   }
 
   pause(): void {
@@ -134,6 +181,7 @@ export class Time {
     return () => {
       const nextMode = this.#lentMode ?? mode;
       this.#lentMode = null;
+      this.clientTimers = null;
       clockOwners.delete(pump);
       pump.hasOwner = false;
       if (pump.isStopped) return;
@@ -150,6 +198,7 @@ export class Time {
 
   /** Time flows as it did before the first pause() or resume(). */
   restoreFlow(): void {
+    this.twoClocks.endOutage();
     if (this.#firstMode !== null) this.#setMode(this.#firstMode);
     this.#kit.pump.returnToDate();
     this.#firstMode = null;
@@ -163,7 +212,7 @@ export class Time {
   }
 
   async waitFor(
-    condition: Condition,
+    condition: Condition | UserCondition,
     options: WaitOptions = {},
     explain?: () => string | undefined,
   ): Promise<number> {
@@ -175,7 +224,10 @@ export class Time {
     const reason = isNamed ? `: ${this.#kit.topology.problem(condition) ?? ''}` : '';
     const kind = this.#control === this.#virtual ? 'virtual' : 'real';
     const details = isNamed ? this.#kit.topology.longerWait?.(condition, limitMs) : explain?.();
-    throw this.#kit.events.timeout(`waited ${limitMs} ms of ${kind} time for ${what}${reason}`, details);
+    throw this.#kit.events.timeout(
+      `waited ${limitMs} ms of ${kind} time for ${what}${reason}`,
+      details ?? this.#kit.topology.obstacle?.(),
+    );
   }
 
   async when(condition: () => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
@@ -202,6 +254,7 @@ export class Time {
 
   /** Fails the waits in real time, because the nodes have stopped. */
   endWaits(): void {
+    this.twoClocks.endOutage();
     this.#waits.failAll(stopped(this.#kit));
   }
 

@@ -17,6 +17,7 @@ import { syncProblem } from '../replication.js';
 import { hasMisledReplica } from './announced-ports.js';
 import { stateOf } from './cluster-state-of.js';
 import { announceReplicas } from './formation-wait.js';
+import { missingMajority } from './majority.js';
 import { pendingFailures } from './pending-failures.js';
 import { restUntil, startTogether } from './preconfigured.js';
 import { convergenceProblem, everyReplicaIsListed, readinessProblem } from './readiness.js';
@@ -64,6 +65,10 @@ export class ClusterTopology implements Topology {
 
   problem(condition: HealthCondition, mayLag?: (replica: TestNode) => boolean): string | null {
     return condition === 'ok' ? readinessProblem(this.#kit, mayLag) : PROBLEMS[condition](this.#kit.members);
+  }
+
+  obstacle(): string | undefined {
+    return missingMajority(this.#kit);
   }
 
   whatIsPending(): UnderWay | null {

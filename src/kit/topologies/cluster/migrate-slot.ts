@@ -10,9 +10,8 @@ import type { ClusterKit } from './cluster-topology.js';
 import { AtomicMove } from './moves/atomic-move.js';
 import { hasStaleAddress, untilSettled } from './moves/calm.js';
 import { checkMaster } from './moves/node-commands.js';
+import { DEFAULT_BATCH } from './moves/pace.js';
 import { SlotMove } from './moves/slot-move.js';
-
-const DEFAULT_BATCH = 10;
 
 export async function migrateSlotAtomically(
   kit: ClusterKit,

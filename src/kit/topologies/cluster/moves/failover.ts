@@ -38,6 +38,7 @@ export async function failover(
 ): Promise<FailoverResult> {
   const { mode = 'graceful' } = options;
   const calledAtMs = kit.time.now();
+  if (mode === 'crash') kit.time.twoClocks.expectOutage();
   if (mode === 'graceful') await untilSettled(kit);
   else {
     const needsSync = (replica: TestNode): boolean =>

@@ -2,10 +2,12 @@
 
 import type { CommandArgument } from '../../../../api/types/nodes.js';
 import { invalid } from '../../../../base/arguments.js';
+import { RedisTestClusterError } from '../../../../base/error.js';
 import type { RealTimePump } from '../../../../server/io/real-time-pump.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
 import { pipelineOn, runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { isStarting } from '../../replication.js';
 
 /** The MIGRATE timeout that redis-cli uses. */
 const MIGRATE_TIMEOUT_MS = 60_000;
@@ -75,6 +77,17 @@ export function keysOfSlot(
   most: number = Number.POSITIVE_INFINITY,
 ): ByteString[] {
   return node.isRunning ? node.instance.keysInSlot(slot, most) : [];
+}
+
+/** A source that cannot list its keys must not pass for one that has none left: the target would take the slot without them. */
+export function assertCanGiveKeys(source: TestNode): void {
+  if (!source.isRunning) throw refusal(source, 'is not running; restart() it first');
+  if (source.state === 'paused') throw refusal(source, 'is paused; resume() it first');
+  if (isStarting(source)) throw refusal(source, "is loading its data; call waitFor('ok') first");
+}
+
+export function refusal(node: TestNode, words: string): RedisTestClusterError {
+  return new RedisTestClusterError(node.isRunning ? 'COMMAND_FAILED' : 'STOPPED', `${node.name} ${words}`);
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT unless it is a running master. */

@@ -1,6 +1,6 @@
 /** Which slots go where when many move, as redis-cli --cluster reshard and rebalance choose them; and their moves. */
 
-import { assertNotCancelled } from '../../../../api/calls/cancellation.js';
+import { assertNotCancelled, isCancelled, uninterrupted } from '../../../../api/calls/cancellation.js';
 import { RedisTestClusterError } from '../../../../base/error.js';
 import { nextLoopTurn, realNowMs } from '../../../../runtime/natives.js';
 import { SlotBitmap, slotsIn } from '../../../../server/cluster/slots/slot-bitmap.js';
@@ -9,7 +9,8 @@ import { pipelineOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { stateOf } from '../cluster-state-of.js';
 import { hearsOfMove } from './membership.js';
-import { keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
+import { assertCanGiveKeys, keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
+import { DEFAULT_BATCH, Pace } from './pace.js';
 
 export interface PlannedMove {
   readonly slot: number;
@@ -17,21 +18,20 @@ export interface PlannedMove {
   readonly to: TestNode;
 }
 
-/** Slots with keys that move together; clients get a turn after each group. */
+/** Slots with keys that move together. */
 const GROUP_SIZE = 16;
 /** Empty ones: they are over before a client could ask for one. */
 const EMPTY_GROUP_SIZE = 4096;
-/** Keys that one MIGRATE takes, as in redis-cli. */
-const BATCH = 10;
 /** Real time to wait for real servers to learn of a new owner by gossip. */
 const GOSSIP_MS = 2000;
 
 /**
  * Migrates slots in groups, sending each step for all slots of a group together, so that a node saves nodes.conf and
- * announces the change once per group. Clients keep running meanwhile; virtual time does not move.
+ * announces the change once per group.
  */
 export async function moveSlots(kit: Kit, moves: readonly PlannedMove[]): Promise<void> {
   await assertKeysCanMove(kit, moves);
+  const pace = new Pace(kit);
   for (let first = 0; first < moves.length; ) {
     const { from, to, slot } = moves[first] as PlannedMove;
     const candidates: number[] = [];
@@ -46,10 +46,11 @@ export async function moveSlots(kit: Kit, moves: readonly PlannedMove[]): Promis
     const slots = candidates.slice(0, end < 0 ? undefined : end).slice(0, isEmpty ? undefined : GROUP_SIZE);
     kit.assertRunning();
     assertNotCancelled();
-    if (!isEmpty) await moveGroup(kit, from, to, slots);
-    else if (from.instance.builtIn === null) await moveEmptyGroupOnServers(kit, from, to, slots);
+    if (!isEmpty) await moveGroup(kit, pace, from, to, slots);
+    else if (from.instance.builtIn === null) await moveEmptyGroupOnServers(kit, pace, from, to, slots);
     else {
       await claim(kit, from, to, slots);
+      await pace.settleStep();
       await tellOthers(kit, from, to, slots);
     }
     first += slots.length;
@@ -82,13 +83,33 @@ function migrationObstacle({ links }: Kit, from: TestNode, to: TestNode): string
   return down === undefined ? null : `${down.name} answers CLUSTERDOWN. Call waitFor('ok') first`;
 }
 
-async function moveGroup(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<void> {
+async function moveGroup(
+  kit: Kit,
+  pace: Pace,
+  from: TestNode,
+  to: TestNode,
+  slots: readonly number[],
+): Promise<void> {
+  const serveClients = async (): Promise<void> => {
+    // A cancelled call completes its group, so that it leaves no slot open.
+    if (!isCancelled()) await uninterrupted(() => pace.afterStep());
+    assertCanGiveKeys(from);
+  };
   await setSlots(kit.pump, to, slots, 'IMPORTING', from.id);
   await setSlots(kit.pump, from, slots, 'MIGRATING', to.id);
+  // Slots with few keys share a step.
+  let keysInStep = 0;
   for (const slot of slots) {
-    for (let keys = keysOfSlot(from, slot, BATCH); keys.length > 0; keys = keysOfSlot(from, slot, BATCH))
+    const nextBatch = () => keysOfSlot(from, slot, DEFAULT_BATCH);
+    for (let keys = nextBatch(); keys.length > 0; keys = nextBatch()) {
       await migrateKeys(kit.pump, from, to, keys);
+      keysInStep += keys.length;
+      if (keysInStep < DEFAULT_BATCH) continue;
+      keysInStep = 0;
+      await serveClients();
+    }
   }
+  await serveClients();
   await setSlots(kit.pump, to, slots, 'NODE', to.id);
   await tellOthers(kit, from, to, slots);
 }
@@ -96,6 +117,7 @@ async function moveGroup(kit: Kit, from: TestNode, to: TestNode, slots: readonly
 /** On real servers, clients can write between any two commands. The source holds their writes until it knows the new owner. */
 async function moveEmptyGroupOnServers(
   kit: Kit,
+  pace: Pace,
   from: TestNode,
   to: TestNode,
   slots: readonly number[],
@@ -109,6 +131,7 @@ async function moveEmptyGroupOnServers(
     // Without a higher epoch, the source's next heartbeat would take the ranges back.
     await pipelineOn(to, kit.pump, [['CLUSTER', 'BUMPEPOCH']]);
     await claim(kit, from, to, empty);
+    await pace.settleStep();
     const isUnaware = ({ state, instance }: TestNode): boolean =>
       state === 'running' && instance.node.cluster?.state.slots.ownerOf(last)?.id !== to.id;
     for (const endMs = realNowMs() + GOSSIP_MS; kit.members.some(isUnaware) && realNowMs() < endMs; )
@@ -118,7 +141,7 @@ async function moveEmptyGroupOnServers(
   await tellOthers(kit, from, to, [...moved]);
   const rest = slots.filter((slot) => !moved.has(slot));
   for (let first = 0; first < rest.length; first += GROUP_SIZE)
-    await moveGroup(kit, from, to, rest.slice(first, first + GROUP_SIZE));
+    await moveGroup(kit, pace, from, to, rest.slice(first, first + GROUP_SIZE));
 }
 
 /**
@@ -138,7 +161,6 @@ async function claim(kit: Kit, from: TestNode, to: TestNode, slots: readonly num
     ]);
   }
   await setSlots(kit.pump, to, last, 'NODE', to.id);
-  await kit.time.advance(0);
 }
 
 /** First the source, then all other masters that do not know the new owner yet. */

@@ -4,15 +4,21 @@ import { isDeepStrictEqual } from 'node:util';
 import { checkCalls } from '../../../../api/check-calls.js';
 import type { SlotMovePoint, SlotMoveState } from '../../../../api/types/topology.js';
 import { invalid } from '../../../../base/arguments.js';
-import { RedisTestClusterError } from '../../../../base/error.js';
 import { type ByteString, fromByteString, toByteString } from '../../../../server/resp/byte-string.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { isStarting } from '../../replication.js';
 import { stateOf } from '../cluster-state-of.js';
 import type { ClusterKit } from '../cluster-topology.js';
 import { untilReplicasHearOfSlots } from './calm.js';
 import { hearsOfMove } from './membership.js';
-import { deleteKeys, keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
+import {
+  assertCanGiveKeys,
+  deleteKeys,
+  keysOfSlot,
+  migrateKeys,
+  refusal,
+  setSlots,
+} from './node-commands.js';
+import { Pace } from './pace.js';
 
 /** The masters of the two shards. */
 interface Ends {
@@ -133,15 +139,13 @@ export class SlotMove implements AsyncDisposable {
   async continueTo(point: SlotMovePoint): Promise<void> {
     await this.#inTurn(async () => {
       if (typeof point === 'object' && this.#isBeforeHandover) await this.#moveKeys(point.keys);
-      else while (this.#state !== point && !this.isFinished) await this.#step();
+      else await this.#stepTo(point);
     });
   }
 
   /** Completes the migration. */
   async continue(): Promise<void> {
-    await this.#inTurn(async () => {
-      while (!this.isFinished) await this.#step();
-    });
+    await this.#inTurn(() => this.#stepTo('done'));
   }
 
   /**
@@ -169,7 +173,22 @@ export class SlotMove implements AsyncDisposable {
     if (!this.isFinished && !this.#kit.isStopped) await this.abort();
   }
 
+  async #stepTo(point: SlotMovePoint | 'done'): Promise<void> {
+    const pace = new Pace(this.#kit);
+    const goesOn = (): boolean => this.#state !== point && !this.isFinished;
+    while (goesOn()) {
+      await this.#sendStep();
+      await (goesOn() ? pace.settleStep() : this.#kit.time.advance(0));
+    }
+  }
+
   async #step(): Promise<void> {
+    if (this.isFinished) return;
+    await this.#sendStep();
+    await this.#kit.time.advance(0);
+  }
+
+  async #sendStep(): Promise<void> {
     if (this.#isBeforeHandover) this.#checkEnds();
     switch (this.#state) {
       case 'importing':
@@ -210,7 +229,6 @@ export class SlotMove implements AsyncDisposable {
       case 'aborted':
         return;
     }
-    await this.#kit.time.advance(0);
   }
 
   /** @param wanted how many, or which. All that are there when there are fewer. */
@@ -280,11 +298,8 @@ export class SlotMove implements AsyncDisposable {
     return { source: masterOf('source'), target: masterOf('target') };
   }
 
-  /** A source that cannot list its keys must not pass for one that has none left: the target would take the slot without them. */
   #checkEnds(): void {
     const ends = this.#ends;
-    const refusal = (node: TestNode, words: string): RedisTestClusterError =>
-      new RedisTestClusterError(node.isRunning ? 'COMMAND_FAILED' : 'STOPPED', `${node.name} ${words}`);
     for (const end of ['source', 'target'] as const) {
       if (ends[end] !== this[end])
         throw refusal(
@@ -293,9 +308,7 @@ export class SlotMove implements AsyncDisposable {
         );
     }
     const { source } = this;
-    if (!source.isRunning) throw refusal(source, 'is not running; restart() it first');
-    if (source.state === 'paused') throw refusal(source, 'is paused; resume() it first');
-    if (isStarting(source)) throw refusal(source, "is loading its data; call waitFor('ok') first");
+    assertCanGiveKeys(source);
     if (source.role === 'replica' && source.master !== this.target)
       throw refusal(source, 'has become a replica; abort() this migration and start another one');
   }

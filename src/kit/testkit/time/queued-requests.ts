@@ -1,0 +1,52 @@
+/** The unanswered commands that clients in this thread have been given since an outage began. */
+
+import { promiseHooks } from 'node:v8';
+import { isCreatingCommand } from '../../../runtime/command-promises.js';
+
+/** Each promise costs a stack trace, so only this many are looked at: a few milliseconds of CPU. */
+const MAX_PROMISES = 1000;
+
+type Stop = () => void;
+
+export class QueuedRequests {
+  readonly #pending = new Set<object>();
+  #promisesLeft = MAX_PROMISES;
+  #stopCollecting: Stop | null = null;
+  #stopFollowing: Stop | null = null;
+
+  get count(): number {
+    return this.#pending.size;
+  }
+
+  collect(): void {
+    if (this.#stopCollecting !== null || this.#promisesLeft === 0) return;
+    const init = (promise: object, parent: object | undefined): void => {
+      if (parent !== undefined) return;
+      if (isCreatingCommand(init)) this.#add(promise);
+      if (--this.#promisesLeft === 0) this.stopCollecting();
+    };
+    try {
+      this.#stopCollecting = promiseHooks.onInit(init) as Stop;
+    } catch {
+      // Only Node.js has promise hooks.
+    }
+  }
+
+  stopCollecting(): void {
+    this.#stopCollecting?.();
+    this.#stopCollecting = null;
+  }
+
+  clear(): void {
+    this.stopCollecting();
+    this.#stopFollowing?.();
+    this.#stopFollowing = null;
+    this.#pending.clear();
+    this.#promisesLeft = MAX_PROMISES;
+  }
+
+  #add(command: object): void {
+    this.#pending.add(command);
+    this.#stopFollowing ??= promiseHooks.onSettled((promise) => void this.#pending.delete(promise)) as Stop;
+  }
+}

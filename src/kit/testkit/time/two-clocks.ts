@@ -1,0 +1,154 @@
+/**
+ * Outside of virtual time, a fast-forward moves the nodes' clock and not the clients'. This warns, once for each deployment, where
+ * that changes a result: a request outlasts an outage that it would not in production, or an absolute deadline passes at once.
+ */
+
+import { currentNowMs, nextTurn, realNowMs } from '../../../runtime/natives.js';
+import { warn } from '../../../runtime/warning.js';
+import type { KnownCommand } from '../../../server/commands/known-command.js';
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import type { ErrorReply } from '../../../server/resp/reply.js';
+import type { Core } from '../core.js';
+import type { TestNode } from '../nodes/test-node.js';
+import { QueuedRequests } from './queued-requests.js';
+import { clockOwners } from './time-control.js';
+
+/** The default retries of all common clients outlast a shorter gap between the clocks. */
+const NOTABLE_MS = 1000;
+const REMEDY =
+  'To put both on one clock, create the client and run the test inside inVirtualTime(), or use the option virtualTime of the hooks and fixtures.';
+
+/** The commands whose second argument is a Unix time, with its unit in milliseconds. */
+const TIME_UNITS = new Map(Object.entries({ expireat: 1000, hexpireat: 1000, pexpireat: 1, hpexpireat: 1 }));
+/** The commands that take EXAT and PXAT, with the first position that the option can have. */
+const OPTION_STARTS = new Map(Object.entries({ set: 3, getex: 2, hsetex: 2, hgetex: 2, msetex: 4 }));
+
+export class TwoClocks {
+  readonly #kit: Core;
+  readonly #requests = new QueuedRequests();
+  #fastForwards = 0;
+  /** During the present fast-forward, a node has turned a client away because of an outage. */
+  #hasRefused = false;
+  /** The time that fast-forwards have skipped in a row while requests were waiting. */
+  #skippedMs = 0;
+  #hasWarnedOfOutage = false;
+  #hasWarnedOfDeadline = false;
+  #hasClients = false;
+
+  constructor(kit: Core) {
+    this.#kit = kit;
+    kit.log.onEvent(({ event }) => {
+      const step = event.kind === 'fault' || event.kind === 'process' ? event.step : event.kind;
+      if (step === 'stopped' || step === 'paused' || step === 'begins') this.expectOutage();
+    });
+  }
+
+  /** Looks for the requests that clients are given from now until the next fast-forward. */
+  expectOutage(): void {
+    if (this.#watchesOutages && this.#fastForwards === 0) this.#requests.collect();
+  }
+
+  /** @param isPolled whether the wait's own condition may have sent the requests that were refused. */
+  async during<Result>(fastForward: () => Promise<Result>, isPolled?: () => boolean): Promise<Result> {
+    // The hooks repair the nodes between two tests without a call of the handle.
+    if (!this.#watchesOutages || this.#kit.calls.count === 0) {
+      this.endOutage();
+      return await fastForward();
+    }
+    // node-redis creates a command some ticks after the call. Every fast-forward takes longer than this turn.
+    nextTurn(() => this.#requests.stopCollecting());
+    const wasDown = this.#isDown;
+    const leadMs = this.#leadMs;
+    if (this.#fastForwards++ === 0) this.#hasRefused = false;
+    try {
+      return await fastForward();
+    } finally {
+      this.#fastForwards--;
+      const hasWaited = (wasDown && this.#requests.count > 0) || (this.#hasRefused && isPolled?.() !== true);
+      this.#skippedMs = hasWaited ? this.#skippedMs + this.#leadMs - leadMs : 0;
+      if (this.#skippedMs >= NOTABLE_MS && this.#watchesOutages) this.#warnOfOutage();
+      if (this.#watchesOutages && this.#isDown) this.expectOutage();
+      else this.endOutage();
+    }
+  }
+
+  endOutage(): void {
+    this.#requests.clear();
+    this.#skippedMs = 0;
+  }
+
+  onClient(): void {
+    this.#hasClients = true;
+  }
+
+  /** This also finds the clients of other threads and processes. */
+  onErrorReply({ code, text }: ErrorReply): void {
+    if (this.#fastForwards === 0 || this.#hasRefused) return;
+    const isNamed = (node: TestNode): boolean => isUnreachable(node) && text.endsWith(`:${node.port}`);
+    if (code === 'MOVED') this.#hasRefused = this.#kit.members.some(isNamed);
+    else if (code === 'CLUSTERDOWN' || code === 'LOADING')
+      this.#hasRefused = this.#kit.topology.problem('ok') !== null;
+  }
+
+  onCommand({ fullName }: KnownCommand, argv: readonly ByteString[]): void {
+    const deadlineMs = deadlineOf(fullName, argv);
+    if (deadlineMs === null || this.#hasWarnedOfDeadline || !this.#areSeparate) return;
+    const { foundation, pump } = this.#kit;
+    // With startTime the dates differ on purpose.
+    if (foundation.startTimeMs != null) return;
+    const [nodesMs, clientsMs] = [pump.clock.nowMs(), Math.max(realNowMs(), currentNowMs())];
+    if (!(clientsMs < deadlineMs && deadlineMs <= nodesMs) || nodesMs - clientsMs < NOTABLE_MS) return;
+    this.#hasWarnedOfDeadline = true;
+    warn(
+      `${fullName.toUpperCase()} has set an expiry ${seconds(deadlineMs - clientsMs)} after Date.now(), and it has passed at once: fast-forwards such as waitFor() and advance() have put the nodes' clock ${seconds(nodesMs - clientsMs)} ahead of the client's. ${REMEDY} Or compute the deadline from the ${this.#kit.noun}'s now().`,
+    );
+  }
+
+  #warnOfOutage(): void {
+    this.#hasWarnedOfOutage = true;
+    warn(
+      `A request was waiting while ${seconds(this.#skippedMs)} of an outage were fast-forwarded on the nodes' clock. The client's retries and timeouts run in real time, so the request can succeed here and fail in production. ${REMEDY}`,
+    );
+  }
+
+  get #areSeparate(): boolean {
+    const { backend, pump, isStopped } = this.#kit;
+    return backend.kind === 'built-in' && !isStopped && !clockOwners.has(pump);
+  }
+
+  get #watchesOutages(): boolean {
+    return this.#hasClients && !this.#hasWarnedOfOutage && this.#areSeparate;
+  }
+
+  /** A master cannot be reached, and has not been replaced. */
+  get #isDown(): boolean {
+    const { topology } = this.#kit;
+    const lost = topology.dataNodes.filter((node) => isUnreachable(node) && node.role === 'master');
+    return lost.length > 0 && topology.problem('ok') !== null;
+  }
+
+  get #leadMs(): number {
+    const { pump } = this.#kit;
+    return pump.mode === 'manual' ? pump.clock.steadyMs() : pump.leadMs;
+  }
+}
+
+function isUnreachable(node: TestNode): boolean {
+  return node.state !== 'running' || node.isDark;
+}
+
+/** The absolute expiry that a command sets, in Unix milliseconds. */
+function deadlineOf(name: string, argv: readonly ByteString[]): number | null {
+  if (argv.length < 3) return null;
+  const unitMs = TIME_UNITS.get(name);
+  if (unitMs !== undefined) return Number(argv[2]) * unitMs;
+  for (let index = OPTION_STARTS.get(name) ?? argv.length; index < argv.length - 1; index++) {
+    const word = argv[index]?.length === 4 ? argv[index]?.toLowerCase() : '';
+    if (word === 'exat' || word === 'pxat') return Number(argv[index + 1]) * (word === 'exat' ? 1000 : 1);
+  }
+  return null;
+}
+
+function seconds(ms: number): string {
+  return `${Math.round(ms / 100) / 10} s`;
+}

@@ -1,0 +1,65 @@
+/**
+ * The pace of every key-by-key slot migration. Built-in nodes answer MIGRATE within one turn of the event loop, so without a pause
+ * between the steps no client would ever meet a half-moved slot.
+ */
+
+import { assertNotCancelled } from '../../../../api/calls/cancellation.js';
+import { holdProcessFor, nextLoopTurn, startRealTimer } from '../../../../runtime/natives.js';
+import type { Kit } from '../../../testkit/kit.js';
+
+/** The keys that one MIGRATE takes, as in redis-cli. */
+export const DEFAULT_BATCH = 10;
+/** About what redis-cli needs for the three round trips of a batch on a local network. */
+const STEP_MS = 1;
+/** Clients that have sent nothing for this many steps count as idle, and cost no more real time until they send again. */
+const IDLE_STEPS = 100;
+
+export class Pace {
+  readonly #kit: Kit;
+  #commands: number;
+  #silentSteps = 0;
+  /** The virtual time that the steps so far have not taken, because no client would have used it. */
+  #owedMs = 0;
+
+  constructor(kit: Kit) {
+    this.#kit = kit;
+    this.#commands = kit.clients.commandCount;
+  }
+
+  /** Lets the clients run for the duration of one step. @returns false if no time had to pass for them. */
+  async afterStep(): Promise<boolean> {
+    const { backend, clients, time } = this.#kit;
+    // The steps of real servers take time by themselves.
+    if (backend.kind !== 'built-in' || clients.counters.connections.opened === 0) return false;
+    const hasTraffic = clients.commandCount !== this.#commands;
+    this.#commands = clients.commandCount;
+    const hasPaused = await (time.clientTimers === null
+      ? this.#pauseInRealTime(hasTraffic)
+      : this.#pauseInVirtualTime(hasTraffic, time.clientTimers.msToNext));
+    this.#kit.assertRunning();
+    assertNotCancelled();
+    return hasPaused;
+  }
+
+  /** Also lets the nodes hear of the step. A pause does that without waiting for a busy client to fall silent. */
+  async settleStep(): Promise<void> {
+    if (!(await this.afterStep())) await this.#kit.time.advance(0);
+  }
+
+  async #pauseInRealTime(hasTraffic: boolean): Promise<boolean> {
+    this.#silentSteps = hasTraffic ? 0 : this.#silentSteps + 1;
+    const pauses = this.#silentSteps <= IDLE_STEPS;
+    if (pauses) await holdProcessFor(new Promise<void>((resolve) => startRealTimer(STEP_MS, resolve)));
+    await nextLoopTurn();
+    return pauses;
+  }
+
+  /** Beside idle clients the clock stands still, so that a seed gives the same timeline with and without them. */
+  async #pauseInVirtualTime(hasTraffic: boolean, msToNextTimer: number): Promise<boolean> {
+    this.#owedMs += STEP_MS;
+    const durationMs = hasTraffic || msToNextTimer <= this.#owedMs ? this.#owedMs : 0;
+    this.#owedMs -= durationMs;
+    await this.#kit.time.advance(durationMs);
+    return true;
+  }
+}
