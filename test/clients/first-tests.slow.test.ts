@@ -1,0 +1,3 @@
+import { describeFirstTests } from './first-tests.js';
+
+describeFirstTests('built-in');

@@ -1,0 +1,28 @@
+import { describe, expect, it, vi } from 'vitest';
+import { keysForSlot } from '../../src/index.js';
+import { startFor } from '../testkit/testkit.js';
+import { observe, SHAPE } from './observe.js';
+import { recordedCells } from './recording.js';
+
+const cells = recordedCells();
+
+describe('in virtual time, a client meets what it met on real servers', () => {
+  it.each(cells)('$operation, $client', async (cell) => {
+    const cluster = await startFor({ ...SHAPE, seed: 1 });
+    expect(await cluster.inVirtualTime(() => observe(cluster, keysForSlot, cell))).toMatchObject(cell.seen);
+  });
+});
+
+describe('in real time, a client meets the same errors, without a warning', () => {
+  const fastForwarded = ['crash of a master', 'replace all nodes'];
+  it.each(cells.filter(({ operation }) => !fastForwarded.includes(operation)))(
+    '$operation, $client',
+    async (cell) => {
+      const warn = vi.spyOn(process, 'emitWarning');
+      // On a busy machine any request can take a second.
+      const { waitedASecond: _, ...expected } = cell.seen;
+      expect(await observe(await startFor(SHAPE), keysForSlot, cell)).toMatchObject(expected);
+      expect(warn).not.toHaveBeenCalled();
+    },
+  );
+});
