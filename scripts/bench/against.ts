@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { builtPackage } from './built-package.js';
 import { lifeOf, type Steps } from './life.js';
 import { median } from './measure.js';
+import { measureCold } from './parts/first-test.js';
 import { unusedEntryCosts } from './parts/unused-entry.js';
 import { loopCosts } from './parts/virtual-time.js';
 import type { Settings } from './settings.js';
@@ -56,6 +57,8 @@ async function stepsOf(path: string): Promise<Steps> {
   return {
     'import and first start': together,
     ...small,
+    "README's first test": measureCold('cluster', path, 'on')['all'] ?? Number.NaN,
+    ...measureCold('rebalance', path, 'on'),
     ...Object.fromEntries(ofLarge.map(([name, value]) => [`50 nodes: ${name}`, value])),
   };
 }

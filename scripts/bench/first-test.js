@@ -33,7 +33,18 @@ async function firstTest() {
   await cluster.stop();
 }
 
+async function rebalance() {
+  const cluster = await (await library()).startCluster(3, 1);
+  for (let index = 0; index < 1000; index++)
+    await cluster.nodeForKey(`key:${index}`).command('SET', `key:${index}`, index);
+  const added = await cluster.addNode();
+  await step('rebalance', () => cluster.rebalance());
+  if ((await added.command('DBSIZE')) === 0) throw new Error('no key has moved');
+  await cluster.stop();
+}
+
 if (subject === 'ioredis') await step('unit', () => import('ioredis'));
 else if (subject === 'cluster') await step('all', firstTest);
+else if (subject === 'rebalance') await rebalance();
 else await (await step('server', async () => (await library()).startServer())).stop();
 process.stdout.write(JSON.stringify(costs));

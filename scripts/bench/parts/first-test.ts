@@ -12,6 +12,7 @@ const STEPS = [
   ['failover', "kill() and waitFor('ok')"],
   ['advance', "advance('30m') after that"],
   ['all', 'the whole test'],
+  ['rebalance', 'rebalance() of 1,000 keys without clients'],
 ] as const;
 
 export function benchFirstTest({ quick }: Settings): Promise<Row[]> {
@@ -19,7 +20,10 @@ export function benchFirstTest({ quick }: Settings): Promise<Row[]> {
   if (built === null)
     return Promise.resolve([{ what: 'first-test: skipped, needs `npm run build`', ours: '' }]);
   const round = (cache: string): Steps =>
-    Object.assign({}, ...['ioredis', 'cluster', 'server'].map((subject) => measure(subject, built, cache)));
+    Object.assign(
+      {},
+      ...['ioredis', 'cluster', 'server', 'rebalance'].map((subject) => measureCold(subject, built, cache)),
+    );
   // Fills the code cache.
   round('on');
   const rounds = Array.from({ length: quick ? 7 : 21 }, () => ({ on: round('on'), off: round('off') }));
@@ -35,7 +39,7 @@ export function benchFirstTest({ quick }: Settings): Promise<Row[]> {
   ]);
 }
 
-function measure(subject: string, built: string, cache: string): Steps {
+export function measureCold(subject: string, built: string, cache: string): Steps {
   const env = { ...process.env, REDIS_TEST_CLUSTER_CODE_CACHE: cache };
   return JSON.parse(
     execFileSync(process.execPath, ['scripts/bench/first-test.js', subject, built], {
