@@ -26,7 +26,10 @@ export const IDLE_DIRECTIVES: readonly (readonly [why: string, names: string])[]
     'A full sync uses one connection',
     'dual-channel-replication-enabled repl-rdb-channel replica-full-sync-buffer-limit',
   ],
-  ['Not implemented', 'cluster-compatibility-sample-ratio key-memory-histograms propagation-error-behavior'],
+  [
+    'Not implemented',
+    'cluster-compatibility-sample-ratio key-memory-histograms propagation-error-behavior gopher-enabled lua-replicate-commands',
+  ],
 ];
 
 /** Directives that `redis-test-cluster server` follows, and the nodes of startCluster() and startServer() do not. */

@@ -3,7 +3,7 @@ import { readSwitch, variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
 /** The command line. Each command loads what it needs when it is asked for: a server begins sooner without the test kit. */
 import { MODULE_NAMES, type ModuleName, modulesProblem } from '../server/modules/index.js';
-import { readVersion, versionProblem } from '../server/releases/read-version.js';
+import { namesImageWithModules, readVersion, versionProblem } from '../server/releases/read-version.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../server/releases/releases.js';
 import { CommandLineError, UsageError } from './command-line-error.js';
 
@@ -51,13 +51,13 @@ async function server(argv: readonly string[]): Promise<number> {
   const version = readVersion(given);
   if (version === undefined)
     throw new CommandLineError(`REDIS_TEST_CLUSTER_VERSION ${versionProblem(given)}`);
-  const modules = serverModules(version);
+  const modules = serverModules(version, namesImageWithModules(given));
   const { runServer } = await import('../server/redis-server/run-server.js');
   process.exit(await runServer(argv, version, modules));
 }
 
-function serverModules(version: RedisVersion): readonly ModuleName[] {
-  const given = variable('REDIS_TEST_CLUSTER_MODULES') ?? 'false';
+function serverModules(version: RedisVersion, byDefault: boolean): readonly ModuleName[] {
+  const given = variable('REDIS_TEST_CLUSTER_MODULES') ?? String(byDefault);
   const isOn = readSwitch(given);
   if (isOn === false) return [];
   const words = isOn === true ? MODULE_NAMES : given.split(',').map((word) => word.trim());

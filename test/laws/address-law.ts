@@ -1,5 +1,6 @@
 /** Addresses and zones stay consistent through any topology change. */
 import assert from 'node:assert/strict';
+import { inValkey } from '../../src/server/releases/since.js';
 import { connected } from './data.js';
 import { answers, ZONES } from './run.js';
 
@@ -12,9 +13,7 @@ export function addressLaw(run) {
   function checkZones(step, value, taken: string[]) {
     if (step.call === 'addNode' && value !== undefined) {
       const isSpread =
-        setup.version.startsWith('valkey') &&
-        value.version.startsWith('valkey') &&
-        ZONES.some((zone) => !taken.includes(zone));
+        inValkey(setup.version) && inValkey(value.version) && ZONES.some((zone) => !taken.includes(zone));
       if (step.params.zone !== undefined) assert.equal(value.zone, step.params.zone);
       else if (isSpread)
         assert(

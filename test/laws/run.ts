@@ -3,6 +3,7 @@
 import { argumentsOf, shortName } from '../../src/api/method.js';
 import { methodOf } from '../../src/api/methods/index.js';
 import { slotForKey, startCluster, startSentinel, startServer } from '../../src/index.js';
+import { inValkey } from '../../src/server/releases/since.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
 import { MARKER } from './commands.js';
 import { onKey, WRITES } from './data.js';
@@ -42,7 +43,7 @@ export function start(setup, more = {}, directives = {}) {
     ...options,
     masters,
     nodeTimeout: '3s',
-    ...(version.startsWith('valkey') && { zones: ZONES }),
+    ...(inValkey(version) && { zones: ZONES }),
     ...(extra === 'mapped' && { mapAddresses: addressOf }),
     ...more,
   });

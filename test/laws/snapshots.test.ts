@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { createFunctionPayload } from '../../src/server/rdb/function-payload.js';
 import { REDIS_VERSIONS } from '../../src/server/releases/releases.js';
+import { since } from '../../src/server/releases/since.js';
 import { failure, startStill } from '../testkit/testkit.js';
 import { library, onKey, readKeys, readLibraries, TAGS, WRITES } from './data.js';
 
@@ -10,7 +11,12 @@ const FORMAT_1 = JSON.parse(readFileSync('test/laws/files/snapshot-format-1.json
 const DATABASES = { version: 'valkey-9.1', config: { 'cluster-databases': 4 } };
 const start = (options = {}) => startStill({ replicas: 0, ...options });
 
-it.each(REDIS_VERSIONS)('loads a file of format 1 on %s', async (version) => {
+it('refuses a snapshot with functions on Redis 6.2', async () => {
+  const cluster = await start({ version: '6.2', masters: 1 });
+  await expect(cluster.restore(FORMAT_1)).rejects.toMatchObject(failure('COMMAND_FAILED', 'need Redis 7.0'));
+});
+
+it.each(REDIS_VERSIONS.filter(since('7.0')))('loads a file of format 1 on %s', async (version) => {
   const cluster = await start({ version, masters: 1 });
   await cluster.restore(FORMAT_1);
   expect(

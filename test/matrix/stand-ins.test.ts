@@ -74,7 +74,7 @@ describe.each([10, 11, 12])('the stand-ins of Testcontainers %i', LONG, (release
       memoryServer: ['7.0', true, false],
       docker: 'Docker',
     });
-    expect(stderr).toContain("'redis:8.0.4' is served by Redis 8.6");
+    expect(stderr).toContain("'redis:8.10.0' is served by Redis 8.8");
     expect(stderr).toContain('these have no effect: withUser().');
     expect(stderr).toContain("goes to Docker, because it loads the module '/cell.so'.");
   });

@@ -13,6 +13,7 @@ import { VirtualClock } from '../../src/server/time/virtual-clock.js';
 import { MemoryStorage } from '../../src/server/virtual-network/memory-storage.js';
 import { Network } from '../../src/server/virtual-network/network.js';
 import { NodeProcess } from '../../src/server/virtual-network/node-process.js';
+import { configFor } from '../support/release-config.js';
 
 export const START_MS = Date.UTC(2030, 0, 1);
 
@@ -68,7 +69,7 @@ export class World {
       storage,
       version,
       address,
-      { 'enable-debug-command': 'yes', ...config },
+      configFor(version, { 'enable-debug-command': 'yes', ...config }),
       cluster,
       sentinel,
     );

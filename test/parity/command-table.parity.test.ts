@@ -40,6 +40,8 @@ describeParity('the table of commands', () => {
 const SENTENCES = new Set(['summary', 'notes', 'history', 'complexity']);
 
 function list(reply: TypedReply): unknown {
+  // Redis 6.2 has neither COMMAND LIST nor COMMAND DOCS.
+  if (reply.type === '-') return reply;
   const names = reply.value as readonly TypedReply[];
   return { type: reply.type, names: names.map(({ type, value }) => `${type}${String(value)}`).sort() };
 }
@@ -52,11 +54,12 @@ function infos(reply: TypedReply): unknown {
 function info(reply: TypedReply): { name: string; fields: unknown } {
   const fields = reply.value as TypedReply[];
   const name = String(fields[0]?.value);
-  const subcommands = byName(((fields[9] as TypedReply).value as TypedReply[]).map(info));
+  const subcommands = byName(((fields[9]?.value ?? []) as TypedReply[]).map(info));
   return { name, fields: [...fields.slice(0, 9).map(withoutSentences), fields[9]?.type, subcommands] };
 }
 
 function docs(reply: TypedReply): unknown {
+  if (reply.type === '-') return reply;
   const items = reply.value as TypedReply[];
   const commands = items
     .filter((_, index) => index % 2 === 0)

@@ -14,6 +14,7 @@ import {
   startRealNode,
   startRealRedis,
 } from '../support/real-redis.js';
+import { configFor } from '../support/release-config.js';
 import { startStandaloneNode } from './standalone-node.js';
 import { parseTypedReply, type TypedReply } from './typed-reply.js';
 import { stallsPipelines } from './valkey-faults.js';
@@ -76,7 +77,7 @@ export class Pair {
     const args = settings.flatMap(([name, value]) => [`--${name}`, value]);
     const server = await (cluster ? startRealNode : startRealRedis)({ args });
     const version = server.ours;
-    const node = cluster ? await clusterOfOne(version, config) : await standalone(version, config);
+    const node = await (cluster ? clusterOfOne : standalone)(version, configFor(version, config));
     const theirs = await server.connect();
     const ours = await RealConnection.open(node.port);
     if (protocol === 3) await Promise.all([theirs.raw('HELLO', 3), ours.raw('HELLO', 3)]);

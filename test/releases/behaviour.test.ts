@@ -8,6 +8,9 @@ function nodeOf(version: RedisVersion, cluster = false, config: Record<string, s
   return new World().start({ version, cluster, config });
 }
 
+const on = (versions: readonly RedisVersion[], reply: string) =>
+  Object.fromEntries(versions.map((version) => [version, reply]));
+
 /** The last of several commands, as each release answers it. */
 const ANSWERS: readonly (readonly [
   commands: readonly string[],
@@ -15,14 +18,16 @@ const ANSWERS: readonly (readonly [
 ])[] = [
   [
     ['SCAN -1'],
-    { '7.0': '*2\r\n$1\r\n0\r\n*0\r\n', '7.2': '*2\r\n$1\r\n0\r\n*0\r\n', others: '-ERR invalid cursor\r\n' },
+    {
+      ...on(['6.2', '7.0', '7.2', 'valkey-7.2'], '*2\r\n$1\r\n0\r\n*0\r\n'),
+      others: '-ERR invalid cursor\r\n',
+    },
   ],
   [['ZADD z 0x10 m'], { 'valkey-9.1': '-ERR value is not a valid float\r\n', others: ':1\r\n' }],
   [
     ['ZADD z 16 m', 'ZCOUNT z 0x10 +inf'],
     {
-      '8.6': '-ERR min or max is not a float\r\n',
-      'valkey-9.1': '-ERR min or max is not a float\r\n',
+      ...on(['8.0', '8.2', '8.4', '8.6', 'valkey-9.1'], '-ERR min or max is not a float\r\n'),
       others: ':1\r\n',
     },
   ],
@@ -36,24 +41,24 @@ const ANSWERS: readonly (readonly [
   ],
   [
     ['SET k 1', 'OBJECT REFCOUNT k'],
-    { '7.0': ':2147483647\r\n', '7.2': ':2147483647\r\n', '7.4': ':2147483647\r\n', others: ':1\r\n' },
+    {
+      ...on(['6.2', '7.0', '7.2', '7.4', '8.0', 'valkey-7.2', 'valkey-8.0'], ':2147483647\r\n'),
+      others: ':1\r\n',
+    },
   ],
   [
     [`SET key ${'v'.repeat(44)}`, 'OBJECT ENCODING key'],
     {
-      '8.6': '$3\r\nraw\r\n',
-      '8.8': '$3\r\nraw\r\n',
-      'valkey-9.0': '$3\r\nraw\r\n',
-      'valkey-8.1': '$3\r\nraw\r\n',
+      ...on(['8.2', '8.4', '8.6', '8.8', 'valkey-8.1', 'valkey-9.0'], '$3\r\nraw\r\n'),
       others: '$6\r\nembstr\r\n',
     },
   ],
   [
     ['XADD s 1 f v', 'XADD s 2 f v', 'XGROUP CREATE s g 0 ENTRIESREAD 9', 'XINFO GROUPS s'],
     {
-      '8.6': ':2\r\n$3\r\nlag\r\n:2\r\n',
-      '8.8': ':2\r\n$3\r\nlag\r\n:2\r\n',
-      '7.4': ':9\r\n$3\r\nlag\r\n:2\r\n',
+      '6.2': '*0\r\n',
+      ...on(['8.2', '8.4', '8.6', '8.8'], ':2\r\n$3\r\nlag\r\n:2\r\n'),
+      ...on(['7.4', '8.0'], ':9\r\n$3\r\nlag\r\n:2\r\n'),
       others: ':9\r\n$3\r\nlag\r\n:-7\r\n',
     },
   ],
@@ -69,6 +74,29 @@ describe.each(REDIS_VERSIONS)('%s', (version) => {
       );
     }
   });
+});
+
+it.each([
+  ['XDELEX s IDS 1 1-1', '8.0', '8.2'],
+  ['XADD s KEEPREF 1-1 f v', '8.0', '8.2'],
+  ['BITOP DIFF d a b', '8.0', '8.2'],
+  ['SET k v IFEQ w', '8.2', '8.4'],
+  ['MSETEX 1 k v EX 1', '8.2', '8.4'],
+  ['HOTKEYS GET', '8.4', '8.6'],
+  ['EVAL return(server.SERVER_NAME) 0', '7.2', 'valkey-7.2'],
+  ['CLIENT CAPA redirect', 'valkey-7.2', 'valkey-8.0'],
+] as const)('%s fails on %s and works on %s', (command, older, newer) => {
+  expect(nodeOf(older).ask(command)).toMatch(/^-ERR/);
+  expect(nodeOf(newer).ask(command)).not.toMatch(/^-/);
+});
+
+it('Redis 6.2 rounds a timeout of 0.001 down, and so blocks without end', () => {
+  const machine = nodeOf('6.2');
+  const [endless, brief] = [machine.connect(), machine.connect()];
+  endless.ask('BLPOP jobs 0.001');
+  brief.ask('BLPOP jobs 0.002');
+  machine.world.pass(1000);
+  expect([endless.take(), brief.take()]).toEqual(['', '*-1\r\n']);
 });
 
 it('Valkey 9.1 lets users into some databases only', () => {

@@ -23,6 +23,11 @@ it.each([
   ['valkey/valkey:8', 'valkey-8.1'],
   ['valkey/valkey:9-trixie', 'valkey-9.1'],
   ['valkey/valkey', 'valkey-9.1'],
+  ['redis:6-alpine', '6.2'],
+  ['8.0.6', '8.0'],
+  ['valkey/valkey:7', 'valkey-7.2'],
+  ['redis/redis-stack:7.2.0-v10', '7.2'],
+  ['redis/redis-stack-server', '7.4'],
   ['latest', '8.8'],
   ['redis', '8.8'],
   ['redis:alpine', '8.8'],
@@ -31,30 +36,32 @@ it.each([
 });
 
 it.each([
-  ['6.2', '7.0'],
-  ['redis:6-alpine', '7.0'],
+  ['6.0', '6.2'],
+  ['redis:5-alpine', '6.2'],
   ['9', 'valkey-9.1'],
-  ['valkey/valkey:7', 'valkey-8.1'],
   ['7.1', '7.0'],
-  ['8.0.6', '8.6'],
+  ['8.1.6', 'valkey-8.1'],
   ['8.10', '8.8'],
   ['9.1', 'valkey-9.1'],
-  ['valkey-7.2', 'valkey-8.1'],
+  ['valkey-7.0', 'valkey-7.2'],
   ['valkey-10.0', 'valkey-9.1'],
 ])('refuses %s and names %s', (input, nearest) => {
   expect(readVersion(input)).toBeUndefined();
   expect(versionProblem(input)).toContain(`got '${input}'. The nearest release is '${nearest}'`);
 });
 
-it.each(['redis/redis-stack:7.2.0-v10', 'redis/redis-stack-server'])('points %s to the modules', (input) => {
-  expect(readVersion(input)).toBeUndefined();
-  expect(versionProblem(input)).toContain("use version '8.8' with modules: true");
-});
+it.each(['redis/redis-stack:6.2.6-v10', 'redis/redis-stack-server:edge'])(
+  'points %s to the modules',
+  (input) => {
+    expect(readVersion(input)).toBeUndefined();
+    expect(versionProblem(input)).toContain("use version '8.8' with modules: true");
+  },
+);
 
 it.each(['', 'redis:', 'postgres:7', `redis@sha256:${'0a'.repeat(32)}`, '7.2\nforged', null, Number.NaN, {}])(
   'refuses %j and lists the releases in one line',
   (input) => {
     expect(readVersion(input)).toBeUndefined();
-    expect(versionProblem(input)).toMatch(/^must be one of 7\.0, .*valkey-9\.1, got \S+$/);
+    expect(versionProblem(input)).toMatch(/^must be one of 6\.2, .*valkey-9\.1, got \S+$/);
   },
 );

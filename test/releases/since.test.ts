@@ -20,18 +20,26 @@ describe('since()', () => {
     expect(where(since('7.2'))).toEqual([
       '7.2',
       '7.4',
+      '8.0',
+      '8.2',
+      '8.4',
       '8.6',
       '8.8',
+      'valkey-7.2',
+      'valkey-8.0',
       'valkey-8.1',
       'valkey-9.0',
       'valkey-9.1',
     ]);
-    expect(where(until('7.2'))).toEqual(['7.0']);
+    expect(where(until('7.2'))).toEqual(['6.2', '7.0']);
   });
 
   it('a later version applies only to the named families', () => {
     expect(where(since({ redis: '7.4', valkey: '9.0' }))).toEqual([
       '7.4',
+      '8.0',
+      '8.2',
+      '8.4',
       '8.6',
       '8.8',
       'valkey-9.0',
@@ -39,9 +47,14 @@ describe('since()', () => {
     ]);
     expect(where(since({ valkey: '8.1' }))).toEqual(['valkey-8.1', 'valkey-9.0', 'valkey-9.1']);
     expect(where(until({ redis: '8.4', valkey: '9.1' }))).toEqual([
+      '6.2',
       '7.0',
       '7.2',
       '7.4',
+      '8.0',
+      '8.2',
+      'valkey-7.2',
+      'valkey-8.0',
       'valkey-8.1',
       'valkey-9.0',
     ]);
@@ -67,9 +80,29 @@ describe('since()', () => {
 
 describe('traits', () => {
   it('are of a family, and can be joined', () => {
-    expect(where(inRedis)).toEqual(['7.0', '7.2', '7.4', '8.6', '8.8']);
-    expect(where(inValkey)).toEqual(['valkey-8.1', 'valkey-9.0', 'valkey-9.1']);
-    expect(where(allOf(inRedis, since('7.2')))).toEqual(['7.2', '7.4', '8.6', '8.8']);
+    expect(where(inRedis)).toEqual([
+      '6.2',
+      '7.0',
+      '7.2',
+      '7.4',
+      '8.0',
+      '8.2',
+      '8.4',
+      '8.6',
+      '8.8',
+      'valkey-7.2',
+    ]);
+    expect(where(inValkey)).toEqual(['valkey-8.0', 'valkey-8.1', 'valkey-9.0', 'valkey-9.1']);
+    expect(where(allOf(inRedis, since('7.2')))).toEqual([
+      '7.2',
+      '7.4',
+      '8.0',
+      '8.2',
+      '8.4',
+      '8.6',
+      '8.8',
+      'valkey-7.2',
+    ]);
   });
 
   it('choose a value: the first one that holds decides', () => {
@@ -80,6 +113,12 @@ describe('traits', () => {
       'usual',
       'usual',
       'usual',
+      'usual',
+      'usual',
+      'usual',
+      'usual',
+      'usual',
+      'valkey',
       'valkey',
       'new',
       'new',
@@ -89,11 +128,17 @@ describe('traits', () => {
 
 it('Valkey tells clients that it has the commands of Redis 7.2.4', () => {
   expect(REDIS_VERSIONS.map(compatibleNumberOf)).toEqual([
+    '6.2.6',
     '7.0.15',
     '7.2.4',
     '7.4.7',
+    '8.0.6',
+    '8.2.2',
+    '8.4.0',
     '8.6.3',
     '8.8.0',
+    '7.2.4',
+    '7.2.4',
     '7.2.4',
     '7.2.4',
     '7.2.4',

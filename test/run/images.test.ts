@@ -14,16 +14,18 @@ describe('the name of an image', () => {
   it.each([
     ['redis', '8.8', true, false],
     ['redis:alpine', '8.8', true, false],
-    ['redis:alpine3.21', '8.6', true, true],
+    ['redis:alpine3.21', '8.0', true, false],
     ['redis:alpine3.18', '7.2', false, false],
-    ['redis:buster', '7.0', false, true],
+    ['redis:buster', '6.2', false, false],
     ['redis:7-bullseye', '7.0', false, false],
     ['redis:7-alpine3.21', '7.4', false, false],
     ['redis:7.0-alpine3.20', '7.0', false, false],
     ['redis:7-alpine', '7.4', false, false],
     [`docker.io/library/redis:7.2.5-bookworm${DIGEST}`, '7.2', false, false],
-    ['localhost:5000/redis:5.0.3', '7.0', false, true],
-    ['redis:8.0.4', '8.6', true, true],
+    ['localhost:5000/redis:5.0.3', '6.2', false, true],
+    ['redis:8.0.4', '8.0', true, false],
+    ['redis:8.2-alpine', '8.2', true, false],
+    ['redis:6-alpine', '6.2', false, false],
     ['redis:8.10.0', '8.8', true, true],
     [`redis${DIGEST}`, '8.8', true, true],
     ['redis:unstable', '8.8', true, true],
@@ -31,7 +33,8 @@ describe('the name of an image', () => {
     ['redis/redis-stack-server:6.2.6-v9', '7.2', true, true],
     ['redislabs/rejson:2.0.11', '7.4', true, true],
     ['valkey/valkey:8', 'valkey-8.1', false, false],
-    ['valkey/valkey:7.2', 'valkey-8.1', false, true],
+    ['valkey/valkey:7.2', 'valkey-7.2', false, false],
+    ['valkey/valkey-bundle:9.1', 'valkey-9.1', false, true],
     ['bitnami/redis:7.4.1-debian-12-r0', '7.4', false, false],
   ])('%s is release %s, with modules: %s, with a notice: %s', (name, ...expected) => {
     const { version, modules, notice, mistake } = imageOf(name) as Image;
@@ -49,7 +52,7 @@ describe('the name of an image', () => {
     expect(imageOf('redis/redis-stack-server')?.hasInsight).toBeUndefined();
   });
 
-  it.each(['postgres:16', 'redis/redisinsight', 'oliver006/redis_exporter', 'valkey/valkey-bundle', ''])(
+  it.each(['postgres:16', 'redis/redisinsight', 'oliver006/redis_exporter', ''])(
     "'%s' has no stand-in",
     (name) => expect(imageOf(name)).toBeNull(),
   );

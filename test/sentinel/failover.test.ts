@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { REDIS_VERSIONS } from '../../src/server/releases/releases.js';
+import { inValkey, since } from '../../src/server/releases/since.js';
 import { formatCtime } from '../../src/server/sentinel/ctime.js';
 import { sentinelIdleUntilMs } from '../../src/server/sentinel/idle.js';
 import { sentinelMode, sentinelOf } from '../../src/server/sentinel/index.js';
@@ -187,14 +188,17 @@ describe('Sentinel', () => {
     expect(first.ask('INFO sentinel')).toContain('status=ok');
   });
 
-  test.each(REDIS_VERSIONS)('describes the arguments of SENTINEL in COMMAND DOCS on %s', (version) => {
-    const docs = new World()
-      .start({ version, sentinel: sentinelMode })
-      .ask('COMMAND DOCS sentinel|failover sentinel|master');
-    expect(docs).toContain(version.startsWith('valkey') ? 'primary-name' : 'master-name');
-    expect(docs.includes('SENTINEL PRIMARY')).toBe(version.startsWith('valkey'));
-    expect(docs.includes('COORDINATED')).toBe(version.startsWith('valkey-9'));
-  });
+  test.each(REDIS_VERSIONS.filter(since('7.0')))(
+    'describes the arguments of SENTINEL in COMMAND DOCS on %s',
+    (version) => {
+      const docs = new World()
+        .start({ version, sentinel: sentinelMode })
+        .ask('COMMAND DOCS sentinel|failover sentinel|master');
+      expect(docs).toContain(inValkey(version) ? 'primary-name' : 'master-name');
+      expect(docs.includes('SENTINEL PRIMARY')).toBe(inValkey(version));
+      expect(docs.includes('COORDINATED')).toBe(version.startsWith('valkey-9'));
+    },
+  );
 
   test('does not notice a shift of the clock', () => {
     const { world, sentinels } = deploy();

@@ -108,7 +108,7 @@ describe('startCluster()', () => {
     ['seed', { seed: 'x' }, "got 'x'"],
     ['bus', { bus: 'udp' }, "bus must be 'memory' or 'tcp', got 'udp'"],
     ['formed', { formed: 'no' }, "formed must be true or false, got 'no'"],
-    ['version', { version: '6.2' }, "got '6.2'. The nearest release is '7.0'"],
+    ['version', { version: '6.0' }, "got '6.0'. The nearest release is '6.2'"],
     ['version', { version: 6.2 }, 'got 6.2'],
     [
       'config',

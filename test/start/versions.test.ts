@@ -1,14 +1,21 @@
+import { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
-import { REDIS_VERSIONS, type RedisVersion, startCluster } from '../../src/index.js';
+import { REDIS_VERSIONS, type RedisVersion, startCluster, startServer } from '../../src/index.js';
 
 /** What HELLO and INFO of the real servers say. */
 const IDENTITIES: Readonly<Record<RedisVersion, readonly [server: string, version: string, redis: string]>> =
   {
+    '6.2': ['redis', '6.2.6', '6.2.6'],
     '7.0': ['redis', '7.0.15', '7.0.15'],
     '7.2': ['redis', '7.2.4', '7.2.4'],
     '7.4': ['redis', '7.4.7', '7.4.7'],
+    '8.0': ['redis', '8.0.6', '8.0.6'],
+    '8.2': ['redis', '8.2.2', '8.2.2'],
+    '8.4': ['redis', '8.4.0', '8.4.0'],
     '8.6': ['redis', '8.6.3', '8.6.3'],
     '8.8': ['redis', '8.8.0', '8.8.0'],
+    'valkey-7.2': ['redis', '7.2.7', '7.2.4'],
+    'valkey-8.0': ['valkey', '8.0.1', '7.2.4'],
     'valkey-8.1': ['valkey', '8.1.1', '7.2.4'],
     'valkey-9.0': ['valkey', '9.0.3', '7.2.4'],
     'valkey-9.1': ['valkey', '9.1.2', '7.2.4'],
@@ -36,6 +43,34 @@ it('a node of another release joins a cluster, as in the middle of an upgrade', 
 });
 
 it('an unknown release is refused with the list of supported ones', async () => {
-  const wrong = startCluster({ version: '6.2' as RedisVersion });
-  await expect(wrong).rejects.toThrow(/version must be .*7\.0.*valkey-9\.1.*, got '6\.2'/);
+  const wrong = startCluster({ version: '6.0' as RedisVersion });
+  await expect(wrong).rejects.toThrow(/version must be .*7\.0.*valkey-9\.1.*, got '6\.0'/);
+});
+
+it.each([
+  [{ version: 'redis:8' }, true],
+  [{ version: '8.2-alpine' }, true],
+  [{ version: 'redis/redis-stack-server:7.4.0-v3' }, true],
+  [{ version: 'redis:8', modules: false }, false],
+  [{ version: '8.8' }, false],
+  [{ version: 'redis:7' }, false],
+  [{ version: 'bitnami/redis:8.0' }, false],
+])('%j loads the modules of its image: %s', async (options, hasModules) => {
+  await using server = await startServer({ ...options, clock: 'manual' });
+  const reply = await server.primary.command('JSON.SET', 'cart', '$', '[]').catch(String);
+  expect(reply).toMatch(hasModules ? 'OK' : 'unknown command');
+});
+
+it.each([
+  ['redis/redis-stack', 'Unknown Index name', 'Index already exists'],
+  ['redis:8.2', 'albums: no such index', 'Index already exists'],
+  ['redis:8.8', 'SEARCH_INDEX_NOT_FOUND Index not found: albums', 'SEARCH_INDEX_EXISTS Index already exists'],
+])('%s words the errors that libraries match when they create an index', async (version, missing, exists) => {
+  await using server = await startServer({ version, clock: 'manual' });
+  const client = new Redis(server.url);
+  const create = () => client.call('FT.CREATE', 'albums', 'SCHEMA', 'title', 'TEXT');
+  await expect(client.call('FT.DROPINDEX', 'albums')).rejects.toMatchObject({ message: missing });
+  await create();
+  await expect(create()).rejects.toMatchObject({ message: exists });
+  client.disconnect();
 });

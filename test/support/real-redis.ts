@@ -236,6 +236,9 @@ export async function startRealRedis({
       return await handle(port, directory, release);
     } catch (error) {
       await release();
+      // Redis 6.2 has no such directive, and always allows DEBUG.
+      if (String(error).includes(">>> 'enable-debug-command"))
+        return startRealRedis({ path, args: args.toSpliced(args.indexOf('--enable-debug-command'), 2) });
       // Another process may have taken the port (or the bus port) since it was found free.
       if (attempt === START_ATTEMPTS || !String(error).includes('Address already in use')) throw error;
     }
@@ -248,7 +251,7 @@ export async function startRealRedis({
  */
 export async function startRealNode({ args = [] }: RealRedisOptions = {}): Promise<RealRedis> {
   const server = await startRealRedis({ args: ['--cluster-enabled', 'yes', ...args] });
-  await server.command('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
+  await server.command('CLUSTER', 'ADDSLOTS', ...Array.from({ length: 16_384 }, (_, slot) => slot));
   await untilAnswer(server, 'cluster_state:ok', 'CLUSTER', 'INFO');
   return server;
 }

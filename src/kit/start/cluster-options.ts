@@ -13,7 +13,7 @@ import type { ConfigValue } from '../../server/config/config.js';
 import { DIRECTIVES } from '../../server/config/directives.js';
 import { type ClockMode, EARLIEST_START_MS } from '../../server/io/real-time-pump.js';
 import { MODULE_NAMES, type ModuleName, modulesProblem } from '../../server/modules/index.js';
-import { readVersion, type VersionInput } from '../../server/releases/read-version.js';
+import { namesImageWithModules, readVersion, type VersionInput } from '../../server/releases/read-version.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../../server/releases/releases.js';
 import { type BackendOptions, directive } from '../backends/backend.js';
 import { type Engine, type EngineOption, engineOf } from '../backends/process/engine.js';
@@ -75,7 +75,8 @@ export interface ClusterOptions {
   readonly version?: VersionInput;
   /**
    * Load modules of Redis 8: `'json'`, `'bloom'` (BF, CF, CMS, TOPK, TDIGEST), `'timeseries'`, `'search'`, or `true` for all.
-   * They behave as in Redis 8.8, on every Redis release from 7.2 on. Default false.
+   * They behave as in Redis 8.8, on every Redis release from 7.2 on. Default false, unless `version` names an image that has
+   * them, such as `'redis:8'`.
    * @example
    * await startCluster({ version: '8.8', modules: true });
    */
@@ -289,7 +290,8 @@ function isConfigArgument(value: unknown): boolean {
   return ['string', 'number', 'boolean', 'bigint'].includes(typeof value);
 }
 
-function moduleNamesOf({ modules, engine }: ClusterOptions, version: RedisVersion): readonly ModuleName[] {
+function moduleNamesOf(options: ClusterOptions, version: RedisVersion): readonly ModuleName[] {
+  const { engine, modules = namesImageWithModules(options.version) && engineOf(engine) === null } = options;
   const names = MODULE_NAMES.filter(
     (name) => modules === true || (Array.isArray(modules) && modules.includes(name)),
   );

@@ -14,7 +14,7 @@ import type { ClusterHost } from './ports.js';
 import type { ReplicaCensus } from './shards/replica-census.js';
 import { SlotTable } from './slots/slot-table.js';
 
-const startsWithSizeZero = since({ redis: '7.4.0', valkey: '8.0.0' });
+const startsWithSizeZero = since({ redis: '7.4.0', valkey: '7.2.6' });
 
 /** Work to do before the node waits for its next input, and before anything it queued is sent. */
 export const Todo = {

@@ -1,6 +1,6 @@
 /** The timeouts of commands that wait, in seconds with a fraction (BLPOP, BZPOPMIN) or in milliseconds (WAIT, CLUSTER SETSLOT) (getTimeoutFromObjectOrReply in timeout.c). */
 
-import { since } from '../releases/since.js';
+import { since, until } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import {
   TIMEOUT_NEGATIVE,
@@ -16,6 +16,8 @@ import type { CommandContext } from './context.js';
 
 /** Without the check a sum beyond 64 bits wraps around. */
 export const checksTimeouts = since('7.2');
+/** A timeout of 0.001 becomes 0, and so never ends. */
+const roundsDown = until('7.0');
 
 const MS_PER_SECOND = 1000;
 /** The usual timeouts, which need no long double arithmetic. */
@@ -26,7 +28,8 @@ export function parseBlockTimeout(text: ByteString, { node, nowMs }: CommandCont
   if (WHOLE_SECONDS.test(text)) return nowMs + Number(text) * MS_PER_SECOND;
   const seconds = LongDouble.parse(text);
   if (seconds === null) return TIMEOUT_NOT_A_FLOAT;
-  const durationMs = seconds.times(MS_PER_SECOND)?.ceil() ?? null;
+  const exactMs = seconds.times(MS_PER_SECOND);
+  const durationMs = (roundsDown(node.version) ? exactMs?.trunc() : exactMs?.ceil()) ?? null;
   if (durationMs === null || durationMs > INT64_MAX) {
     // Unchecked it is the least number of 64 bits.
     return !checksTimeouts(node.version) || seconds.isNegative ? TIMEOUT_NEGATIVE : TIMEOUT_OUT_OF_RANGE;

@@ -11,6 +11,7 @@ export const hasDatabasesInCluster = since({ valkey: '9.0.0' });
 
 /** SORT accepts patterns that stay in the slot of its key. */
 export const sortKnowsSlots = since({ redis: '7.4.0', valkey: '8.0.0' });
+const sortGetsElements = since({ redis: '7.4.0', valkey: '8.0.2' });
 
 export function isSortPatternRefused(
   version: RedisVersion,
@@ -19,6 +20,6 @@ export function isSortPatternRefused(
   pattern: ByteString,
 ): boolean {
   const namesKeys =
-    option === 'by' ? asCString(pattern).includes('*') : pattern !== '#' || !sortKnowsSlots(version);
+    option === 'by' ? asCString(pattern).includes('*') : pattern !== '#' || !sortGetsElements(version);
   return namesKeys && !(sortKnowsSlots(version) && slotOfPattern(pattern) === slotOfKey(key));
 }

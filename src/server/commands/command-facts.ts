@@ -115,6 +115,8 @@ export interface CommandFacts {
   readonly summary: string;
   /** First release that had it, e.g. `2.6.0`, or `{ redis: '8.4.0', valkey: '9.1.0' }`; a node without it does not know the command. */
   readonly since: Since;
+  /** First release that no longer has it. */
+  readonly until?: Since;
   readonly group: CommandGroup;
   readonly complexity?: string;
   /** Exact number of arguments with the name, or minus the minimum. */
@@ -127,6 +129,8 @@ export interface CommandFacts {
   readonly tips?: readonly string[];
   /** Meant for the system and its developers (COMMAND DOCS: doc_flags syscmd). */
   readonly isSystemCommand?: true;
+  /** COMMAND DOCS has only its group and its module. */
+  readonly isUndocumented?: true;
   /** Undefined in a variant: not deprecated there. */
   readonly deprecated?: { readonly since: Since; readonly replacedBy: string } | undefined;
   /** [release, what changed], in our own words. */

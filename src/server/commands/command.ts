@@ -1,6 +1,6 @@
 /** What a command is: the one declaration from which arity checks, key extraction, COMMAND, COMMAND DOCS, ACL categories and the support table come. */
 
-import type { ReleaseTrait } from '../releases/since.js';
+import type { ReleaseTrait, Since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Reply } from '../resp/reply.js';
 import type { CommandFacts } from './command-facts.js';
@@ -42,3 +42,12 @@ export interface Command extends CommandFacts {
 
 /** A folder of commands/: everything one group brings. */
 export type CommandGroupTable = readonly Command[];
+
+/** Commands that are declared when one of them is asked for. */
+export interface LazyCommands {
+  /** In lower case, separated by spaces. */
+  readonly names: string;
+  /** Older releases never load the group. */
+  readonly since?: Since;
+  readonly load: () => CommandGroupTable;
+}

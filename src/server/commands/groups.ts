@@ -3,11 +3,10 @@
  * A new group is a folder beside this file and one entry here.
  */
 
-import type { Since } from '../releases/since.js';
 import { loadArrayCommands } from './array/index.js';
 import { loadBitmapCommands } from './bitmap/index.js';
 import { loadClusterCommands } from './cluster/index.js';
-import type { CommandGroupTable } from './command.js';
+import type { LazyCommands } from './command.js';
 import { basicCommands } from './connection/connection.js';
 import { loadConnectionCommands } from './connection/index.js';
 import { loadGenericCommands } from './generic/index.js';
@@ -28,15 +27,6 @@ import { loadXnack } from './stream/xnack/index.js';
 import { loadIncrex } from './string/increx/index.js';
 import { loadStringCommands } from './string/index.js';
 import { loadTransactionCommands } from './transactions/index.js';
-
-/** Commands that are declared when one of them is asked for. */
-export interface LazyCommands {
-  /** In lower case, separated by spaces. */
-  readonly names: string;
-  /** Older releases never load the group. */
-  readonly since?: Since;
-  readonly load: () => CommandGroupTable;
-}
 
 export const COMMAND_GROUPS: readonly LazyCommands[] = [
   {
@@ -72,7 +62,7 @@ export const COMMAND_GROUPS: readonly LazyCommands[] = [
   },
   {
     names:
-      'append decr decrby delex delifeq digest get getdel getex getrange getset incr incrby incrbyfloat lcs mget mset msetex msetnx psetex set setex setnx setrange strlen substr',
+      'append decr decrby delex delifeq digest get getdel getex getrange getset incr incrby incrbyfloat lcs mget mset msetex msetnx psetex set setex setnx setrange stralgo strlen substr',
     load: loadStringCommands,
   },
   {

@@ -3,13 +3,13 @@
 import type { RedisVersion } from '../releases/releases.js';
 import { firstNumberFor, isSince } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
-import type { Command, CommandGroupTable } from './command.js';
+import type { Command, CommandGroupTable, LazyCommands } from './command.js';
 import type { AclCategory, CommandFlag, KeySpec } from './command-facts.js';
-import type { LazyCommands } from './groups.js';
 import { type KeyFinder, type KeyRange, keyFinderOf, keyRangeOf } from './key-positions.js';
 import type { KnownCommand, KnownCommands } from './known-command.js';
 import { hasCommand } from './known-module.js';
 import type { RedisModule } from './redis-module.js';
+import { declaredBefore70, hasFlatTable } from './table-before-70.js';
 import { subcommandName } from './word-at.js';
 
 /** A command of one version, with what dispatch needs precomputed. */
@@ -48,7 +48,7 @@ export class ResolvedCommand implements KnownCommand {
     parent: ResolvedCommand | null,
     module = parent?.module,
   ) {
-    const declaration = declarationFor(version, declared);
+    const declaration = declarationFor(version, declared, parent);
     this.declaration = declaration;
     this.version = version;
     this.since = firstNumberFor(version, declaration.since) ?? '';
@@ -74,7 +74,7 @@ export class ResolvedCommand implements KnownCommand {
     this.lastKey = range?.last ?? 0;
     this.keyStep = range?.step ?? 0;
     for (const subcommand of declaration.subcommands ?? []) {
-      if (isSince(version, subcommand.since)) {
+      if (existsIn(version, subcommand)) {
         this.subcommands.set(subcommand.name.toLowerCase(), new ResolvedCommand(subcommand, version, this));
       }
     }
@@ -127,7 +127,7 @@ export class CommandTable implements KnownCommands {
         continue;
       }
       for (const command of group) {
-        if (!isSince(version, command.since)) continue;
+        if (!existsIn(version, command)) continue;
         const name = command.name.toLowerCase();
         if (this.#declared.has(name)) throw new Error(`command ${name} is declared twice`);
         this.#declared.set(name, command);
@@ -146,7 +146,7 @@ export class CommandTable implements KnownCommands {
   #load(group: LazyCommands): void {
     for (const command of group.load()) {
       const name = command.name.toLowerCase();
-      if (isSince(this.version, command.since)) this.#declared.set(name, command);
+      if (existsIn(this.version, command)) this.#declared.set(name, command);
       else this.#declared.delete(name);
     }
   }
@@ -221,15 +221,22 @@ export class CommandTable implements KnownCommands {
   resolve(argv: readonly ByteString[]): ResolvedCommand | undefined {
     const command = this.get(argv[0] ?? '');
     if (command === undefined || command.subcommands.size === 0 || argv.length < 2) return command;
-    return command.subcommands.get(subcommandName(argv[1] as ByteString, this.version));
+    const subcommand = command.subcommands.get(subcommandName(argv[1] as ByteString, this.version));
+    return hasFlatTable(this.version) && !subcommand?.acceptsArgumentCount(argv.length)
+      ? command
+      : subcommand;
   }
 }
 
-function declarationFor(version: RedisVersion, declared: Command): Command {
+function declarationFor(version: RedisVersion, declared: Command, parent: ResolvedCommand | null): Command {
   let declaration = declared;
   for (const [where, differs] of declared.variants ?? [])
     if (where(version)) declaration = { ...declaration, ...differs };
-  return declaration;
+  return hasFlatTable(version) ? declaredBefore70(declaration, parent?.fullName) : declaration;
+}
+
+function existsIn(version: RedisVersion, { since, until }: Command): boolean {
+  return isSince(version, since) && (until === undefined || !isSince(version, until));
 }
 
 /** Categories that Redis derives from flags (setImplicitACLCategories in server.c), joined with the declared ones. */

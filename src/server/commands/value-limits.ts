@@ -4,12 +4,14 @@ import type { Config } from '../config/config.js';
 import type { HashLimits } from '../keyspace/values/hash-value.js';
 import type { ListLimits } from '../keyspace/values/list-value.js';
 import type { SetLimits } from '../keyspace/values/set-value.js';
+import type { SortedSetLimits } from '../keyspace/values/sorted-set-value.js';
 import type { ValueLimits } from '../rdb/value-codec.js';
 import type { RedisVersion } from '../releases/releases.js';
-import { inValkey, perRelease, since } from '../releases/since.js';
+import { inValkey, perRelease, since, until } from '../releases/since.js';
 import { type KnownModule, moduleTypeIn } from './known-module.js';
 
 const knowsSmallThresholds = since({ redis: '7.4.0', valkey: '8.0.0' });
+const hasZiplists = until('7.0');
 const hasArrays = since({ redis: '8.8.0' });
 const GB = 2 ** 30;
 
@@ -32,10 +34,7 @@ export function valueLimitsOf(node: LimitedNode): ValueLimits {
   const { values } = config;
   return {
     hash: hashLimitsOf(config, version),
-    zset: {
-      maxListpackEntries: values['zset-max-listpack-entries'],
-      maxListpackValue: values['zset-max-listpack-value'],
-    },
+    zset: sortedSetLimitsOf(config, version),
     set: setLimitsOf(config, version),
     list: listLimitsOf(node),
     moduleTypeOf: (name) => moduleTypeIn(node.commands?.modules ?? [], name),
@@ -61,6 +60,14 @@ export function hashLimitsOf({ values }: Config, version: RedisVersion): HashLim
     maxListpackEntries: values['hash-max-listpack-entries'],
     maxListpackValue: values['hash-max-listpack-value'],
     expiringEncoding: expiringEncodingOf(version),
+  };
+}
+
+export function sortedSetLimitsOf({ values }: Config, version: RedisVersion): SortedSetLimits {
+  return {
+    maxListpackEntries: values['zset-max-listpack-entries'],
+    maxListpackValue: values['zset-max-listpack-value'],
+    keepsNegativeZero: hasZiplists(version),
   };
 }
 

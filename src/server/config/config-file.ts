@@ -1,10 +1,12 @@
 // Reads redis.conf texts and command lines of redis-server into directives (loadServerConfigFromString in config.c, main in server.c).
 // https://redis.io/docs/latest/operate/oss_and_stack/management/config/
-import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
+import { DEFAULT_VERSION, newestFilesOf, type RedisVersion } from '../releases/releases.js';
 import { type ByteString, toByteString, toLowerAscii } from '../resp/byte-string.js';
 import { splitArguments } from '../resp/split-arguments.js';
 import { ConfigError } from './config-error.js';
+import { directiveEntries } from './directives.js';
 import { quoteArgument } from './quote-argument.js';
+import { SIGNATURE } from './rewrite.js';
 
 /** One directive with its arguments. */
 export interface ConfigLine {
@@ -24,6 +26,7 @@ export function parseConfigFile(
   version: RedisVersion = DEFAULT_VERSION,
 ): ConfigLine[] {
   const lines: ConfigLine[] = [];
+  const isRewritten = text.includes(SIGNATURE);
   for (const [index, rawLine] of text.split('\n').entries()) {
     const line = trimLine(rawLine);
     if (line === '' || line.startsWith('#')) continue;
@@ -35,10 +38,19 @@ export function parseConfigFile(
     if (parsed.name === 'include' && args.length === 1) {
       for (const included of include(args[0]!)) lines.push(...parseConfigFile(included, include, version));
     } else {
-      lines.push(parsed);
+      lines.push(...(isRewritten ? withOwnName(parsed, version) : [parsed]));
     }
   }
   return lines;
+}
+
+/** CONFIG REWRITE of a later release uses newer names, and adds directives that this release lacks: see newestFilesOf(). */
+function withOwnName(line: ConfigLine, version: RedisVersion): ConfigLine[] {
+  const own = directiveEntries(version);
+  const later = own.has(line.name) ? undefined : directiveEntries(newestFilesOf(version)).get(line.name);
+  if (later === undefined) return [line];
+  const name = [...own.values()].find(({ directiveName }) => directiveName === later.directiveName)?.name;
+  return name === undefined ? [] : [{ ...line, name }];
 }
 
 export interface CommandLine {

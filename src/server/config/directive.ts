@@ -8,6 +8,8 @@ import type { ByteString } from '../resp/byte-string.js';
 export interface DirectiveOptions {
   /** A second name, the one before "slave" and "ziplist" were renamed. */
   readonly alias?: string;
+  /** Before that release it has only its alias. */
+  readonly nameSince?: Since;
   /** The name it has since some release; the ones before stay as aliases. */
   readonly renamed?: { readonly to: string; readonly since: Since };
   /** CONFIG SET refuses it. */
@@ -24,7 +26,7 @@ export interface DirectiveOptions {
   readonly volatile?: true;
   /** Takes any number of arguments. */
   readonly multiArgument?: true;
-  /** First release that knows it, when that is after 7.0. */
+  /** First release that knows it, when that is after 6.2. */
   readonly since?: Since;
   /** First release that no longer knows it. */
   readonly until?: Since;

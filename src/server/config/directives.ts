@@ -75,8 +75,9 @@ function buildEntries(
     const directive = directiveFor(version, directiveName);
     if (directive.since !== undefined && !isSince(version, directive.since)) continue;
     if (directive.until !== undefined && isSince(version, directive.until)) continue;
-    const { alias, renamed } = directive;
+    const { alias, renamed, nameSince } = directive;
     const names: string[] = alias === undefined ? [directiveName] : [directiveName, alias];
+    if (nameSince !== undefined && !isSince(version, nameSince)) names.shift();
     if (renamed !== undefined && isSince(version, renamed.since)) names.unshift(renamed.to);
     for (const [index, name] of names.entries())
       entries.set(name, { name, directiveName, directive, isAlias: index > 0 });

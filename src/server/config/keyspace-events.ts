@@ -1,7 +1,7 @@
 // The letters of notify-keyspace-events (https://redis.io/docs/latest/develop/use/keyspace-notifications/, notify.c).
 
 import type { RedisVersion } from '../releases/releases.js';
-import { perRelease, since } from '../releases/since.js';
+import { perRelease, since, until } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 
 /** Event classes in the order in which CONFIG GET prints them. `m` (key misses) and `n`, `o`, `c` (keys that are new, overwritten, of another type) are not part of `A`... */
@@ -13,7 +13,12 @@ const TARGETS = 'KEmSTIV';
 
 /** `a` (arrays, part of `A`) and `S`, `T`, `I`, `V` (the channels that name hash fields). */
 export const hasSubkeyEvents = since({ redis: '8.8.0' });
-const missingLetters = perRelease('ocaSTIV', [hasSubkeyEvents, ''], [since({ redis: '8.2.0' }), 'aSTIV']);
+const missingLetters = perRelease(
+  'ocaSTIV',
+  [hasSubkeyEvents, ''],
+  [since({ redis: '8.2.0' }), 'aSTIV'],
+  [until('7.0'), 'nocaSTIV'],
+);
 
 /** The letters asked for, with `A` kept and spelled out. Null: the release does not know one of them. */
 export function parseKeyspaceEvents(letters: ByteString, version: RedisVersion): string | null {

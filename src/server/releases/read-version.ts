@@ -1,5 +1,6 @@
 /** Reads the name of a release as people type it, and finds the nearest release that is implemented. */
 import { REDIS_VERSIONS, type RedisVersion, type ReleaseFamily, releaseOf } from './releases.js';
+import { isSince } from './since.js';
 
 /** A release by its name, or spelled another usual way: `'7.2.4'`, `'Redis-7.2'`, `'valkey:9.1.2'`, `7.2`; or an image tag: `'redis:7-alpine'`, `'latest'`. */
 export type VersionInput = RedisVersion | (string & {}) | number;
@@ -10,6 +11,13 @@ const NAME = /^(?:[\w.:-]+\/)*(redis|valkey)(?:-cluster)?(?:[-_:@ ](?=.))?/;
 const BUILD =
   /(?:(?:^|-)(?:alpine[\d.]*|buster|bullseye|bookworm|trixie|debian-\d+(?:-r\d+)?))?(?:(?<=.)@sha256:[\da-f]{64})?$/;
 const NUMBER = /^(?:latest|v?(\d{1,3})(?:\.x|\.(\d{1,3})(?:\.(?:\d{1,3}|x))?)?)?$/;
+/** The tags of Redis Stack end with its own build number. */
+const STACK =
+  /^(?:[\w.:-]+\/)*redis-stack(?:-server)?(?::(?:latest|(7\.[24])[\w.-]*))?(?:@sha256:[\da-f]{64})?$/;
+export const LAST_STACK = '7.4';
+/** The name of the official image, or a tag that cannot be taken for the number of a release. */
+const OFFICIAL_IMAGE =
+  /^(?!.*bitnami)(?:(?:.*\/)?redis(?::|$)|latest|(?:[\d.]+-)?(?:alpine|bookworm|trixie))/;
 const LONGEST_INPUT = 400;
 
 interface Spelled {
@@ -32,6 +40,14 @@ export function readVersion(input: unknown): RedisVersion | undefined {
       minor === (spelled.minor ?? minor)
     );
   });
+}
+
+/** Whether the input names an image that loads JSON, search and the other modules: Redis Stack, or the official one of Redis 8. */
+export function namesImageWithModules(input: unknown): boolean {
+  const version = readVersion(input);
+  if (version === undefined) return false;
+  const text = String(input).trim().toLowerCase();
+  return STACK.test(text) || (OFFICIAL_IMAGE.test(text) && isSince(version, { redis: '8.0' }));
 }
 
 /** Why `readVersion` refused the input. The text follows the name of an option: "version must be one of ...". */
@@ -65,6 +81,8 @@ function parse(input: unknown): Spelled | undefined {
   // The number 7.0 prints as 7.
   const text = (Number.isInteger(input) ? `${input}.0` : String(input)).trim().toLowerCase();
   if (text === '' || text.length > LONGEST_INPUT) return undefined;
+  const stack = STACK.exec(text);
+  if (stack !== null) return parse(stack[1] ?? LAST_STACK);
   const [name = '', family] = NAME.exec(text) ?? [];
   const found = NUMBER.exec(text.slice(name.length).replace(BUILD, ''));
   if (found === null) return undefined;

@@ -5,18 +5,25 @@ export type ReleaseFamily = 'redis' | 'valkey';
 
 export interface Release {
   readonly family: ReleaseFamily;
-  /** The exact version of the real server that replies are compared with. */
+  /** The exact version that a node reports. Replies are compared with that server, except for 8.2, 8.4 and Valkey 7.2. */
   readonly number: string;
   /** Version of the RDB files and DUMP payloads it writes. */
   readonly rdbVersion: number;
 }
 
 export const RELEASES = {
+  // A real 6.2 writes version 9. Files, replication and the cluster bus are those of 7.0 here.
+  '6.2': { family: 'redis', number: '6.2.6', rdbVersion: 10 },
   '7.0': { family: 'redis', number: '7.0.15', rdbVersion: 10 },
   '7.2': { family: 'redis', number: '7.2.4', rdbVersion: 11 },
   '7.4': { family: 'redis', number: '7.4.7', rdbVersion: 12 },
+  '8.0': { family: 'redis', number: '8.0.6', rdbVersion: 12 },
+  '8.2': { family: 'redis', number: '8.2.2', rdbVersion: 12 },
+  '8.4': { family: 'redis', number: '8.4.0', rdbVersion: 12 },
   '8.6': { family: 'redis', number: '8.6.3', rdbVersion: 13 },
   '8.8': { family: 'redis', number: '8.8.0', rdbVersion: 14 },
+  'valkey-7.2': { family: 'valkey', number: '7.2.7', rdbVersion: 11 },
+  'valkey-8.0': { family: 'valkey', number: '8.0.1', rdbVersion: 11 },
   'valkey-8.1': { family: 'valkey', number: '8.1.1', rdbVersion: 11 },
   'valkey-9.0': { family: 'valkey', number: '9.0.3', rdbVersion: 80 },
   'valkey-9.1': { family: 'valkey', number: '9.1.2', rdbVersion: 80 },
@@ -29,6 +36,21 @@ export type RedisVersion = keyof typeof RELEASES;
 export const REDIS_VERSIONS = Object.keys(RELEASES) as readonly RedisVersion[];
 
 export const DEFAULT_VERSION: RedisVersion = '7.2';
+
+/** The releases that served these image tags up to 0.4.0 of this package, and so wrote the files in their volumes. */
+const FORMER_RELEASES: Partial<Record<RedisVersion, RedisVersion>> = {
+  '6.2': '7.0',
+  '8.0': '8.6',
+  '8.2': '8.6',
+  '8.4': '8.6',
+  'valkey-7.2': 'valkey-8.1',
+  'valkey-8.0': 'valkey-8.1',
+};
+
+/** The newest release whose files a node loads from its disk. */
+export function newestFilesOf(version: RedisVersion): RedisVersion {
+  return FORMER_RELEASES[version] ?? version;
+}
 
 export function releaseOf(version: RedisVersion): Release {
   return RELEASES[version];
@@ -50,6 +72,7 @@ const WORDS: Readonly<Record<ReleaseFamily, FamilyWords>> = {
 };
 
 export function wordsOf(version: RedisVersion): FamilyWords {
+  if (version === 'valkey-7.2') return { ...WORDS.valkey, primary: WORDS.redis.primary };
   return WORDS[RELEASES[version].family];
 }
 

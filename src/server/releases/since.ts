@@ -57,8 +57,10 @@ export function allOf(...traits: readonly ReleaseTrait[]): ReleaseTrait {
   return decidedOnce((version) => traits.every((trait) => trait(version)));
 }
 
-export const inRedis: ReleaseTrait = decidedOnce((version) => RELEASES[version].family === 'redis');
-export const inValkey: ReleaseTrait = decidedOnce((version) => RELEASES[version].family === 'valkey');
+/** Valkey's own behaviour and wording began with 8.0. Valkey 7.2 is Redis 7.2 under another name, so it is `inRedis`. */
+export const inValkey: ReleaseTrait = since({ valkey: '8.0' });
+export const inRedis: ReleaseTrait = until({ valkey: '8.0' });
+export const namedValkey: ReleaseTrait = since({ valkey: '7.2' });
 
 /** A value with exceptions for some releases. The first matching exception wins. */
 export function perRelease<T>(

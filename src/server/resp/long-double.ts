@@ -99,6 +99,11 @@ export class LongDouble {
     return whole << fractionBits === this.mantissa ? whole : whole + 1n;
   }
 
+  /** Without its fraction, as a cast in C; the value has to be finite. */
+  trunc(): bigint {
+    return this.exponent >= 0 || this.isNegative ? this.ceil() : this.mantissa >> BigInt(-this.exponent);
+  }
+
   /** As ld2string prints for humans: no exponent, at most 17 digits after the point, no zeros at the end. */
   toHumanString(): ByteString {
     if (!this.isFinite) return this.isNegative ? '-inf' : 'inf';

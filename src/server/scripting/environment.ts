@@ -25,6 +25,7 @@ import { openWideIntegers } from './wide-integers.js';
 /** Scripts between two steps of garbage collection, and the size of a step. */
 const COLLECTION_PERIOD = 50;
 
+const reseedsEachScript = until('7.0');
 const deprecatesNothing = until({ redis: '7.4.0', valkey: '8.0.0' });
 
 export interface EnvironmentOptions {
@@ -121,6 +122,7 @@ export class ScriptEnvironment implements HostEnvironment {
     const { lua } = this;
     this.#call = call;
     this.#isEnded = false;
+    if (reseedsEachScript(this.version)) this.random.seed(0);
     if (!this.#forFunctions) {
       this.#setGlobal('KEYS', call.keys);
       this.#setGlobal('ARGV', call.args);

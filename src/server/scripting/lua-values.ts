@@ -1,6 +1,11 @@
 /** Values that scripts and hosts exchange in Redis's own way: errors as tables, numbers as arguments. */
 import type { LuaState } from '../lua/state.js';
+import { until } from '../releases/since.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
+import { environmentOf } from './environment-of.js';
+
+/** Errors in scripts have no code, and are raised as strings. */
+export const hasPlainErrors = until('7.0');
 
 const LINE_ENDS = /^[\r\n]+|[\r\n]+$/g;
 
@@ -10,6 +15,12 @@ const LINE_ENDS = /^[\r\n]+|[\r\n]+$/g;
  */
 export function pushError(lua: LuaState, text: ByteString): void {
   const whole = asCString(text);
+  if (hasPlainErrors(environmentOf(lua).version)) {
+    const caller = lua.activation(1);
+    const line = whole.startsWith('-') ? `${whole}\r\n` : whole;
+    pushErrorTable(lua, caller === null ? line : `${caller.source}: ${caller.line}: ${line}`);
+    return;
+  }
   let code = 'ERR';
   let message = whole;
   if (whole.startsWith('-')) {
@@ -17,13 +28,18 @@ export function pushError(lua: LuaState, text: ByteString): void {
     if (space >= 0) code = whole.slice(1, space);
     message = whole.slice(space < 0 ? 1 : space + 1);
   }
+  pushErrorTable(lua, `${code} ${message.replace(LINE_ENDS, '')}`);
+}
+
+export function pushErrorTable(lua: LuaState, text: ByteString): void {
   lua.newTable(0, 1);
-  lua.pushBytes(`${code} ${message.replace(LINE_ENDS, '')}`);
+  lua.pushBytes(text);
   lua.setField(-2, 'err');
 }
 
 /** The error on top of the stack was counted already, where it arose. */
 export function markCounted(lua: LuaState): void {
+  if (hasPlainErrors(environmentOf(lua).version)) return;
   lua.pushBoolean(true);
   lua.setField(-2, 'ignore_error_stats_update');
 }

@@ -4,13 +4,13 @@ import { LuaErrorValue } from '../lua/engine.js';
 import type { HostFunction } from '../lua/state.js';
 import { type LuaState, LuaType } from '../lua/state.js';
 import { compatibleNumberOf, type RedisVersion, releaseOf, wordsOf } from '../releases/releases.js';
-import { inValkey, perRelease, since, until } from '../releases/since.js';
+import { inValkey, namedValkey, perRelease, since, until } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { formatGeneral, formatShortestDigits } from '../resp/number-format.js';
 import { ErrorReply } from '../resp/reply.js';
 import { environmentOf } from './environment-of.js';
 import { nameOfLibrary } from './library-name.js';
-import { markCounted, pushError } from './lua-values.js';
+import { hasPlainErrors, markCounted, pushError, pushErrorTable } from './lua-values.js';
 import { registerFunction } from './register-function.js';
 import { pushReply } from './reply-to-lua.js';
 import { sha1Hex } from './script-digest.js';
@@ -19,12 +19,13 @@ import { LOG_LEVELS, ReplicationFlag } from './script-run.js';
 const namesHowItDied = since({ valkey: '8.1.0' });
 
 /** Whole numbers to their last digit, and no -0. */
-const printsIntegers = since({ redis: '7.4.0', valkey: '8.0.0' });
+const printsIntegers = since({ redis: '7.4.0', valkey: '7.2.6' });
 const badLogLevel = perRelease('Invalid debug level.', [
   since({ redis: '7.4.0', valkey: '8.0.0' }),
   'Invalid log level.',
 ]);
 
+const hasApiOf70 = since('7.0');
 const shortensNumbers = since('7.2');
 const argumentsOfSetRepl = perRelease('one argument', [until('7.2'), 'two arguments']);
 
@@ -57,6 +58,7 @@ export function openRedisLibrary(lua: LuaState, version: RedisVersion, forFuncti
   lua.newTable(0, 32);
   for (const [name, run] of Object.entries(REDIS_FUNCTIONS)) {
     if (forFunctions && SCRIPTS_ONLY.has(name)) continue;
+    if (name === 'acl_check_cmd' && !hasApiOf70(version)) continue;
     lua.pushFunction(run);
     lua.setField(-2, name);
   }
@@ -72,7 +74,7 @@ export function openRedisLibrary(lua: LuaState, version: RedisVersion, forFuncti
     lua.setField(-2, name);
   }
   setReleaseAndLevels(lua, version);
-  if (inValkey(version)) {
+  if (namedValkey(version)) {
     lua.pushValue(-1);
     lua.setGlobal('server');
   }
@@ -96,8 +98,8 @@ function setReleaseAndLevels(lua: LuaState, version: RedisVersion): void {
     lua.pushNumber(level);
     lua.setField(-2, name);
   }
-  setRelease(lua, 'REDIS', compatibleNumberOf(version));
-  if (!inValkey(version)) return;
+  if (hasApiOf70(version)) setRelease(lua, 'REDIS', compatibleNumberOf(version));
+  if (!namedValkey(version)) return;
   setRelease(lua, 'VALKEY', releaseOf(version).number);
   lua.pushBytes(wordsOf(version).name);
   lua.setField(-2, 'SERVER_NAME');
@@ -116,7 +118,14 @@ function versionNumber(release: string): number {
 }
 
 export function raise(lua: LuaState, text: ByteString): never {
-  pushError(lua, text);
+  if (hasPlainErrors(environmentOf(lua).version)) lua.pushBytes(text);
+  else pushError(lua, text);
+  throw new LuaErrorValue();
+}
+
+/** Raises the error table on top of the stack. */
+function raisePushed(lua: LuaState, version: RedisVersion): never {
+  if (hasPlainErrors(version)) lua.rawGetField(-1, 'err');
   throw new LuaErrorValue();
 }
 
@@ -126,29 +135,31 @@ function callCommand(lua: LuaState, raises: boolean): number {
   const argv = commandArguments(lua, version);
   if (typeof argv === 'string') {
     pushError(lua, argv);
-    if (raises) throw new LuaErrorValue();
+    if (raises) raisePushed(lua, version);
     return 1;
   }
   const reply = run.call(argv);
   if (typeof reply === 'object' && reply !== null && 'refusal' in reply) {
     pushError(lua, reply.refusal);
     markCounted(lua);
-    if (raises) throw new LuaErrorValue();
+    if (raises) raisePushed(lua, version);
     return 1;
   }
   pushReply(lua, reply, { protocol: run.protocol, version });
-  if (raises && reply instanceof ErrorReply) throw new LuaErrorValue();
+  if (raises && reply instanceof ErrorReply) raisePushed(lua, version);
   return 1;
 }
 
-const wrongArguments = perRelease('Lua redis lib command arguments must be strings or integers', [
-  inValkey,
-  'Command arguments must be strings or integers',
-]);
-const noArguments = perRelease('Please specify at least one argument for this redis lib call', [
-  inValkey,
-  'Please specify at least one argument for this call',
-]);
+const wrongArguments = perRelease(
+  'Lua redis lib command arguments must be strings or integers',
+  [inValkey, 'Command arguments must be strings or integers'],
+  [until('7.0'), 'Lua redis() command arguments must be strings or integers'],
+);
+const noArguments = perRelease(
+  'Please specify at least one argument for this redis lib call',
+  [inValkey, 'Please specify at least one argument for this call'],
+  [until('7.0'), 'Please specify at least one argument for redis.call()'],
+);
 
 /** @returns an error text when the arguments make no command. */
 function commandArguments({ engine, thread }: LuaState, version: RedisVersion): ByteString[] | ByteString {
@@ -213,6 +224,7 @@ function sha1hex(lua: LuaState): number {
 function errorReply(lua: LuaState): number {
   const text = onlyString(lua);
   if (text === null) pushError(lua, 'wrong number or type of arguments');
+  else if (hasPlainErrors(environmentOf(lua).version)) pushErrorTable(lua, text);
   else pushError(lua, text.startsWith('-') ? text : `-${text}`);
   return 1;
 }

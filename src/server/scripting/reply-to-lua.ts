@@ -6,7 +6,7 @@ import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { formatDouble } from '../resp/number-format.js';
 import { AttributeReply, ErrorReply, NullArray, type Reply, SimpleString } from '../resp/reply.js';
-import { markCounted, pushError } from './lua-values.js';
+import { hasPlainErrors, markCounted, pushError, pushErrorTable } from './lua-values.js';
 
 /** The protocol that a script asked for with redis.setresp(), and how the release writes doubles. */
 export interface ReplyStyle {
@@ -30,7 +30,7 @@ function pushOther(lua: LuaState, reply: Exclude<Reply, string | number>, style:
   else if (reply === null || reply instanceof NullArray) pushNull(lua, style);
   else if (Array.isArray(reply)) pushArray(lua, reply, style);
   else if (reply instanceof SimpleString) pushField(lua, 'ok', reply.text);
-  else if (reply instanceof ErrorReply) pushErrorReply(lua, reply);
+  else if (reply instanceof ErrorReply) pushErrorReply(lua, reply, style);
   else if (reply instanceof AttributeReply) pushReply(lua, reply.reply, style);
   else if (style.protocol === 2) pushAsResp2(lua, reply, style);
   else pushAsResp3(lua, reply, style);
@@ -48,8 +48,9 @@ type Plain =
   | AttributeReply;
 type Typed = Exclude<Reply, Plain>;
 
-function pushErrorReply(lua: LuaState, reply: ErrorReply): void {
-  pushError(lua, `-${reply.text}`);
+function pushErrorReply(lua: LuaState, reply: ErrorReply, { version }: ReplyStyle): void {
+  if (hasPlainErrors(version)) pushErrorTable(lua, reply.text);
+  else pushError(lua, `-${reply.text}`);
   markCounted(lua);
 }
 

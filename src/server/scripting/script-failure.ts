@@ -5,6 +5,7 @@ import type { RedisVersion } from '../releases/releases.js';
 import { until } from '../releases/since.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
 import { ErrorReply } from '../resp/reply.js';
+import { hasPlainErrors } from './lua-values.js';
 
 const namesScript = until({ valkey: '9.1' });
 
@@ -21,12 +22,22 @@ export function failureOf(lua: LuaState, status: number, name: string, version: 
     return new ErrorReply(`ERR Error running script ${name}, ${message}`);
   }
   const place = placeOfFailure(lua);
+  if (hasPlainErrors(version))
+    return new ErrorReply(`ERR Error running script (call to f_${name}): ${plainFailure(lua, place)}`);
   const { text, counted } = describe(lua);
   const where =
     place === null
       ? ''
       : ` script: ${namesScript(version) ? `${name}, ` : ''}on ${place.source}:${place.line}.`;
   return new ErrorReply(text + where, counted);
+}
+
+/** The error handler of Redis 6.2 is a Lua function, which itself fails on anything but a string or a number. */
+function plainFailure(lua: LuaState, place: LuaActivation | null): ByteString {
+  const text = lua.toBytes(-1);
+  if (text === null)
+    return `@err_handler_def:8: err_handler_def:8: attempt to concatenate local 'err' (a ${TYPE_NAMES[lua.type(-1)]} value)`;
+  return (place === null ? '' : `${place.source}:${place.line}: `) + asCString(text).replace(/\r?\n$/, '');
 }
 
 /** For an error in a C function, reports its caller, which is in the script. */
@@ -65,6 +76,9 @@ function textOf(lua: LuaState): ByteString {
 }
 
 const TYPE_NAMES: Readonly<Record<number, string>> = {
+  [LuaType.nil]: 'nil',
+  [LuaType.boolean]: 'boolean',
+  [LuaType.table]: 'table',
   [LuaType.function]: 'function',
   [LuaType.thread]: 'thread',
   [LuaType.userdata]: 'userdata',

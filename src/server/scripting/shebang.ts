@@ -26,6 +26,7 @@ const NONE: Shebang = { flags: null, length: 0 };
 const ENGINE = '#!lua';
 const FLAGS = 'flags=';
 
+const readsShebang = since('7.0');
 /** There may be others than Lua. */
 const looksForEngineLast = since({ valkey: '8.1.0' });
 
@@ -33,7 +34,7 @@ export function parseShebang(
   script: ByteString,
   version: RedisVersion = DEFAULT_VERSION,
 ): Shebang | ErrorReply {
-  if (!script.startsWith('#!')) return NONE;
+  if (!script.startsWith('#!') || !readsShebang(version)) return NONE;
   const length = script.indexOf('\n');
   const nul = script.indexOf('\0');
   if (length < 0 || (nul >= 0 && nul < length)) return new ErrorReply('ERR Invalid script shebang');

@@ -38,6 +38,7 @@ const LEFT_OUT =
   /^(spop|srandmember|hrandfield|zrandmember|randomkey|migrate|restore|wait|waitaof|sort|sort_ro|pfselftest|pfdebug|[hsz]?scan|object\|.*|.*\|help|xinfo\|.*|xidmprecord|keys|dump|zlexcount|z[a-z]*bylex)$/;
 
 const COMPARISONS: Readonly<Record<string, Comparison>> = {
+  dump: 'dump',
   smembers: 'items',
   sinter: 'items',
   sunion: 'items',

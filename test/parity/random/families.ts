@@ -283,13 +283,13 @@ const NOTHING = '{t}none';
 
 /** They answer at once, or wait a millisecond for nothing. Inside of a transaction none of them waits. */
 export const BLOCKING = `
-  ( BLPOP | BRPOP ) ( $list )+ 0.001
-  BLMOVE $list $list ${END} ${END} 0.001
-  BRPOPLPUSH $list $list 0.001
-  BLMPOP 0.001 2 $list $list ${END} [ COUNT $count ]
-  ( BZPOPMIN | BZPOPMAX ) ( $zset )+ 0.001
-  BZMPOP 0.001 2 $zset $zset ( MIN | MAX ) [ COUNT $count ]
+  ( BLPOP | BRPOP ) ( $list )+ 0.002
+  BLMOVE $list $list ${END} ${END} 0.002
+  BRPOPLPUSH $list $list 0.002
+  BLMPOP 0.002 2 $list $list ${END} [ COUNT $count ]
+  ( BZPOPMIN | BZPOPMAX ) ( $zset )+ 0.002
+  BZMPOP 0.002 2 $zset $zset ( MIN | MAX ) [ COUNT $count ]
   XREAD [ COUNT $count ] BLOCK 1 STREAMS $stream $id
   XREADGROUP GROUP $group $consumer BLOCK 1 STREAMS $stream >
-  BLPOP ${NOTHING} ( -1 | x | 0.001 | nan )
+  BLPOP ${NOTHING} ( -1 | x | 0.002 | nan )
 `;

@@ -18,21 +18,21 @@ const ATTEMPTS_PER_HOLE = 5000;
 const MAX_PAYLOADS = 40;
 const MAX_DIFFERENCES = TELLS_ALL ? 12 : 1;
 
-/** What makes encodings change early; set on both servers for a round. */
+/** What makes encodings change early; set on both servers for a round. Every release knows the names with `ziplist`. */
 const SETTINGS: readonly Readonly<Record<string, string>>[] = [
   {},
   {},
-  { 'hash-max-listpack-entries': '6', 'zset-max-listpack-entries': '8', 'list-max-listpack-size': '4' },
-  { 'hash-max-listpack-value': '20', 'zset-max-listpack-value': '5', 'list-max-listpack-size': '-1' },
-  { 'stream-node-max-entries': '7', 'list-compress-depth': '1', 'list-max-listpack-size': '3' },
-  { 'stream-node-max-bytes': '300', 'hll-sparse-max-bytes': '100', 'list-max-listpack-size': '128' },
+  { 'hash-max-ziplist-entries': '6', 'zset-max-ziplist-entries': '8', 'list-max-ziplist-size': '4' },
+  { 'hash-max-ziplist-value': '20', 'zset-max-ziplist-value': '5', 'list-max-ziplist-size': '-1' },
+  { 'stream-node-max-entries': '7', 'list-compress-depth': '1', 'list-max-ziplist-size': '3' },
+  { 'stream-node-max-bytes': '300', 'hll-sparse-max-bytes': '100', 'list-max-ziplist-size': '128' },
 ];
 const DEFAULTS: Readonly<Record<string, string>> = {
-  'hash-max-listpack-entries': '512',
-  'hash-max-listpack-value': '64',
-  'zset-max-listpack-entries': '128',
-  'zset-max-listpack-value': '64',
-  'list-max-listpack-size': '-2',
+  'hash-max-ziplist-entries': '512',
+  'hash-max-ziplist-value': '64',
+  'zset-max-ziplist-entries': '128',
+  'zset-max-ziplist-value': '64',
+  'list-max-ziplist-size': '-2',
   'list-compress-depth': '0',
   'stream-node-max-entries': '100',
   'stream-node-max-bytes': '4096',
@@ -126,12 +126,12 @@ export class Lockstep {
 
   /** Empty databases, this protocol, these settings; nothing else is left of what was before. */
   async #begin(settings: Readonly<Record<string, string>>): Promise<void> {
-    const wanted = Object.entries({ ...DEFAULTS, ...settings }).flat();
+    const wanted = Object.entries({ ...DEFAULTS, ...settings });
     const { theirs, ours } = await this.#pair.exchange([
       ['RESET'],
       ['HELLO', String(this.#options.protocol)],
       ['FLUSHALL'],
-      ['CONFIG', 'SET', ...wanted],
+      ...wanted.map((directive) => ['CONFIG', 'SET', ...directive]),
     ]);
     const isRefused = [...theirs.slice(2), ...ours.slice(2)].some((reply) => reply.toString() !== '+OK\r\n');
     if (isRefused)

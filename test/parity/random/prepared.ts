@@ -81,7 +81,8 @@ const COMMON: Readonly<Record<string, string>> = {
   'unix-time-milliseconds': '4000000000000 6000000000000',
   'ifdeq-digest': DIGESTS,
   'ifdne-digest': DIGESTS,
-  timeout: '0.001',
+  // Redis 6.2 rounds 0.001 down to no timeout.
+  timeout: '0.002',
   cursor: '0',
   // How far a smaller count gets in a hash table is not defined.
   'hscan count': '1000',

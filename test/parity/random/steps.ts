@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { RedisVersion } from '../../../src/server/releases/releases.js';
 import type { TypedReply } from '../typed-reply.js';
+import { hitsBugOfRedis6 } from './bugs-of-redis-6.js';
 import { alike, type Comparison } from './comparison.js';
 import type { Form } from './coverage.js';
 import { DeclaredCommands } from './declared.js';
@@ -48,6 +49,7 @@ export interface StepsOptions {
 /** Commands of the families, one after the other. */
 export class RandomSteps {
   readonly #dice: Dice;
+  readonly #version: RedisVersion | undefined;
   readonly #payloads: readonly string[];
   /** One list for each family, so that none is crowded out. */
   readonly #families: readonly { readonly choices: readonly Choice[]; readonly weights: readonly number[] }[];
@@ -56,6 +58,7 @@ export class RandomSteps {
 
   constructor(dice: Dice, { databases = false, families, version, payloads = [] }: StepsOptions = {}) {
     this.#dice = dice;
+    this.#version = version;
     this.#declared = version === undefined ? null : new DeclaredCommands(version);
     this.#payloads = payloads;
     const names = families ?? (Object.keys(FAMILIES) as (keyof typeof FAMILIES)[]);
@@ -65,6 +68,11 @@ export class RandomSteps {
   }
 
   next(): Step {
+    const step = this.#step();
+    return this.#version === '6.2' && step.calls.some(hitsBugOfRedis6) ? this.next() : step;
+  }
+
+  #step(): Step {
     const kind = this.#dice.below(250);
     if (kind < 5) return this.#transaction();
     if (kind < 9) return choiceStep(this.#dice);

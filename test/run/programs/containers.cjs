@@ -19,7 +19,7 @@ const messageOf = (promise) =>
 
 const steps = {
   async clock() {
-    const container = await new RedisContainer('redis:8.0.4').withPassword('secret').start();
+    const container = await new RedisContainer('redis:8.10.0').withPassword('secret').start();
     const redis = connect(container.getConnectionUrl());
     await redis.call('JSON.SET', 'cart', '$', '[]');
     await redis.pexpire('cart', 2 * HOUR_MS);

@@ -110,7 +110,8 @@ export async function fillMemory(
   ]
     .flat()
     .map(String);
-  await node.command('CONFIG', 'SET', 'maxmemory-policy', 'noeviction', 'maxmemory', 1);
+  await node.command('CONFIG', 'SET', 'maxmemory-policy', 'noeviction');
+  await node.command('CONFIG', 'SET', 'maxmemory', 1);
   active.add({
     affectsNodes: true,
     endsAfter: (other) =>
@@ -119,7 +120,8 @@ export async function fillMemory(
         : other === target,
     end: async () => {
       hit.hasRefused = (await refusals()) !== before;
-      await node.command('CONFIG', 'SET', 'maxmemory', limit, 'maxmemory-policy', policy);
+      await node.command('CONFIG', 'SET', 'maxmemory', limit);
+      await node.command('CONFIG', 'SET', 'maxmemory-policy', policy);
     },
   });
   return `${stage.labelOf(node)} is out of memory`;

@@ -6,6 +6,7 @@ import { invalid, show } from '../../../base/arguments.js';
 import { Todo } from '../../../server/cluster/cluster-state.js';
 import { REJOIN_DELAY_MAX_MS } from '../../../server/cluster/constants.js';
 import { asAnnouncedIp } from '../../../server/cluster/membership/announced-address.js';
+import { until } from '../../../server/releases/since.js';
 import { Fault } from '../../testkit/faults/fault.js';
 import { listOf } from '../../testkit/faults/message-filter.js';
 import { runOn } from '../../testkit/nodes/operator.js';
@@ -20,6 +21,9 @@ import { checkMaster } from './moves/node-commands.js';
 import { isNews, withoutNews } from './moves/stale-view.js';
 import { createInstance } from './new-node.js';
 
+/** It has no host names, and its CONFIG SET takes one directive. */
+const isRedis6 = until('7.0');
+
 /** A view can be frozen by several faults at once. */
 const staleViews = new WeakMap<TestNode, Set<Fault<MissedNews>>>();
 
@@ -31,9 +35,9 @@ export async function announce(
   const call = 'announce()';
   await untilSettled(kit);
   const { ip, port, busPort, hostname, preferredEndpointType: type } = how;
-  const settings: CommandArgument[] = [];
+  const settings: CommandArgument[][] = [];
   const set = (directive: string, value: string | number | undefined): void => {
-    if (value !== undefined) settings.push(directive, value);
+    if (value !== undefined) settings.push([directive, value]);
   };
   set('cluster-announce-ip', ip);
   set(kit.backend.identity !== null ? 'cluster-announce-tls-port' : 'cluster-announce-port', port);
@@ -42,7 +46,15 @@ export async function announce(
   set('cluster-preferred-endpoint-type', type);
   if (settings.length === 0) invalid(call, 'needs one of ip, port, busPort, hostname, preferredEndpointType');
   const chosen = listOf(nodes);
-  for (const node of chosen) await runOn(node, kit.pump, 'CONFIG', 'SET', ...settings);
+  const old = chosen.find(({ version }) => isRedis6(version));
+  if (old !== undefined && (hostname ?? type) !== undefined)
+    invalid(
+      call,
+      `hostname and preferredEndpointType need Redis 7.0 or later; ${old.name} is ${old.version}`,
+    );
+  for (const node of chosen)
+    for (const pairs of isRedis6(node.version) ? settings : [settings.flat()])
+      await runOn(node, kit.pump, 'CONFIG', 'SET', ...pairs);
   for (const node of chosen) await untilKnown(kit, node, ip);
   kit.hostnames.onChange?.();
 }

@@ -1,7 +1,7 @@
 /** Recognises the images of Redis and Valkey by their names, and finds the release for a tag. */
 import { show } from '../../../base/arguments.js';
 import { MODULE_NAMES, type ModuleName, modulesProblem } from '../../../server/modules/index.js';
-import { nearestVersion, readVersion } from '../../../server/releases/read-version.js';
+import { LAST_STACK, nearestVersion, readVersion } from '../../../server/releases/read-version.js';
 import { type RedisVersion, releaseOf, wordsOf } from '../../../server/releases/releases.js';
 
 export interface Image {
@@ -13,7 +13,7 @@ export interface Image {
   readonly notice: string | null;
   /** What loads its modules: its entrypoint, or the command that a container may replace. */
   readonly loader?: 'entrypoint' | 'command';
-  /** The release of its tag if that is older than all built-in ones, such as 6.2. */
+  /** The release of its tag if that is older than 7.0, such as 6.2. */
   readonly older?: number;
   readonly isAlpine?: boolean;
   /** Whether it also runs RedisInsight. */
@@ -32,7 +32,7 @@ const KINDS: readonly (readonly [RegExp, Image['kind']])[] = [
   [/(^|\/)bitnami\w*\/(redis|valkey)-cluster$/, 'bitnami-cluster'],
   [/(^|\/)grokzen\/redis-cluster$/, 'grokzen'],
   [/(^|\/)redis-stack(-server)?$/, 'stack'],
-  [/(^|\/)(redis|valkey)$/, 'official'],
+  [/(^|\/)(redis|valkey|valkey-bundle)$/, 'official'],
 ];
 /** The forerunners of Redis Stack. Their tags are the versions of modules. */
 const OF_MODULES = /(^|\/)redislabs\/(redismod|rejson|redisearch|rebloom|redistimeseries)$/;
@@ -40,8 +40,7 @@ const OF_MODULES = /(^|\/)redislabs\/(redismod|rejson|redisearch|rebloom|redisti
 const OF_MAKERS = /^(docker\.io\/)?((library|redis|valkey|bitnami\w*)\/)?[^/]+$/;
 const TAG_WORD =
   /^(v?\d+(\.\d+){0,3}|(rc|m|r|v|beta)\d*|latest|unstable|edge|alpine[\d.]*|wheezy|jessie|stretch|buster|bullseye|bookworm|trixie|forky|duke|32bit|arm64|amd64|x86_64|debian|ol|centos|rhel|photon|windowsservercore|nanoserver)$/;
-/** The last release of Redis Stack, and the first release that can have modules. */
-const [LAST_STACK, FIRST_WITH_MODULES] = ['7.4', '7.2'] as const;
+const FIRST_WITH_MODULES = '7.2';
 /** The official image of Redis has left these systems, so a tag with one of them stays at the release that was then the newest. */
 const LAST_ON_SYSTEM: readonly (readonly [RegExp, string])[] = [
   [/^(stretch|alpine3\.(8|9|10))$/, '5.0'],
@@ -56,8 +55,9 @@ const LAST_ON_SYSTEM: readonly (readonly [RegExp, string])[] = [
 /** @param reference such as `redis:7-alpine` or `docker.io/valkey/valkey@sha256:…`. @returns null for any other image. */
 export function imageOf(reference: string): Image | null {
   const [, name = '', tag, digest] = /^([^@]*?)(?::([^:/@]*))?(@.*)?$/s.exec(reference.toLowerCase()) ?? [];
+  const shown = show(reference.replace(/@.*/, '@…'));
   const servedBy = (version: RedisVersion): string =>
-    `${show(reference.replace(/@.*/, '@…'))} is served by ${titleOf(version)}, the nearest release that is built in.`;
+    `${shown} is served by ${titleOf(version)}, the nearest release that is built in.`;
   if (OF_MODULES.test(name))
     return {
       kind: 'official',
@@ -86,7 +86,11 @@ export function imageOf(reference: string): Image | null {
     kind,
     version,
     modules: hasModules ? MODULE_NAMES : [],
-    notice: isExact ? null : servedBy(version),
+    notice: name.endsWith('-bundle')
+      ? `${shown} is served by ${titleOf(version)} without its modules, which are not built in.`
+      : isExact
+        ? null
+        : servedBy(version),
     isAlpine: kind === 'official' && /alpine/.test(tag ?? ''),
     ...(kind === 'official' && { loader: 'entrypoint' }),
     ...(Number(major) < 7 && { older: Number(`${major}.${minor ?? 2}`) }),
@@ -105,7 +109,7 @@ function releaseIn(tag: string): string {
 function mistakeIn(reference: string, name: string, tag: string | undefined): string | null {
   if (!/(^|\/)[a-z-]+(:\w[\w.-]*)?(@.+)?$/.test(reference) || /^\/|\/\/|\s/.test(reference))
     return `${show(reference)} is no valid name of an image`;
-  if (/^(valkey|redis-stack(-server)?)$/.test(name))
+  if (/^(valkey(-bundle)?|redis-stack(-server)?)$/.test(name))
     return `its image is called ${show(`${name.replace(/-.*/, '')}/${name}`)} on Docker Hub`;
   const isStray = (word: string, index: number): boolean =>
     !TAG_WORD.test(word) || (index === 0 && word.startsWith('v'));

@@ -14,7 +14,7 @@ import type { PingExtensions, PingMessage } from './message.js';
 
 const knowsHostnameOnly = until('7.2');
 /** Extensions are sent only to nodes that have shown support for them; the others get a flag that advertises it. */
-export const negotiatesExtensions = since({ redis: '7.4.0', valkey: '8.0.0' });
+export const negotiatesExtensions = since({ redis: '7.4.0', valkey: '7.2.6' });
 /** Support for extensions is recorded on the link, even before the peer is identified. */
 const tracksExtensionsPerLink = since({ valkey: '9.0.0' });
 const sendsClientPorts = since({ valkey: '9.0.0' });

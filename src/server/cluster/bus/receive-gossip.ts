@@ -32,7 +32,7 @@ const takesGossipOfAllNodes = since({ valkey: '8.1.0' });
 const skipsMyself = since({ redis: '7.4.0', valkey: '8.0.0' });
 /** Gossiped pong times are ignored for nodes that are failing or in handshake. */
 const ignoresGossipedPongsOfSuspects = since({ valkey: '9.1.0' });
-const followsGossipedAddresses = since({ valkey: '8.1.0' });
+const followsGossipedAddresses = since({ valkey: '7.2.7' });
 const levelOfReports = perRelease<'verbose' | 'notice'>('verbose', [
   allOf(since({ valkey: '8.1.0' }), until({ valkey: '9.1.0' })),
   'notice',

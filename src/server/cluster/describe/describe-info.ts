@@ -6,6 +6,7 @@ import { MESSAGE_TYPES, type MessageType } from '../bus/message.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 
+const limitsLinkBuffers = since('7.0');
 const countsFailingNodes = since({ valkey: '9.0.0' });
 
 export function describeInfo(state: ClusterState): VerbatimReply {
@@ -31,7 +32,9 @@ export function describeInfo(state: ClusterState): VerbatimReply {
     ...messageCounts(state.messagesSent, 'sent'),
     ...messageCounts(state.messagesReceived, 'received'),
     ...(countsTraffic(state.version) ? traffic(state) : []),
-    `total_cluster_links_buffer_limit_exceeded:${state.linksOverBufferLimit}`,
+    ...(limitsLinkBuffers(state.version)
+      ? [`total_cluster_links_buffer_limit_exceeded:${state.linksOverBufferLimit}`]
+      : []),
     ...(host.slotMigrations?.infoLines?.() ?? []),
   ];
   return new VerbatimReply('txt', `${lines.join('\r\n')}\r\n`);

@@ -13,7 +13,7 @@ const knowsShards = since('7.2');
 const slotOwnerIn = perRelease<(members: readonly ClusterNode[]) => ClusterNode | undefined>(
   ([first]) => first && topMasterOf(first),
   [since({ redis: '7.4.7' }), (members) => members.filter(({ isFailing }) => !isFailing).map(topMasterOf)[0]],
-  [since({ valkey: '8.0.0' }), (members) => members.find(({ slots }) => slots.count > 0)],
+  [since({ valkey: '7.2.6' }), (members) => members.find(({ slots }) => slots.count > 0)],
 );
 const listsShardIds = since({ valkey: '9.1.0' });
 

@@ -1,10 +1,14 @@
 /** The reply of CLUSTER SLOTS (cluster.c, clusterReplyMultiBulkSlots). https://redis.io/docs/latest/commands/cluster-slots/ */
+
+import { since } from '../../releases/since.js';
 import { MapReply, type Reply } from '../../resp/reply.js';
 import type { ClusterState } from '../cluster-state.js';
 import { SLOT_COUNT } from '../constants.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { listedReplicas } from '../shards/replica-list.js';
 import { type ClusterAudience, clientIp, clientPort, preferredEndpoint } from './endpoint.js';
+
+const listsMetadata = since('7.0');
 
 export function describeSlots(state: ClusterState, audience: ClusterAudience): Reply {
   const ranges: Reply[] = [];
@@ -43,5 +47,6 @@ function nodeEntry(state: ClusterState, node: ClusterNode, audience: ClusterAudi
   if (preferred !== 'ip') metadata.push('ip', clientIp(node, audience));
   if (preferred !== 'hostname' && node.hostname !== '') metadata.push('hostname', node.hostname);
   if (node.availabilityZone !== '') metadata.push('availability-zone', node.availabilityZone);
-  return [endpoint, clientPort(state.host.config, node, audience), node.id, new MapReply(metadata)];
+  const entry = [endpoint, clientPort(state.host.config, node, audience), node.id];
+  return listsMetadata(state.version) ? [...entry, new MapReply(metadata)] : entry;
 }

@@ -8,7 +8,7 @@ import type { ClusterNode } from '../membership/cluster-node.js';
 const forgetsVotelessReporters = allOf(since({ valkey: '8.1.0' }), until({ valkey: '9.1.0' }));
 
 const ignoresReportsAfterFail = since({ valkey: '9.0.0' });
-const countsVotersOnly = since({ valkey: '8.0.0' });
+const countsVotersOnly = since({ valkey: '7.2.6' });
 
 /** Failure reports count from masters; in Valkey only from masters with slots. */
 export function countsAsReporter({ version }: ClusterState, node: ClusterNode): boolean {

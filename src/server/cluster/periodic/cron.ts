@@ -20,7 +20,7 @@ import { replicateFrom } from '../shards/roles.js';
 
 const logsPfailAsNotice = since({ valkey: '8.0.0' });
 /** The only master of a cluster marks FAIL by itself. Since Valkey 8.1, every voter checks the quorum on PFAIL. */
-const singleMasterMarksFail = since({ redis: '7.4.0', valkey: '8.0.0' });
+const singleMasterMarksFail = since({ redis: '7.4.0', valkey: '7.2.6' });
 const countsReportsAtOnce = since({ valkey: '8.1.0' });
 
 function checksQuorumOnPfail(state: ClusterState): boolean {

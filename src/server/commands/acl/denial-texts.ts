@@ -3,6 +3,7 @@ import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { KnownCommand } from '../known-command.js';
+import { hasFlatTable } from '../table-before-70.js';
 import type { Denial } from './permission.js';
 import type { User } from './user.js';
 
@@ -17,7 +18,9 @@ export function refusalText(
 ): string {
   if (!namesUser(version)) {
     const what = {
-      command: `run the '${command.fullName}' command`,
+      command: hasFlatTable(version)
+        ? `run the '${(command.parent ?? command).fullName}' command or its subcommand`
+        : `run the '${command.fullName}' command`,
       key: 'access one of the keys used as arguments',
       channel: 'access one of the channels used as arguments',
       database: 'access the database',

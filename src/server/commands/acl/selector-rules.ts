@@ -8,8 +8,10 @@ import { commandOfRule, everyCommand, isAclCategory } from './categories.js';
 import type { RuleError } from './rule-errors.js';
 import { type KeyPattern, Selector } from './selector.js';
 
+/** Selectors came with `%R~` patterns and rules that forbid a subcommand. */
+export const hasSelectors = since('7.0');
 /** Refuses a `%` key pattern with neither R nor W. */
-const refusesIdlePatterns = since({ redis: '8.0.0', valkey: '8.1.0' });
+const refusesIdlePatterns = since({ redis: '8.0.0', valkey: '7.2.7' });
 
 /** `db=0,1`, `alldbs`, `resetdbs`. */
 export const limitsDatabases = since({ valkey: '9.1.0' });
@@ -66,6 +68,10 @@ export function applySelectorRule(
       selector.databases = found;
       return null;
     }
+  }
+  if (!hasSelectors(context.commands.version)) {
+    if (text.startsWith('%')) return 'syntax';
+    if (text.startsWith('-') && text.includes('|')) return 'unknown';
   }
   if (text.startsWith('~') || text.startsWith('%')) return addKeyPattern(context, selector, rule);
   if (text.startsWith('&')) return addChannelPattern(selector, rule.slice(1));

@@ -19,8 +19,8 @@ import {
   userFlags,
 } from './describe.js';
 import type { Selector } from './selector.js';
-import { hasSpaces, limitsDatabases } from './selector-rules.js';
-import { DEFAULT_USER } from './user.js';
+import { hasSelectors, hasSpaces, limitsDatabases } from './selector-rules.js';
+import { DEFAULT_USER, type User } from './user.js';
 
 export const userCommands = [
   {
@@ -137,9 +137,32 @@ export const userCommands = [
   },
 ] as const satisfies readonly Command[];
 
+function userBefore70(commands: KnownCommands, user: User): Reply {
+  const { root } = user;
+  const rules = describeCommands(commands, root);
+  const granted = Object.entries({
+    allkeys: root.allKeys,
+    allchannels: root.allChannels,
+    allcommands: rules === '+@all',
+  });
+  const flags = userFlags(user).toSpliced(
+    1,
+    0,
+    ...granted.filter(([, isSet]) => isSet).map(([flag]) => flag),
+  );
+  return MapReply.of([
+    ['flags', new SetReply(flags)],
+    ['passwords', [...user.passwords]],
+    ['commands', rules],
+    ['keys', root.allKeys ? ['*'] : root.keyPatterns.map(({ pattern }) => pattern)],
+    ['channels', root.allChannels ? ['*'] : [...root.channelPatterns]],
+  ]);
+}
+
 function getUser({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   const user = node.acl.userOf(argv[2]!);
   if (user === undefined) return null;
+  if (!hasSelectors(node.version)) return userBefore70(node.commands, user);
   return new MapReply([
     'flags',
     new SetReply(userFlags(user)),

@@ -3,7 +3,7 @@
 import { until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import type { RuleError } from './rule-errors.js';
-import { applySelectorRule, parseSelector, type RuleContext } from './selector-rules.js';
+import { applySelectorRule, hasSelectors, parseSelector, type RuleContext } from './selector-rules.js';
 import { hashPassword, type User } from './user.js';
 
 /** Later releases accept and ignore sanitize-payload. */
@@ -37,6 +37,7 @@ export function applyUserRule(context: RuleContext, user: User, rule: ByteString
       user.passwords = [];
       return null;
     case 'clearselectors':
+      if (!hasSelectors(context.commands.version)) return 'syntax';
       user.selectors = [];
       return null;
     case 'reset':
@@ -53,7 +54,7 @@ export function applyUserRule(context: RuleContext, user: User, rule: ByteString
     case '!':
       return removePassword(user, rule.slice(1));
   }
-  if (rule.startsWith('(') && rule.endsWith(')')) {
+  if (rule.startsWith('(') && rule.endsWith(')') && hasSelectors(context.commands.version)) {
     const selector = parseSelector(context, rule);
     if (typeof selector === 'string') return selector;
     user.selectors = [...user.selectors, selector];
@@ -70,6 +71,7 @@ export interface MergedRules {
 
 /** A selector may be spread over several arguments. */
 export function mergeSelectors({ commands }: RuleContext, args: readonly ByteString[]): MergedRules {
+  if (!hasSelectors(commands.version)) return { rules: args, unmatched: null };
   const rules: ByteString[] = [];
   let selector = '';
   let openedAt: number | null = null;

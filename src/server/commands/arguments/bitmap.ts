@@ -14,7 +14,7 @@ export const bitmapArguments: Readonly<Record<string, string>> = {
   'bitpos 7.0': 'key:key#0 bit:int index(start:int end_index(end:int index_unit(!BYTE | !BIT)?@7.0.0)?)?',
   getbit: 'key:key#0 offset:int',
   setbit: 'key:key#0 offset:int value:int',
-  'bitcount valkey-8.1': 'key:key#0 range(start:int end-unit-block(end:int unit(!BYTE | !BIT)?@7.0.0)?)?',
-  'bitop 8.6':
+  'bitcount valkey-8.0': 'key:key#0 range(start:int end-unit-block(end:int unit(!BYTE | !BIT)?@7.0.0)?)?',
+  'bitop 8.2':
     'operation(!AND | !OR | !XOR | !NOT | !DIFF | !DIFF1 | !ANDOR | !ONE) destkey:key#0 key:key#1*',
 };

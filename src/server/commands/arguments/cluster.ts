@@ -31,7 +31,7 @@ export const clusterArguments: Readonly<Record<string, string>> = {
   'cluster|migration':
     'subcommand(IMPORT>import(start-slot:int end-slot:int)* | CANCEL>cancel(ID>task-id | !ALL) | STATUS>status(ID>task-id? | !ALL?))',
   'cluster|replicate valkey-9.0': 'args(node-id | no-one(!NO !ONE)@valkey-9.0.0)',
-  'cluster|setslot valkey-8.1':
+  'cluster|setslot valkey-8.0':
     'slot:int subcommand(IMPORTING>importing/node-id | MIGRATING>migrating/node-id | NODE>node/node-id | !STABLE) TIMEOUT>timeout:int?@valkey-8.0.0',
   'cluster|slot-stats':
     'filter(SLOTSRANGE>slotsrange(start-slot:int end-slot:int) | ORDERBY>orderby(metric LIMIT>limit:int? order(!ASC | !DESC)?))',

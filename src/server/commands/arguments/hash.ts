@@ -46,7 +46,7 @@ export const hashArguments: Readonly<Record<string, string>> = {
   hpttl: 'key:key#0 FIELDS>fields(numfields:int field*)',
   'hpttl valkey-9.0': 'key:key#0 FIELDS>fields(numfields:int#0 field*)',
   'hscan 7.4': 'key:key#0 cursor:int MATCH>pattern:pattern? COUNT>count:int? !NOVALUES?',
-  'hscan valkey-8.1': 'key:key#0 cursor:int MATCH>pattern:pattern? COUNT>count:int? !NOVALUES?',
+  'hscan valkey-8.0': 'key:key#0 cursor:int MATCH>pattern:pattern? COUNT>count:int? !NOVALUES?',
   hsetex:
     'key:key#0 condition(!FNX | !FXX)? expiration(EX>seconds:int | PX>milliseconds:int | EXAT>unix-time-seconds:time | PXAT>unix-time-milliseconds:time | !KEEPTTL)? FIELDS>fields(numfields:int data(field value)*)',
   'hsetex valkey-9.0':

@@ -6,7 +6,7 @@ export const sentinelArguments: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     WITH_NAME.split(' ').flatMap((name) => [
       [`sentinel|${name}`, 'master-name'],
-      [`sentinel|${name} valkey-8.1`, 'primary-name'],
+      [`sentinel|${name} valkey-8.0`, 'primary-name'],
     ]),
   ),
   'sentinel|config': 'action(SET>set(parameter value)* | GET>parameter*)',
@@ -23,6 +23,6 @@ export const sentinelArguments: Readonly<Record<string, string>> = {
   'sentinel|reset': 'pattern:pattern',
   'sentinel|set': 'master-name data(option value)*',
   'sentinel|set 7.0': 'master-name option_value(option value)*',
-  'sentinel|set valkey-8.1': 'primary-name data(option value)*',
+  'sentinel|set valkey-8.0': 'primary-name data(option value)*',
   'sentinel|simulate-failure': 'mode(!CRASH-AFTER-ELECTION | !CRASH-AFTER-PROMOTION | !HELP)?*',
 };

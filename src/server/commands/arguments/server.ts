@@ -51,7 +51,7 @@ export const serverArguments: Readonly<Record<string, string>> = {
   'commandlog|reset valkey-9.0': 'type(!SLOW | !LARGE-REQUEST | !LARGE-REPLY)',
   'hotkeys|start':
     'METRICS>metrics(count:int !CPU? !NET?) COUNT>k:int? DURATION>seconds:int? SAMPLE>ratio:int? SLOTS>slots(count:int slot:int*)?',
-  'shutdown valkey-8.1':
+  'shutdown valkey-8.0':
     'abort-selector(save-selector-block(save-selector(!NOSAVE | !SAVE)? !NOW?@7.0.0 !FORCE?@7.0.0 !SAFE?@valkey-9.0.0 !FAILOVER?@valkey-9.0.0) | !ABORT@7.0.0)?',
   trimslots: 'RANGES>ranges(numranges:int slots(startslot:int endslot:int)*)',
   'commandlog|get': 'count:int type(slow | large-request | large-reply)',

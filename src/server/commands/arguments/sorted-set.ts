@@ -55,5 +55,5 @@ export const sortedSetArguments: Readonly<Record<string, string>> = {
     'numkeys:int key:key#0* WEIGHTS>weight:int?* AGGREGATE>aggregate(!SUM | !MIN | !MAX | !COUNT@redis-8.8.0)? !WITHSCORES?',
   zunionstore:
     'destination:key#0 numkeys:int key:key#1* WEIGHTS>weight:int?* AGGREGATE>aggregate(!SUM | !MIN | !MAX | !COUNT@redis-8.8.0)?',
-  'zscan valkey-8.1': 'key:key#0 cursor:int MATCH>pattern:pattern? COUNT>count:int? !NOSCORES?',
+  'zscan valkey-8.0': 'key:key#0 cursor:int MATCH>pattern:pattern? COUNT>count:int? !NOSCORES?',
 };

@@ -40,6 +40,8 @@ export const streamArguments: Readonly<Record<string, string>> = {
   xtrim:
     'key:key#0 trim(strategy(!MAXLEN | !MINID@6.2.0) operator(equal="=" | approximately="~")? threshold LIMIT>count:int?@6.2.0)',
   xackdel: 'key:key#0 group condition(!KEEPREF | !DELREF | !ACKED)? IDS>ids(numids:int id*)',
+  'xadd 8.2':
+    'key:key#0 !NOMKSTREAM?@6.2.0 condition(!KEEPREF | !DELREF | !ACKED)? trim(strategy(!MAXLEN | !MINID@6.2.0) operator(equal="=" | approximately="~")? threshold LIMIT>count:int?@6.2.0)? id-selector(auto-id="*" | id) data(field value)*',
   'xadd 8.6':
     'key:key#0 !NOMKSTREAM?@6.2.0 condition(!KEEPREF | !DELREF | !ACKED)? idmp(idmpauto-with-pid(idmpauto-token=IDMPAUTO pid) | idmp-with-pid-iid(idmp-token=IDMP pid iid))? trim(strategy(!MAXLEN | !MINID@6.2.0) operator(equal="=" | approximately="~")? threshold LIMIT>count:int?@6.2.0)? id-selector(auto-id="*" | id) data(field value)*',
   xcfgset:
@@ -47,12 +49,12 @@ export const streamArguments: Readonly<Record<string, string>> = {
   xdelex: 'key:key#0 condition(!KEEPREF | !DELREF | !ACKED)? IDS>ids(numids:int id*)',
   'xgroup|create 7.4':
     'key:key#0 group id-selector(id | new-id="$") !MKSTREAM? ENTRIESREAD>entriesread:int/entries-read?',
-  'xgroup|create valkey-8.1':
+  'xgroup|create valkey-8.0':
     'key:key#0 group id-selector(id | new-id="$") !MKSTREAM? ENTRIESREAD>entriesread:int/entries-read?',
   xidmprecord: 'key:key#0 pid iid stream-id',
-  'xreadgroup 8.6':
+  'xreadgroup 8.4':
     'GROUP>group-block(group consumer) COUNT>count:int? BLOCK>milliseconds:int? CLAIM>min-idle-time:int? !NOACK? STREAMS>streams(key:key#0* id*)',
-  'xtrim 8.6':
+  'xtrim 8.2':
     'key:key#0 trim(strategy(!MAXLEN | !MINID@6.2.0) operator(equal="=" | approximately="~")? threshold LIMIT>count:int?@6.2.0 condition(!KEEPREF | !DELREF | !ACKED)?)',
   'xadd 8.8':
     'key:key#0 !NOMKSTREAM?@6.2.0 condition(!KEEPREF | !DELREF | !ACKED)? idmp(IDMPAUTO>pid | IDMP>idmp(pid iid))?@redis-8.6.0 trim(strategy(!MAXLEN | !MINID@6.2.0) operator(equal="=" | approximately="~")? threshold LIMIT>count:int?@6.2.0)? id-selector(auto-id="*" | id) data(field value)*',

@@ -24,6 +24,8 @@ export const stringArguments: Readonly<Record<string, string>> = {
   setex: 'key:key#0 seconds:int value',
   setnx: 'key:key#0 value',
   setrange: 'key:key#0 offset:int value',
+  stralgo:
+    '!LCS input(KEYS>keys(key1:key#0 key2:key#0) | STRINGS>strings(string1 string2)) !LEN? !IDX? MINMATCHLEN>min-match-len:int? !WITHMATCHLEN?',
   strlen: 'key:key#0',
   substr: 'key:key#0 start:int end:int',
   delex:
@@ -32,7 +34,7 @@ export const stringArguments: Readonly<Record<string, string>> = {
   digest: 'key:key#0',
   msetex:
     'numkeys:int data(key:key#0 value)* condition(!NX | !XX)? expiration(EX>seconds:int | PX>milliseconds:int | EXAT>unix-time-seconds:time | PXAT>unix-time-milliseconds:time | !KEEPTTL)?',
-  'set 8.6':
+  'set 8.4':
     'key:key#0 value condition(!NX | !XX | IFEQ>ifeq-value@redis-8.4.0 | IFNE>ifne-value@redis-8.4.0 | IFDEQ>ifdeq-digest:int@redis-8.4.0 | IFDNE>ifdne-digest:int@redis-8.4.0)?@2.6.12 !GET?@6.2.0 expiration(EX>seconds:int@2.6.12 | PX>milliseconds:int@2.6.12 | EXAT>unix-time-seconds:time@6.2.0 | PXAT>unix-time-milliseconds:time@6.2.0 | !KEEPTTL@6.0.0)?',
   'set valkey-8.1':
     'key:key#0 value condition(!NX@2.6.12 | !XX@2.6.12 | IFEQ>comparison-value@valkey-8.1.0)? !GET?@6.2.0 expiration(EX>seconds:int@2.6.12 | PX>milliseconds:int@2.6.12 | EXAT>unix-time-seconds:time@6.2.0 | PXAT>unix-time-milliseconds:time@6.2.0 | !KEEPTTL@6.0.0)?',

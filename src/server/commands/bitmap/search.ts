@@ -1,4 +1,6 @@
 /** Looks through the bits of a string: BITCOUNT and BITPOS. https://redis.io/docs/latest/commands/bitcount/ */
+
+import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { BIT_NOT_ZERO_OR_ONE, NOT_AN_INTEGER, SYNTAX_ERROR } from '../../resp/errors/index.js';
@@ -10,6 +12,7 @@ import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { bytesOf, fromEitherEnd, parseUnit, stringForRead } from './bitmap-lookup.js';
 
+const hasUnits = since('7.0');
 /** All arguments are checked before the key is looked up. */
 const checksArgumentsFirst = since({ redis: '7.4.0', valkey: '8.0.0' });
 const needsNoEnd = since({ valkey: '8.0.0' });
@@ -17,7 +20,8 @@ const needsNoEnd = since({ valkey: '8.0.0' });
 function runBitcount(context: CommandContext, argv: readonly ByteString[]): Reply {
   const { version } = context.node;
   const isNew = checksArgumentsFirst(version);
-  const range = argv.length === 3 && !needsNoEnd(version) ? SYNTAX_ERROR : parseRange(argv, 2, isNew);
+  const range =
+    argv.length === 3 && !needsNoEnd(version) ? SYNTAX_ERROR : parseRange(argv, 2, isNew, version);
   if (range instanceof ErrorReply && isNew) return range;
   const value = stringForRead(context, argv[1]!);
   if (value === null) return 0;
@@ -38,8 +42,13 @@ interface Range {
 }
 
 /** `[start [end [BYTE | BIT]]]` from argv[at] on. @param unitFirst whether a wrong unit is noticed before a wrong end. */
-function parseRange(argv: readonly ByteString[], at: number, unitFirst: boolean): Range | ErrorReply {
-  if (argv.length > at + 3) return SYNTAX_ERROR;
+function parseRange(
+  argv: readonly ByteString[],
+  at: number,
+  unitFirst: boolean,
+  version: RedisVersion,
+): Range | ErrorReply {
+  if (argv.length > at + (hasUnits(version) ? 3 : 2)) return SYNTAX_ERROR;
   const start = argv.length > at ? parseInteger(argv[at]!) : 0;
   if (start === null) return NOT_AN_INTEGER;
   const unit = argv.length > at + 2 ? parseUnit(argv[at + 2]!) : 'byte';
@@ -52,7 +61,7 @@ function runBitpos(context: CommandContext, argv: readonly ByteString[]): Reply 
   const bit = parseInteger(argv[2]!);
   if (bit === null) return NOT_AN_INTEGER;
   if (bit !== 0 && bit !== 1) return BIT_NOT_ZERO_OR_ONE;
-  const range = parseRange(argv, 3, true);
+  const range = parseRange(argv, 3, true, context.node.version);
   if (range instanceof ErrorReply && checksArgumentsFirst(context.node.version)) return range;
   const value = stringForRead(context, argv[1]!);
   if (value === null) return bit === 1 ? -1 : 0;

@@ -1,4 +1,7 @@
 /** The cluster group: CLUSTER with its subcommands, ASKING, READONLY, READWRITE. https://redis.io/docs/latest/commands/?group=cluster */
+
+import { until } from '../../releases/since.js';
+import { unknownSubcommandOrArity } from '../../resp/errors/index.js';
 import type { CommandGroupTable } from '../command.js';
 import { clientModeCommands } from './client-mode.js';
 import { clusterScanCommand } from './clusterscan.js';
@@ -14,6 +17,7 @@ import { setSlotCommands } from './setslot.js';
 import { slotKeyCommands } from './slot-keys.js';
 import { slotStatsCommands } from './slot-stats.js';
 import { slotCommands } from './slots.js';
+import { inClusterMode } from './subcommand.js';
 
 export const clusterCommands: CommandGroupTable = [
   {
@@ -24,6 +28,12 @@ export const clusterCommands: CommandGroupTable = [
     complexity: 'Depends on subcommand.',
     arity: -2,
     flags: [],
+    variants: [
+      [
+        until('7.0'),
+        { run: inClusterMode((_cluster, argv) => unknownSubcommandOrArity(argv[0]!, argv[1]!)) },
+      ],
+    ],
     subcommands: [
       ...slotCommands,
       ...setSlotCommands,

@@ -6,6 +6,7 @@ import { asCString, type ByteString } from '../../resp/byte-string.js';
 import { bulksOf } from '../../resp/long-bytes.js';
 import { argumentBytes, clientMemoryOf, outputBytesOf } from '../client-memory.js';
 import type { Session } from '../session.js';
+import { hasFlatTable } from '../table-before-70.js';
 import { isSubscriber } from './client-type.js';
 
 const POINTER_BYTES = 8;
@@ -18,6 +19,7 @@ const FIRST_CLIENT_FD = 8;
 
 type Field = [name: string, value: string | number];
 
+const hasFieldsOf70 = since('7.0');
 const reportsLibrary = since('7.2');
 const reportsMore = since({ redis: '7.4', valkey: '8.0' });
 const reportsCapabilities = since({ valkey: '8.1' });
@@ -60,7 +62,7 @@ export function describeClient(
     ['db', session.dbIndex],
     ['sub', subscriptions?.channels.size ?? 0],
     ['psub', subscriptions?.patterns.size ?? 0],
-    ['ssub', subscriptions?.shardChannels.size ?? 0],
+    ...only(hasFieldsOf70(version), ['ssub', subscriptions?.shardChannels.size ?? 0]),
     [
       'multi',
       transaction?.queue.length ?? (keepsState(version) && session.hasUsedTransactions === true ? 0 : -1),
@@ -69,9 +71,9 @@ export function describeClient(
     ['qbuf', queryBytes],
     ['qbuf-free', isShared || queryRoom === 0 ? 0 : Math.max(0, queryRoom + QUERY_ROUNDING - queryBytes)],
     ['argv-mem', isOfQueue ? queuedBytes : runningBytes],
-    ['multi-mem', queuedBytes],
-    ['rbs', replyRoom],
-    ['rbp', session.replyPeak],
+    ...only(hasFieldsOf70(version), ['multi-mem', queuedBytes]),
+    ...only(hasFieldsOf70(version), ['rbs', replyRoom]),
+    ...only(hasFieldsOf70(version), ['rbp', session.replyPeak]),
     ['obl', session.isReplica ? 0 : Math.min(pendingBytes, replyRoom)],
     ['oll', output.pieces],
     ['omem', output.bytes],
@@ -79,10 +81,10 @@ export function describeClient(
     ...only(reportsPipelines(version), ['omem-unshared', 0]),
     ['tot-mem', clientMemoryOf(session, version) + argvBytes],
     ['events', pendingBytes > 0 ? 'rw' : 'r'],
-    ['cmd', session.lastCommand],
+    ['cmd', hasFlatTable(version) ? session.lastCommand.replace(/\|.*/, '') : session.lastCommand],
     ['user', session.user?.name ?? '(superuser)'],
     ['redir', tracking?.redirectTo ?? -1],
-    ['resp', session.protocol],
+    ...only(hasFieldsOf70(version), ['resp', session.protocol]),
   ];
   if (reportsLibrary(version))
     fields.push(['lib-name', asCString(session.libName)], ['lib-ver', asCString(session.libVersion)]);

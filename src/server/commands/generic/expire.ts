@@ -1,4 +1,6 @@
 /** EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, PERSIST. https://redis.io/docs/latest/commands/expire/ */
+
+import { until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { invalidExpireTime, NOT_AN_INTEGER } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -62,6 +64,7 @@ export const expire = {
   aclCategories: ['keyspace'],
   keySpecs: [oneKey(1, 'RW', 'update')],
   history: [['7.0.0', 'Added `NX`, `XX`, `GT` and `LT`.']],
+  variants: [[until('7.0'), { arity: 3 }]],
   run: (context, argv) => setExpiry(context, argv, context.nowMs, 1000),
 } as const satisfies Command;
 

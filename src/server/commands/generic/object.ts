@@ -31,6 +31,7 @@ function keyBytes(version: RedisVersion, length: number): number {
   return hasLongHeaders(version) && length > SHORT_KEY ? length + 2 : length;
 }
 
+const compactEncoding = perRelease('listpack', [until('7.0'), 'ziplist']);
 const sharesIntegers = until({ redis: '8.2.0', valkey: '8.1.0' });
 
 /** What Redis answers as the number of references to an object that all keys share (OBJ_SHARED_REFCOUNT). */
@@ -86,7 +87,9 @@ function encodingOfText({ node, db }: CommandContext, key: ByteString, text: Byt
 
 function runEncoding(context: CommandContext, argv: readonly ByteString[]): Reply {
   return inspect(context, argv, (value, key) =>
-    typeof value === 'string' ? encodingOfText(context, key, value) : encodingOfValue(value),
+    typeof value === 'string'
+      ? encodingOfText(context, key, value)
+      : encodingOfValue(value).replace('listpack', compactEncoding(context.node.version)),
   );
 }
 

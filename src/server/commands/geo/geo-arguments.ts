@@ -25,6 +25,7 @@ const formatOfPositions = perRelease(formatHumanDouble, [since({ redis: '8.0.0' 
 /** What a search looks into, but for its center. */
 export type SearchSize = Omit<SearchShape, 'center'>;
 
+const ignoresCaseOfUnits = since('7.0');
 const UNIT_METERS: ReadonlyMap<string, number> = new Map([
   ['m', 1],
   ['km', 1000],
@@ -52,8 +53,9 @@ export function parsePosition(
 }
 
 /** Meters of a unit. */
-export function parseUnit(text: ByteString): number | ErrorReply {
-  return UNIT_METERS.get(toLowerAscii(asCString(text))) ?? UNSUPPORTED_UNIT;
+export function parseUnit(text: ByteString, version: RedisVersion): number | ErrorReply {
+  const unit = asCString(text);
+  return UNIT_METERS.get(ignoresCaseOfUnits(version) ? toLowerAscii(unit) : unit) ?? UNSUPPORTED_UNIT;
 }
 
 /** A radius and its unit from argv[start] on. */
@@ -65,7 +67,7 @@ export function parseRadius(
   const radius = parseDouble(argv[start]!, version);
   if (radius === null) return RADIUS_NOT_NUMERIC;
   if (radius < 0) return RADIUS_NEGATIVE;
-  const unitMeters = parseUnit(argv[start + 1]!);
+  const unitMeters = parseUnit(argv[start + 1]!, version);
   return unitMeters instanceof ErrorReply ? unitMeters : { radius, box: null, unitMeters };
 }
 
@@ -80,7 +82,7 @@ export function parseBox(
   const height = parseDouble(argv[start + 1]!, version);
   if (height === null) return HEIGHT_NOT_NUMERIC;
   if (height < 0 || width < 0) return BOX_NEGATIVE;
-  const unitMeters = parseUnit(argv[start + 2]!);
+  const unitMeters = parseUnit(argv[start + 2]!, version);
   return unitMeters instanceof ErrorReply ? unitMeters : { radius: 0, box: { width, height }, unitMeters };
 }
 

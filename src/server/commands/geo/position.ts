@@ -52,7 +52,7 @@ function forEachMember(
 
 function runGeodist(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (argv.length > 5) return SYNTAX_ERROR;
-  const unitMeters = argv.length === 5 ? parseUnit(argv[4]!) : 1;
+  const unitMeters = argv.length === 5 ? parseUnit(argv[4]!, context.node.version) : 1;
   if (unitMeters instanceof ErrorReply) return unitMeters;
   const set = sortedSetForRead(context, argv[1]!);
   if (set === null || set instanceof ErrorReply) return set;

@@ -1,6 +1,6 @@
 /** HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT and HPERSIST: times to live of single fields. https://redis.io/docs/latest/commands/hexpire/ */
 import type { HashValue } from '../../keyspace/values/hash-value.js';
-import { allOf, inRedis, inValkey, since, until } from '../../releases/since.js';
+import { allOf, inRedis, inValkey, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { FIELD_COUNT_MISMATCH } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
@@ -19,11 +19,10 @@ import {
   parseExpireArgumentsOfValkey,
   parseOnlyFields,
   parseOnlyFieldsOfValkey,
+  takesAnyOrder,
 } from './field-arguments.js';
 import { afterFieldChange, propagateFieldDeletions } from './field-changes.js';
 import { hashForWrite, hashLimits } from './hash-lookup.js';
-
-const takesAnyOrder = since({ redis: '8.4.0' });
 
 /** What becomes of a field. */
 const NOT_THERE = -2;

@@ -12,6 +12,8 @@ import {
   fieldsAfterCount,
   findFields,
   parseCount,
+  parseOnlyFields,
+  takesAnyOrder,
 } from './field-arguments.js';
 
 export type ExpiringCommand = 'hget' | 'hset';
@@ -28,6 +30,8 @@ export function parseFieldOptions(
   command: ExpiringCommand,
 ): FieldOptions | ErrorReply {
   const isReading = command === 'hget';
+  const endsWithFields = !takesAnyOrder(context.node.version);
+  if (isReading && endsWithFields) return parseReadingInOrder(context, argv);
   const width = isReading ? 1 : 2;
   const options: StringOptions = { ...NO_OPTIONS };
   let fields: FieldRange | null = null;
@@ -36,10 +40,12 @@ export function parseFieldOptions(
     switch (word) {
       case 'fields': {
         if (fields !== null) return errors.FIELDS_REPEATED;
+        if (endsWithFields && position + 2 >= argv.length) return errors.wrongArity('hsetex');
         if (position + 1 >= argv.length) return errors.TOO_FEW_FIELDS;
         const count = parseCount(argv[position + 1]!);
         if (count === null) return errors.FIELD_COUNT_INVALID;
         fields = { start: position + 2, end: position + 2 + count * width };
+        if (endsWithFields && fields.end !== argv.length) return errors.wrongArity('hsetex');
         if (fields.end > argv.length) return errors.TOO_FEW_FIELDS;
         position = fields.end - 1;
         break;
@@ -75,6 +81,23 @@ export function parseFieldOptions(
     }
   }
   return fields === null ? errors.FIELDS_MISSING : { ...options, ...fields };
+}
+
+/** HGETEX with at most one option, which comes first. */
+function parseReadingInOrder(
+  context: CommandContext,
+  argv: readonly ByteString[],
+): FieldOptions | ErrorReply {
+  const word = wordAt(argv, 2);
+  const unit = (['ex', 'px', 'exat', 'pxat'] as const).find((one) => one === word);
+  const expiry = unit === undefined ? null : { unit, text: argv[3]!, position: 2 };
+  if (expiry !== null) {
+    const atMs = argv.length < 6 ? errors.wrongArity('hgetex') : expiryOf(context, expiry, false);
+    if (atMs instanceof ErrorReply) return atMs;
+  }
+  const persist = word === 'persist';
+  const fields = parseOnlyFields(argv, expiry !== null ? 4 : persist ? 3 : 2);
+  return fields instanceof ErrorReply ? fields : { ...NO_OPTIONS, expiry, persist, ...fields };
 }
 
 /** Here the time is looked at after the key. */

@@ -13,6 +13,8 @@ import type { CommandContext } from '../context.js';
 import { type ExpiryCondition, parseExpiryConditions } from '../generic/expiry-conditions.js';
 import { wordAt } from '../word-at.js';
 
+/** Before, the fields come last. */
+export const takesAnyOrder = since({ redis: '8.4.0' });
 const checksKeyword = since({ valkey: '9.1.0' });
 
 export const INT_MAX = 0x7fffffff;
@@ -25,13 +27,13 @@ export interface FieldRange {
   readonly end: number;
 }
 
-/** `FIELDS numfields field ...` and nothing else, from argv[2] on: HTTL, HPERSIST, HGETDEL in Redis. */
-export function parseOnlyFields(argv: readonly ByteString[]): FieldRange | ErrorReply {
-  if (wordAt(argv, 2) !== 'fields') return errors.FIELDS_MISPLACED;
-  const count = parseCount(argv[3]!);
+/** `FIELDS numfields field ...` and nothing else, from argv[at] on: HTTL, HPERSIST, HGETDEL in Redis. */
+export function parseOnlyFields(argv: readonly ByteString[], at = 2): FieldRange | ErrorReply {
+  if (wordAt(argv, at) !== 'fields') return errors.FIELDS_MISPLACED;
+  const count = parseCount(argv[at + 1]!);
   if (count === null) return errors.FIELD_COUNT_NOT_POSITIVE;
-  if (count !== argv.length - 4) return errors.FIELD_COUNT_DIFFERS;
-  return { start: 4, end: argv.length };
+  if (count !== argv.length - at - 2) return errors.FIELD_COUNT_DIFFERS;
+  return { start: at + 2, end: argv.length };
 }
 
 /** As `parseOnlyFields`, in Valkey. @param mismatch for a number that is not that of the fields. */

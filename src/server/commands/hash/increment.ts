@@ -1,6 +1,6 @@
 /** Numbers kept in fields: HINCRBY and HINCRBYFLOAT. https://redis.io/docs/latest/commands/hincrby/ */
-import type { HashValue } from '../../keyspace/values/hash-value.js';
-import { inValkey, since } from '../../releases/since.js';
+import type { HashLimits, HashValue } from '../../keyspace/values/hash-value.js';
+import { inValkey, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {
   HASH_VALUE_NOT_A_FLOAT,
@@ -34,7 +34,7 @@ function runHincrby(context: CommandContext, argv: readonly ByteString[]): Reply
   if (sum === null) return INCREMENT_OVERFLOW;
   const hadExpiringFields = hash.expiringCount > 0;
   dropBeforeSet(context, key, hash, [field]);
-  hash.set(field, String(sum), hashLimits(context), true);
+  hash.set(field, String(sum), limitsOfIncrement(context), true);
   context.db.signalModified(key);
   context.notify('h', 'hincrby', key, [field]);
   // On a Valkey replica the field may have expired, so the result is replicated instead of the increment.
@@ -58,12 +58,21 @@ function runHincrbyfloat(context: CommandContext, argv: readonly ByteString[]): 
   if (sum === null) return NAN_OR_INFINITY;
   const text = sum.toHumanString();
   dropBeforeSet(context, key, hash, [field]);
-  hash.set(field, text, hashLimits(context), true);
+  hash.set(field, text, limitsOfIncrement(context), true);
   context.db.signalModified(key);
   context.notify('h', 'hincrbyfloat', key, [field]);
   // The result, so that no replica comes to another one by its own arithmetic.
   propagateField(context, key, hash, field);
   return text;
+}
+
+const ignoresLengths = until('7.0');
+
+function limitsOfIncrement(context: CommandContext): HashLimits {
+  const limits = hashLimits(context);
+  return ignoresLengths(context.node.version)
+    ? { ...limits, maxListpackValue: Number.POSITIVE_INFINITY }
+    : limits;
 }
 
 const keepsFieldExpiry = since({ redis: '8.0.0' });

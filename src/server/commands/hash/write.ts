@@ -1,5 +1,5 @@
 /** Commands that change fields of hashes: HSET, HMSET, HSETNX, HDEL. https://redis.io/docs/latest/commands/hset/ */
-import { inValkey, since } from '../../releases/since.js';
+import { inValkey, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { wrongArity } from '../../resp/errors/index.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
@@ -13,6 +13,7 @@ import { hashForInsert, hashForWrite, hashLimits } from './hash-lookup.js';
 
 /** The number of fields given decides, even if some are given twice. */
 const convertsAhead = since('7.2');
+const convertsWithoutChange = until('7.0');
 
 /** Sets all the fields. @returns how many of them are new. */
 function setFields(context: CommandContext, argv: readonly ByteString[]): number | ErrorReply {
@@ -44,6 +45,11 @@ function runHsetnx(context: CommandContext, argv: readonly ByteString[]): Reply 
   const field = argv[2]!;
   const hash = hashForInsert(context, key, field);
   if (hash instanceof ErrorReply) return hash;
+  if (
+    convertsWithoutChange(context.node.version) &&
+    Math.max(field.length, argv[3]!.length) > hashLimits(context).maxListpackValue
+  )
+    hash.convertToHashtable();
   if (liveValue(context, hash, field) !== null) return 0;
   // On a replica of Valkey the field may be there still.
   if (hash.expiringCount > 0 && inValkey(context.node.version))

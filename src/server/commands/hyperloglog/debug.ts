@@ -1,4 +1,6 @@
 /** PFDEBUG and PFSELFTEST: HyperLogLogs from within. https://redis.io/docs/latest/commands/pfdebug/ */
+
+import { until } from '../../releases/since.js';
 import { asCString, type ByteString, byteStringToBytes, toLowerAscii } from '../../resp/byte-string.js';
 import {
   HYPERLOGLOG_NOT_SPARSE,
@@ -92,6 +94,7 @@ export const pfdebug = {
   aclCategories: ['hyperloglog'],
   isSystemCommand: true,
   keySpecs: [oneKey(2, 'RW', 'access')],
+  variants: [[until('7.0'), { arity: -3 }]],
   run: runPfdebug,
 } as const satisfies Command;
 

@@ -10,7 +10,7 @@ import type { CommandContext } from '../context.js';
 import { rawStringAt } from '../string/change-in-place.js';
 
 /** Registers past the end are accepted. Debian's 7.0.15 has the later fix. */
-const takesTooMuch = allOf(since('7.2'), until({ redis: '7.4.0', valkey: '8.0.0' }));
+const takesTooMuch = allOf(since('7.2'), until({ redis: '7.4.0', valkey: '8.0.4' }));
 
 /** To read only; null where there is no key. */
 export function hyperLogLogForRead(

@@ -1,5 +1,6 @@
 /** Commands that take elements from lists: LPOP, RPOP, LMPOP. https://redis.io/docs/latest/commands/lpop/ */
 import type { ListEnd } from '../../keyspace/values/list-value.js';
+import { until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { MUST_BE_POSITIVE, wrongArity } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -10,13 +11,17 @@ import { keysByCount, oneKey } from '../key-specs.js';
 import { type MultiPopType, runMultiPop } from '../multi-pop.js';
 import { elementsRemoved, listForWrite, parseEnd } from './list-lookup.js';
 
+const confusesNulls = until('6.2.7');
+
 function pop(context: CommandContext, argv: readonly ByteString[], end: ListEnd): Reply {
   if (argv.length > 3) return wrongArity(context.command.fullName);
   const count = argv.length === 3 ? parseInteger(argv[2]!) : -1;
   if (count === null || (count < 0 && argv.length === 3)) return MUST_BE_POSITIVE;
+  const isOld = confusesNulls(context.node.version);
+  if (count === 0 && isOld) return NULL_ARRAY;
   const key = argv[1]!;
   const list = listForWrite(context, key);
-  if (list === null) return count < 0 ? null : NULL_ARRAY;
+  if (list === null) return count < 0 || isOld ? null : NULL_ARRAY;
   if (list instanceof ErrorReply) return list;
   if (count < 0) {
     const element = list.pop(end);

@@ -19,7 +19,7 @@ export const subscribeCommands = [
     arity: -2,
     flags: ['pubsub', 'noscript', 'loading', 'stale', 'sentinel'],
     variants: [
-      [since({ redis: '8.0' }), { flags: ['pubsub', 'noscript', 'loading', 'stale', 'sentinel', 'denyoom'] }],
+      [since({ redis: '8.2' }), { flags: ['pubsub', 'noscript', 'loading', 'stale', 'sentinel', 'denyoom'] }],
     ],
     run: (context, argv) => subscribe(context, argv, 'channel'),
   },
@@ -49,7 +49,7 @@ export const subscribeCommands = [
     flags: ['pubsub', 'noscript', 'loading', 'stale', 'sentinel'],
     run: (context, argv) => subscribe(context, argv, 'pattern'),
     variants: [
-      [since({ redis: '8.0' }), { flags: ['pubsub', 'noscript', 'loading', 'stale', 'sentinel', 'denyoom'] }],
+      [since({ redis: '8.2' }), { flags: ['pubsub', 'noscript', 'loading', 'stale', 'sentinel', 'denyoom'] }],
       [
         until('7.2'),
         { complexity: 'O(N) where N is the number of patterns the client is already subscribed to.' },
@@ -83,7 +83,7 @@ export const subscribeCommands = [
     complexity: 'O(N) where N is the number of shard channels to subscribe to.',
     arity: -2,
     flags: ['pubsub', 'noscript', 'loading', 'stale'],
-    variants: [[since({ redis: '8.0' }), { flags: ['pubsub', 'noscript', 'loading', 'stale', 'denyoom'] }]],
+    variants: [[since({ redis: '8.2' }), { flags: ['pubsub', 'noscript', 'loading', 'stale', 'denyoom'] }]],
     keySpecs: [allKeys(1, 'not_key')],
     channelPositions: everyArgument,
     run: (context, argv) => subscribe(context, argv, 'shard-channel'),

@@ -23,6 +23,8 @@ export function deprecationOf({
 
 export function documentCommand(command: KnownCommand, version: RedisVersion): Reply {
   const { summary, group, complexity, history, isSystemCommand } = command.declaration;
+  if (command.declaration.isUndocumented)
+    return new MapReply(['group', group, 'module', command.module?.name ?? '']);
   const docs: Reply[] = ['summary', summary, 'since', command.since, 'group', group];
   if (group === 'module') docs.push('module', command.module?.name ?? '');
   if (complexity !== undefined) docs.push('complexity', complexity);

@@ -5,6 +5,8 @@ import { categoriesOfCommand } from '../acl/categories.js';
 import type { CommandFlag, KeySpec, KeySpecFlag } from '../command-facts.js';
 import { keyRangeOf } from '../key-positions.js';
 import type { KnownCommand } from '../known-command.js';
+import { hasFlatTable } from '../table-before-70.js';
+import { flagsBefore70 } from './listed-before-70.js';
 
 /** In the order in which Redis prints them; the others are kept to itself. */
 const PRINTED_FLAGS: readonly CommandFlag[] = [
@@ -51,11 +53,12 @@ const noSubcommands = perRelease<Reply>(new SetReply([]), [since({ valkey: '9.1.
 
 export function describeCommand(command: KnownCommand): Reply {
   const range = keyRangeOf(command.keySpecs);
-  const flags = PRINTED_FLAGS.filter(
-    (flag) => command.flags.has(flag) || (flag === 'movablekeys' && range.isMovable),
-  );
+  const isFlat = hasFlatTable(command.version);
+  const flags = isFlat
+    ? flagsBefore70(command, range.isMovable)
+    : PRINTED_FLAGS.filter((flag) => command.flags.has(flag) || (flag === 'movablekeys' && range.isMovable));
   const categories = categoriesOfCommand(command);
-  return [
+  const fields = [
     command.fullName,
     command.arity,
     statusSet(flags.map((flag) => (flag === 'skip_slowlog' ? skipsLog(command.version) : flag))),
@@ -63,6 +66,10 @@ export function describeCommand(command: KnownCommand): Reply {
     range.last,
     range.step,
     statusSet(categories.map((category) => `@${category}`)),
+  ];
+  if (isFlat) return fields;
+  return [
+    ...fields,
     new SetReply([...(command.declaration.tips ?? [])]),
     new SetReply(command.keySpecs.map(describeKeySpec)),
     command.subcommands.size === 0

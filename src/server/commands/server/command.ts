@@ -1,6 +1,6 @@
 /** COMMAND with its subcommands, all from the command table. https://redis.io/docs/latest/commands/command/ */
 
-import { until } from '../../releases/since.js';
+import { allOf, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { MapReply, type Reply } from '../../resp/reply.js';
@@ -10,10 +10,12 @@ import type { AclCategory } from '../command-facts.js';
 import type { CommandContext } from '../context.js';
 import { helpReply } from '../help.js';
 import type { KnownCommand, KnownCommands } from '../known-command.js';
+import { hasFlatTable } from '../table-before-70.js';
 import { subcommandName } from '../word-at.js';
 import { documentCommand } from './command-docs.js';
 import { describeCommand } from './command-info.js';
 import { getKeys, getKeysAndFlags } from './command-keys.js';
+import { listedBefore70 } from './listed-before-70.js';
 
 const subcommands = [
   {
@@ -25,7 +27,7 @@ const subcommands = [
     arity: 2,
     flags: ['loading', 'stale', 'sentinel'],
     aclCategories: ['connection'],
-    run: ({ node }) => node.commands.commands.size,
+    run: ({ node }) => listed(node.commands).length,
   },
   {
     name: 'list',
@@ -51,7 +53,7 @@ const subcommands = [
     tips: ['nondeterministic_output_order'],
     history: [['7.0.0', 'Without names it describes every command.']],
     run({ node }, argv) {
-      if (argv.length === 2) return describeAll(node.commands);
+      if (argv.length === 2 && !hasFlatTable(node.version)) return describeAll(node.commands);
       return argv.slice(2).map((name) => {
         const command = lookUp(node.commands, name);
         return command === null ? null : describeCommand(command);
@@ -79,7 +81,7 @@ const subcommands = [
     arity: -3,
     flags: ['loading', 'stale', 'sentinel'],
     aclCategories: ['connection'],
-    variants: [[until('7.2'), { arity: -4 }]],
+    variants: [[allOf(since('7.0'), until('7.2')), { arity: -4 }]],
     run: getKeys,
   },
   {
@@ -142,11 +144,17 @@ export const command = {
 } as const satisfies Command;
 
 function describeAll(table: KnownCommands): Reply {
-  return [...table.commands.values()].map(describeCommand);
+  return listed(table).map(describeCommand);
+}
+
+function listed(table: KnownCommands): KnownCommand[] {
+  return hasFlatTable(table.version) ? listedBefore70(table) : [...table.commands.values()];
 }
 
 /** @param name of a command, or of a subcommand as `config|get`. */
 function lookUp(table: KnownCommands, name: ByteString): KnownCommand | null {
+  if (hasFlatTable(table.version))
+    return listed(table).find(({ fullName }) => fullName === toLowerAscii(name)) ?? null;
   const [container = '', subcommand, ...rest] = name.split('|');
   const found = table.get(container);
   if (found === undefined || rest.length > 0) return null;

@@ -26,6 +26,7 @@ const subcommands = [
     arity: -3,
     flags: ['admin', 'noscript', 'loading', 'stale'],
     history: [['7.0.0', 'Accepts several patterns.']],
+    variants: [[until('7.0'), { arity: 3, run: getBefore70 }]],
     run: ({ node }, argv) => MapReply.of(node.config.get(argv.slice(2))),
   },
   {
@@ -38,6 +39,7 @@ const subcommands = [
     flags: ['admin', 'noscript', 'loading', 'stale'],
     tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
     history: [['7.0.0', 'Accepts several directives.']],
+    variants: [[until('7.0'), { arity: 4 }]],
     run: setDirectives,
   },
   {
@@ -99,6 +101,13 @@ export const config = {
   flags: [],
   subcommands,
 } as const satisfies Command;
+
+/** Names come in lower case, and the master only as `slaveof` unless the client asks for `replicaof`. */
+function getBefore70({ node }: CommandContext, [, , pattern = '']: readonly ByteString[]): Reply {
+  const found = node.config.get([pattern.toLowerCase()]);
+  const hasOldName = found.some(([name]) => name === 'slaveof');
+  return MapReply.of(found.filter(([name]) => !hasOldName || name !== 'replicaof'));
+}
 
 function setDirectives({ node, session }: CommandContext, argv: readonly ByteString[]): Reply {
   if (argv.length % 2 !== 0) return SYNTAX_ERROR;

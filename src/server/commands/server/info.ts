@@ -1,7 +1,8 @@
 /** INFO: the state of the node in sections of lines (genRedisInfoString in server.c). https://redis.io/docs/latest/commands/info/ */
 import type { RedisVersion } from '../../releases/releases.js';
-import { isSince, type Since } from '../../releases/since.js';
+import { isSince, type Since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
+import { SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { type Reply, VerbatimReply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
@@ -60,7 +61,13 @@ const SECTIONS: readonly NamedSection[] = [
   { name: 'module_list', title: 'Modules', text: fromLines(modulesSection) },
   { name: 'commandstats', title: 'Commandstats', text: fromLines(commandStatsSection), onDemand: true },
   { name: 'errorstats', title: 'Errorstats', text: fromLines(errorStatsSection) },
-  { name: 'latencystats', title: 'Latencystats', text: fromLines(latencyStatsSection), onDemand: true },
+  {
+    name: 'latencystats',
+    title: 'Latencystats',
+    text: fromLines(latencyStatsSection),
+    onDemand: true,
+    since: '7.0',
+  },
   { name: 'cluster', title: 'Cluster', text: fromLines(clusterSection) },
   {
     name: 'cluster_info',
@@ -95,10 +102,12 @@ export const info = {
   run: (context, argv) => describeNode(context, argv.slice(1)),
 } as const satisfies Command;
 
+const takesOneSection = until('7.0');
 const defaultSections = new Map<RedisVersion, readonly NamedSection[]>();
 
 function describeNode(context: CommandContext, asked: readonly ByteString[]): Reply {
   const { version } = context.node;
+  if (asked.length > 1 && takesOneSection(version)) return SYNTAX_ERROR;
   const names = asked.map((section) => toLowerAscii(asCString(section)));
   let chosen = asked.length === 0 ? defaultSections.get(version) : undefined;
   chosen ??= [...sectionsFor(names, version), ...moduleSectionsFor(names, context)];

@@ -1,5 +1,5 @@
 /** MEMORY: what keys and the node would take in a server written in C. https://redis.io/docs/latest/commands/memory-usage/ */
-import { inValkey, isSince, type Since, since, until } from '../../releases/since.js';
+import { isSince, type Since, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -58,7 +58,7 @@ const subcommands = [
     complexity: 'Depends on how much memory is allocated, could be slow',
     arity: 2,
     flags: [],
-    variants: [[inValkey, { flags: ['loading'] }]],
+    variants: [[since({ valkey: '8.1' }), { flags: ['loading'] }]],
     tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
     run: () => 'Stats not supported for the current allocator',
   },
@@ -70,7 +70,7 @@ const subcommands = [
     complexity: 'Depends on how much memory is allocated, could be slow',
     arity: 2,
     flags: [],
-    variants: [[inValkey, { flags: ['loading'] }]],
+    variants: [[since({ valkey: '8.1' }), { flags: ['loading'] }]],
     tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
     run: () => OK,
   },
@@ -148,11 +148,11 @@ function stats(context: CommandContext): Reply {
     ...['clients.slaves', size('mem_clients_slaves')],
     ...['clients.normal', size('mem_clients_normal')],
     ...added({ redis: '8.8.0' }, 'clients.normal.shared', 0, 'clients.normal.unshared', 0),
-    ...['cluster.links', size('mem_cluster_links')],
+    ...added('7.0.0', 'cluster.links', size('mem_cluster_links')),
     ...added({ valkey: '9.0.0' }, 'cluster.slot_import', 0, 'cluster.slot_export', 0),
     ...['aof.buffer', 0],
     ...['lua.caches', node.scripting?.scriptBytes ?? 0],
-    ...['functions.caches', size('used_memory_functions')],
+    ...added('7.0.0', 'functions.caches', size('used_memory_functions')),
     ...added({ redis: '8.0.0' }, 'script.VMs', size('used_memory_vm_total')),
     ...databases.flatMap((database): Reply[] => [
       `db.${database.index}`,

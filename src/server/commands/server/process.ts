@@ -84,6 +84,7 @@ export const processCommands = [
 
 const shutdownModifiers = perRelease(
   ['nosave', 'save', 'now', 'force', 'abort'],
+  [until('7.0'), ['nosave', 'save']],
   [since({ valkey: '9.0' }), ['nosave', 'save', 'now', 'force', 'abort', 'safe', 'failover']],
 );
 

@@ -1,7 +1,8 @@
 /** Commands that take the members with the lowest or greatest scores: ZPOPMIN, ZPOPMAX, ZMPOP. https://redis.io/docs/latest/commands/zpopmin/ */
 import type { SortedSetValue } from '../../keyspace/values/sorted-set-value.js';
+import { until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
-import { MUST_BE_POSITIVE, SYNTAX_ERROR } from '../../resp/errors/index.js';
+import { MUST_BE_POSITIVE, NOT_AN_INTEGER, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
 import { DoubleReply, ErrorReply, type Reply } from '../../resp/reply.js';
 import type { RankedEntry } from '../../structures/ranked-tree.js';
@@ -10,6 +11,8 @@ import type { CommandContext } from '../context.js';
 import { keysByCount, oneKey } from '../key-specs.js';
 import { type MultiPopType, runMultiPop } from '../multi-pop.js';
 import { entriesReply, sortedSetForWrite } from './sorted-set-lookup.js';
+
+const takesAnyCount = until('7.0');
 
 /** Which end of the set. */
 export type ScoreEnd = 'min' | 'max';
@@ -43,6 +46,8 @@ function pop(context: CommandContext, argv: readonly ByteString[], end: ScoreEnd
   if (argv.length > 3) return SYNTAX_ERROR;
   const hasCount = argv.length === 3;
   const count = hasCount ? parseInteger(argv[2]!) : 1;
+  if (takesAnyCount(context.node.version) && (count === null || count <= 0))
+    return count === null ? NOT_AN_INTEGER : [];
   if (count === null || count < 0) return MUST_BE_POSITIVE;
   const key = argv[1]!;
   const set = sortedSetForWrite(context, key);

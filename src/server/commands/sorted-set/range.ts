@@ -11,7 +11,7 @@ import { parseRange, type RangeForm, type RangeKind } from './range-arguments.js
 import { entriesReply, sortedSetForRead, sortedSetLimits, storeResult } from './sorted-set-lookup.js';
 
 /** The length of a range by score or member is not known beforehand: that counts as a length beyond every limit. */
-const fearsTheUnknown = allOf(since('7.2'), until({ redis: '7.4.0', valkey: '8.0.0' }));
+const fearsTheUnknown = allOf(since('7.2'), until({ redis: '7.4.0', valkey: '7.2.6' }));
 
 function runForm(form: RangeForm): (context: CommandContext, argv: readonly ByteString[]) => Reply {
   return (context, argv) => {

@@ -6,6 +6,7 @@ import { WRONG_TYPE } from '../../resp/errors/index.js';
 import { DoubleReply, type ErrorReply, type Reply } from '../../resp/reply.js';
 import type { RankedEntry } from '../../structures/ranked-tree.js';
 import type { CommandContext } from '../context.js';
+import { sortedSetLimitsOf } from '../value-limits.js';
 
 /** The sorted set, null where there is no key, or the error for a key of another type. */
 export function sortedSetForRead(
@@ -22,12 +23,8 @@ export function sortedSetForWrite(
   return asSortedSet(context.db.lookupWrite(key));
 }
 
-export function sortedSetLimits(context: CommandContext): SortedSetLimits {
-  const { values } = context.node.config;
-  return {
-    maxListpackEntries: values['zset-max-listpack-entries'],
-    maxListpackValue: values['zset-max-listpack-value'],
-  };
+export function sortedSetLimits({ node }: CommandContext): SortedSetLimits {
+  return sortedSetLimitsOf(node.config, node.version);
 }
 
 /** Members, or members with scores: pairs in RESP3, one flat list in RESP2. */

@@ -11,6 +11,8 @@ import { parseAutoclaimArguments, parseClaimArguments } from './claim-arguments.
 import { consumerOf, type GroupPlace, propagateClaim, propagateLastId } from './deliver.js';
 import { countChange, entryReply, groupForRead } from './stream-lookup.js';
 
+/** Before, a deleted entry stays pending, and is claimed as nil. */
+const dropsDeleted = since('7.0');
 const createsConsumerAhead = since('7.2');
 
 /** The number of pending entries that XAUTOCLAIM scans per entry of COUNT. */
@@ -41,13 +43,13 @@ export function runXclaim(context: CommandContext, argv: readonly ByteString[]):
   for (const { id, text } of options.ids) {
     let pending = group.pending.get(id);
     const entry = stream.entries.get(id);
-    if (entry === undefined) {
+    if (entry === undefined && dropsDeleted(context.node.version)) {
       if (pending === undefined) continue;
       dropDeleted(context, place, id, text, pending);
     } else {
-      if (pending === undefined && options.force) pending = newPending(context);
+      if (pending === undefined && options.force && entry !== undefined) pending = newPending(context);
       if (pending === undefined || isTooFresh(context, pending, minIdleMs)) continue;
-      replies.push(claimant.claim(entry, text, pending, options));
+      replies.push(claimant.claim(id, entry, text, pending, options));
     }
     // Each of those is replicated with the last ID.
     lastIdIsNew = false;
@@ -82,17 +84,17 @@ export function runXautoclaim(context: CommandContext, argv: readonly ByteString
     }
     const entry = stream.entries.get(id);
     const text = formatStreamId(id);
-    if (entry === undefined) {
+    if (entry === undefined && dropsDeleted(context.node.version)) {
       dropDeleted(context, place, id, text, pending);
       deletedIds.push(text);
       left--;
     } else if (!isTooFresh(context, pending, options.minIdleMs)) {
-      replies.push(claimant.claim(entry, text, pending, claim));
+      replies.push(claimant.claim(id, entry, text, pending, claim));
       left--;
     }
   }
   context.preventPropagation();
-  return [formatStreamId(next), replies, deletedIds];
+  return [formatStreamId(next), replies, ...(dropsDeleted(context.node.version) ? [deletedIds] : [])];
 }
 
 /** The claiming consumer. It is created immediately or, in 7.0, with its first claimed entry. */
@@ -110,17 +112,24 @@ class Claimant {
   }
 
   /** Takes the entry. @returns what to answer for it. */
-  claim(entry: StreamEntry, text: ByteString, pending: PendingEntry, claim: Claim): Reply {
+  claim(
+    id: StreamId,
+    entry: StreamEntry | undefined,
+    text: ByteString,
+    pending: PendingEntry,
+    claim: Claim,
+  ): Reply {
     const context = this.#context;
     this.#consumer ??= consumerOf(context, this.#place, this.#name);
-    this.#place.group.assign(entry.id, pending, this.#consumer);
+    this.#place.group.assign(id, pending, this.#consumer);
     pending.deliveredAtMs = claim.deliveredAtMs;
     if (claim.deliveries !== null) pending.deliveries = claim.deliveries;
     else if (!claim.justId) pending.deliveries = addInt64(pending.deliveries, 1) ?? pending.deliveries;
     this.#consumer.activeAtMs = context.nowMs;
     propagateClaim(context, this.#place, text, pending);
     countChange(context);
-    return claim.justId ? formatStreamId(entry.id) : entryReply(entry);
+    if (claim.justId) return formatStreamId(id);
+    return entry === undefined ? null : entryReply(entry);
   }
 }
 

@@ -1,8 +1,18 @@
 /** The declarations of XGROUP, with its subcommands, and XACK. https://redis.io/docs/latest/commands/xgroup/ */
+
+import { until } from '../../releases/since.js';
 import type { Command } from '../command.js';
 import { helpReply } from '../help.js';
 import { oneKey } from '../key-specs.js';
-import { runCreate, runCreateconsumer, runDelconsumer, runDestroy, runSetid, runXack } from './group.js';
+import {
+  refuseBefore70,
+  runCreate,
+  runCreateconsumer,
+  runDelconsumer,
+  runDestroy,
+  runSetid,
+  runXack,
+} from './group.js';
 
 const HELP = [
   'CREATE <key> <groupname> <id|$> [option]',
@@ -56,6 +66,7 @@ export const xgroup = {
   complexity: 'That of the subcommand.',
   arity: -2,
   flags: [],
+  variants: [[until('7.0'), { run: refuseBefore70 }]],
   subcommands: [
     create,
     {

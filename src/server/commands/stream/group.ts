@@ -16,10 +16,13 @@ import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.js';
 import { MIN_STREAM_ID, type StreamId } from '../../structures/stream-id.js';
 import type { CommandContext } from '../context.js';
+import { isObeyed } from '../session.js';
+import { wordAt } from '../word-at.js';
 import { parseStreamId, parseStreamIdOrEdge, parseStreamIds } from './id-arguments.js';
 import { countChange, newStream, type StreamGroup, streamForRead, streamForWrite } from './stream-lookup.js';
 
-const limitsEntriesRead = since({ redis: '8.0.0' });
+export const countsEntries = since('7.0');
+const limitsEntriesRead = since({ redis: '8.2.2' });
 
 interface GroupOptions {
   readonly makesStream: boolean;
@@ -27,7 +30,7 @@ interface GroupOptions {
 }
 
 export function runCreate(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const options = parseGroupOptions(argv, true);
+  const options = parseGroupOptions(context, argv, true);
   if (options instanceof ErrorReply) return options;
   const key = argv[2]!;
   let stream = streamForWrite(context, key);
@@ -49,7 +52,7 @@ export function runCreate(context: CommandContext, argv: readonly ByteString[]):
 }
 
 export function runSetid(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const options = parseGroupOptions(argv, false);
+  const options = parseGroupOptions(context, argv, false);
   if (options instanceof ErrorReply) return options;
   const found = streamAndGroup(context, argv);
   if (found instanceof ErrorReply) return found;
@@ -114,13 +117,30 @@ export function runXack(context: CommandContext, argv: readonly ByteString[]): R
   return acknowledged;
 }
 
+/** Redis 6.2 checks the key and the group before the subcommand and its arguments. */
+export function refuseBefore70(context: CommandContext, argv: readonly ByteString[]): ErrorReply {
+  const unknown = unknownSubcommandOrArity(argv[0]!, argv[1]!);
+  if (argv.length < 4) return unknown;
+  const found = ['setid', 'createconsumer', 'delconsumer'].includes(wordAt(argv, 1))
+    ? streamAndGroup(context, argv)
+    : (streamForWrite(context, argv[2]!) ?? XGROUP_NEEDS_KEY);
+  return found instanceof ErrorReply ? found : unknown;
+}
+
 /** Some releases cap it at the number of entries added. */
 function readCount({ node }: CommandContext, stream: StreamValue, given: bigint): bigint {
   return limitsEntriesRead(node.version) && given > stream.entriesAdded ? stream.entriesAdded : given;
 }
 
 /** MKSTREAM and ENTRIESREAD, which are read before anything is looked up. */
-function parseGroupOptions(argv: readonly ByteString[], isCreate: boolean): GroupOptions | ErrorReply {
+function parseGroupOptions(
+  context: CommandContext,
+  argv: readonly ByteString[],
+  isCreate: boolean,
+): GroupOptions | ErrorReply {
+  // The replication stream and the AOF of 6.2 are those of 7.0.
+  if (!countsEntries(context.node.version) && !isObeyed(context.session) && argv.length > (isCreate ? 6 : 5))
+    return refuseBefore70(context, argv);
   let makesStream = false;
   let entriesRead = UNKNOWN_ENTRIES_READ;
   for (let position = 5; position < argv.length; position++) {

@@ -1,8 +1,10 @@
 /** The declaration of XINFO with its subcommands. https://redis.io/docs/latest/commands/xinfo/ */
+
+import { until } from '../../releases/since.js';
 import type { Command } from '../command.js';
 import { helpReply } from '../help.js';
 import { oneKey } from '../key-specs.js';
-import { runConsumers, runGroups, runStream } from './info.js';
+import { refuseBefore70, runConsumers, runGroups, runStream } from './info.js';
 
 const HELP = [
   'CONSUMERS <key> <groupname>',
@@ -35,6 +37,7 @@ export const xinfo = {
   complexity: 'That of the subcommand.',
   arity: -2,
   flags: [],
+  variants: [[until('7.0'), { run: refuseBefore70 }]],
   subcommands: [
     {
       ...groups,

@@ -23,6 +23,7 @@ import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID, type StreamId } from '../
 import type { StreamIdMap } from '../../structures/stream-id-map.js';
 import type { CommandContext } from '../context.js';
 import { countingOf } from './deliver.js';
+import { countsEntries } from './group.js';
 import { entriesReply, entryReply, streamForRead } from './stream-lookup.js';
 import { knowsProducers } from './trim-arguments.js';
 
@@ -35,7 +36,7 @@ const COUNT_UNLESS_GIVEN = 10;
 export function runStream(context: CommandContext, argv: readonly ByteString[]): Reply {
   const stream = streamOf(context, argv[2]!);
   if (stream instanceof ErrorReply) return stream;
-  const flat = [...countersOf(stream), ...producersOf(context, stream)];
+  const flat = [...countersOf(stream, context.node.version), ...producersOf(context, stream)];
   if (argv.length === 3) {
     const [first] = stream.range(MIN_STREAM_ID, MAX_STREAM_ID);
     const [last] = stream.range(MIN_STREAM_ID, MAX_STREAM_ID, true);
@@ -82,6 +83,12 @@ export function runConsumers(context: CommandContext, argv: readonly ByteString[
   });
 }
 
+/** Redis 6.2 checks the key before the subcommand and its arguments. */
+export function refuseBefore70(context: CommandContext, argv: readonly ByteString[]): ErrorReply {
+  const found = argv.length > 2 && streamOf(context, argv[2]!);
+  return found instanceof ErrorReply ? found : unknownSubcommandOrArity(argv[0]!, argv[1]!);
+}
+
 function streamOf(context: CommandContext, key: ByteString): StreamValue | ErrorReply {
   return streamForRead(context, key) ?? NO_SUCH_KEY;
 }
@@ -101,12 +108,16 @@ function parseFull(argv: readonly ByteString[]): bigint | number | ErrorReply {
   return count < 0 ? COUNT_UNLESS_GIVEN : count;
 }
 
-function countersOf(stream: StreamValue): Reply[] {
+function countersOf(stream: StreamValue, version: RedisVersion): Reply[] {
   const keys = stream.entries.nodes.toArray().map((node) => node.masterId);
-  return [
+  const counters = [
     ...['length', stream.length, 'radix-tree-keys', keys.length],
     ...['radix-tree-nodes', radixTreeNodes(keys, ID_BYTES)],
     ...['last-generated-id', formatStreamId(stream.lastId)],
+  ];
+  if (!countsEntries(version)) return counters;
+  return [
+    ...counters,
     ...['max-deleted-entry-id', formatStreamId(stream.maxDeletedId)],
     ...['entries-added', BigInt.asIntN(64, stream.entriesAdded)],
     ...['recorded-first-entry-id', formatStreamId(stream.firstId)],
@@ -125,6 +136,7 @@ function producersOf({ node, nowMs }: CommandContext, { producers }: StreamValue
 }
 
 function progressOf(stream: StreamValue, group: ConsumerGroup, version: RedisVersion): Reply[] {
+  if (!countsEntries(version)) return [];
   const read = group.entriesRead === UNKNOWN_ENTRIES_READ ? null : group.entriesRead;
   return ['entries-read', read, 'lag', stream.lagOf(group, countingOf(version))];
 }

@@ -1,6 +1,6 @@
 /** XSETID: what a stream knows of the entries it had. https://redis.io/docs/latest/commands/xsetid/ */
 
-import { since } from '../../releases/since.js';
+import { since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {
   ENTRIES_ADDED_NEGATIVE,
@@ -22,6 +22,7 @@ import { oneKey } from '../key-specs.js';
 import { parseStreamId } from './id-arguments.js';
 import { countChange, streamForWrite } from './stream-lookup.js';
 
+const checksKeyFirst = until('7.0');
 const checksDeletedId = since('7.2');
 
 interface Counters {
@@ -31,7 +32,10 @@ interface Counters {
 
 function runXsetid(context: CommandContext, argv: readonly ByteString[]): Reply {
   const id = parseStreamId(argv[2]!);
-  if (id === null) return INVALID_STREAM_ID;
+  if (id === null) {
+    const found = checksKeyFirst(context.node.version) && (streamForWrite(context, argv[1]!) ?? NO_SUCH_KEY);
+    return found instanceof ErrorReply ? found : INVALID_STREAM_ID;
+  }
   const counters = parseCounters(argv, id);
   if (counters instanceof ErrorReply) return counters;
   const { entriesAdded, maxDeletedId } = counters;
@@ -86,5 +90,6 @@ export const xsetid = {
   aclCategories: ['stream'],
   keySpecs: [oneKey(1, 'RW', 'update')],
   history: [['7.0.0', 'Added `ENTRIESADDED` and `MAXDELETEDID`.']],
+  variants: [[until('7.0'), { arity: 3 }]],
   run: runXsetid,
 } as const satisfies Command;

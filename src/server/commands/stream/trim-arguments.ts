@@ -51,6 +51,7 @@ export interface AddOrTrimArguments {
   readonly idPosition: number;
 }
 
+const generatesSequences = since('7.0');
 export const hasReferencePolicies = since({ redis: '8.2.0' });
 export const knowsProducers = since({ redis: '8.6.0' });
 
@@ -100,7 +101,8 @@ export function parseAddOrTrim(
       position += option === 'idmp' ? 2 : 1;
     } else if (isAdd) {
       const given = parseAddedId(argv[position]!);
-      if (given === null) return INVALID_STREAM_ID;
+      if (given === null || (given.kind === 'sequence' && !generatesSequences(context.node.version)))
+        return INVALID_STREAM_ID;
       id = given;
       break;
     } else {

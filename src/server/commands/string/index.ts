@@ -5,7 +5,7 @@ import { delex, delifeq, digest } from './delete-if.js';
 import { get, getrange, mget, strlen, substr } from './get.js';
 import { getdel, getex } from './get-and-change.js';
 import { decr, decrby, incr, incrby, incrbyfloat } from './increment.js';
-import { lcs } from './lcs.js';
+import { lcs, stralgo } from './lcs.js';
 import { mset, msetex, msetnx } from './multi-set.js';
 import { getset, psetex, set, setex, setnx } from './set.js';
 
@@ -34,6 +34,7 @@ export const stringCommands: CommandGroupTable = [
   setex,
   setnx,
   setrange,
+  stralgo,
   strlen,
   substr,
 ];

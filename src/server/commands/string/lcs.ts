@@ -1,11 +1,14 @@
-/** LCS: the longest common subsequence of two strings. https://redis.io/docs/latest/commands/lcs/ */
+/** LCS, and STRALGO LCS of Redis 6: the longest common subsequence of two strings. https://redis.io/docs/latest/commands/lcs/ */
 import { isStringValue } from '../../keyspace/values/stored-value.js';
+import type { StringValue } from '../../keyspace/values/string-value.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {
   LCS_LENGTH_AND_INDEXES,
   LCS_NEEDS_STRINGS,
   LCS_TABLE_TOO_BIG,
   NOT_AN_INTEGER,
+  STRALGO_STRINGS_TWICE,
+  STRALGO_WITHOUT_STRINGS,
   SYNTAX_ERROR,
 } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -13,8 +16,13 @@ import { ErrorReply, MapReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { allKeys } from '../key-specs.js';
+import { wordAt } from '../word-at.js';
+
+type Strings = readonly [StringValue, StringValue];
 
 interface LcsOptions {
+  /** From the option KEYS or STRINGS of STRALGO. */
+  strings?: Strings;
   length: boolean;
   indexes: boolean;
   withMatchLength: boolean;
@@ -29,11 +37,30 @@ interface Match {
 }
 
 function runLcs(context: CommandContext, argv: readonly ByteString[]): Reply {
-  const first = context.db.lookupRead(argv[1]!) ?? '';
-  const second = context.db.lookupRead(argv[2]!) ?? '';
-  if (!isStringValue(first) || !isStringValue(second)) return LCS_NEEDS_STRINGS;
-  const options = parseOptions(argv);
+  const strings = stringsAt(context, argv[1]!, argv[2]!);
+  if (strings instanceof ErrorReply) return strings;
+  const options = parseOptions(context, argv, false);
+  return options instanceof ErrorReply ? options : compare(context, strings, options);
+}
+
+function runStralgo(context: CommandContext, argv: readonly ByteString[]): Reply {
+  if (wordAt(argv, 1) !== 'lcs') return SYNTAX_ERROR;
+  const options = parseOptions(context, argv, true);
   if (options instanceof ErrorReply) return options;
+  return options.strings === undefined ? STRALGO_WITHOUT_STRINGS : compare(context, options.strings, options);
+}
+
+function stringsAt(
+  { db }: CommandContext,
+  firstKey: ByteString,
+  secondKey: ByteString,
+): Strings | ErrorReply {
+  const first = db.lookupRead(firstKey) ?? '';
+  const second = db.lookupRead(secondKey) ?? '';
+  return isStringValue(first) && isStringValue(second) ? [first, second] : LCS_NEEDS_STRINGS;
+}
+
+function compare(context: CommandContext, [first, second]: Strings, options: LcsOptions): Reply {
   if (options.length && options.indexes) return LCS_LENGTH_AND_INDEXES;
   const tableBytes = (first.length + 1) * (second.length + 1) * Uint32Array.BYTES_PER_ELEMENT;
   if (tableBytes > context.node.config.values['proto-max-bulk-len']) return LCS_TABLE_TOO_BIG;
@@ -54,9 +81,13 @@ function runLcs(context: CommandContext, argv: readonly ByteString[]): Reply {
   return new MapReply(['matches', ranges, 'len', length]);
 }
 
-function parseOptions(argv: readonly ByteString[]): LcsOptions | ErrorReply {
+function parseOptions(
+  context: CommandContext,
+  argv: readonly ByteString[],
+  isStralgo: boolean,
+): LcsOptions | ErrorReply {
   const options: LcsOptions = { length: false, indexes: false, withMatchLength: false, minMatchLength: 0 };
-  for (let position = 3; position < argv.length; position++) {
+  for (let position = isStralgo ? 2 : 3; position < argv.length; position++) {
     const option = toLowerAscii(asCString(argv[position]!));
     if (option === 'idx') {
       options.indexes = true;
@@ -68,6 +99,12 @@ function parseOptions(argv: readonly ByteString[]): LcsOptions | ErrorReply {
       const minimum = parseInteger(argv[++position]!);
       if (minimum === null) return NOT_AN_INTEGER;
       options.minMatchLength = minimum;
+    } else if (isStralgo && (option === 'keys' || option === 'strings') && position + 2 < argv.length) {
+      if (options.strings !== undefined) return STRALGO_STRINGS_TWICE;
+      const given = [argv[++position]!, argv[++position]!] as const;
+      const strings = option === 'keys' ? stringsAt(context, ...given) : given;
+      if (strings instanceof ErrorReply) return strings;
+      options.strings = strings;
     } else {
       return SYNTAX_ERROR;
     }
@@ -132,4 +169,18 @@ export const lcs = {
   aclCategories: ['string'],
   keySpecs: [{ ...allKeys(1, 'RO', 'access'), findKeys: { lastKey: 1, step: 1, limit: 0 } }],
   run: runLcs,
+} as const satisfies Command;
+
+export const stralgo = {
+  ...lcs,
+  name: 'stralgo',
+  since: '6.0.0',
+  until: '7.0.0',
+  arity: -2,
+  keySpecs: [{ flags: ['RO', 'access'], beginSearch: 'unknown', findKeys: 'unknown' }],
+  keyPositions(argv) {
+    const at = argv.findIndex((word) => /^(keys|strings)$/i.test(word));
+    return at > 0 && wordAt(argv, at) === 'keys' && at + 2 < argv.length ? [at + 1, at + 2] : [];
+  },
+  run: runStralgo,
 } as const satisfies Command;

@@ -3,7 +3,7 @@
  * (parseExtendedStringArgumentsOrReply in t_string.c, parseExtendedCommandArgumentsOrReply of Valkey).
  */
 import type { RedisVersion } from '../../releases/releases.js';
-import { inValkey, type ReleaseTrait, since } from '../../releases/since.js';
+import { inValkey, type ReleaseTrait, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { invalidExpireTime, NOT_AN_INTEGER, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -12,6 +12,7 @@ import { addInt64, type Int64, multiplyInt64 } from '../../structures/int64.js';
 import type { CommandContext } from '../context.js';
 import type { Comparison } from './comparison.js';
 
+const refusesNxWithGet = until('7.0');
 /** HSETEX takes NX and XX. */
 const hasKeyConditions = since({ valkey: '9.1.0' });
 
@@ -123,7 +124,7 @@ export function parseStringOptions(
         return SYNTAX_ERROR;
     }
   }
-  return options;
+  return options.get && options.condition === 'nx' && refusesNxWithGet(version) ? SYNTAX_ERROR : options;
 }
 
 function isOther<T>(given: T | null, option: T): boolean {

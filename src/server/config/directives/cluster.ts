@@ -1,5 +1,5 @@
 // Directives of Redis Cluster.
-import { inValkey, since } from '../../releases/since.js';
+import { inValkey, since, until } from '../../releases/since.js';
 import { directiveTable, varying } from '../directive.js';
 import { INT_MAX, integer, LONG_MAX, memory, ULONG_MAX } from '../number-directives.js';
 import { choice, choices, text, yesNo } from '../scalar-directives.js';
@@ -34,20 +34,21 @@ const ALL_SLOT_STATS = choice<string>(['no', 'yes'], 'no', {
 
 export const CLUSTER_DIRECTIVES = directiveTable({
   'cluster-enabled': yesNo(false, { immutable: true }),
-  'cluster-config-file': text('nodes.conf', { immutable: true, emptyIsValue: true }),
+  'cluster-config-file': text('nodes.conf', { immutable: true, emptyIsValue: true, hidden: until('7.0') }),
   'cluster-node-timeout': integer(15000, 0, LONG_MAX),
   'cluster-ping-interval': integer(0, 0, LONG_MAX, { hidden: true, since: '7.2' }),
-  'cluster-port': integer(0, 0, PORT_MAX, { immutable: true }),
+  // A real 6.2 lacks it, but the test kit gives each node a free bus port.
+  'cluster-port': integer(0, 0, PORT_MAX, { immutable: true, hidden: until('7.0') }),
   'cluster-announce-ip': text('', { validate: validateAnnouncedIp }),
   'cluster-announce-port': integer(0, 0, PORT_MAX),
   'cluster-announce-tls-port': integer(0, 0, PORT_MAX),
   'cluster-announce-bus-port': integer(0, 0, PORT_MAX),
-  'cluster-announce-hostname': text('', { validate: validateHostname }),
+  'cluster-announce-hostname': text('', { validate: validateHostname, since: '7.0' }),
   'cluster-announce-human-nodename': text('', { since: '7.2', validate: validateNodename }),
-  'cluster-preferred-endpoint-type': choice(['ip', 'hostname', 'unknown-endpoint'], 'ip'),
+  'cluster-preferred-endpoint-type': choice(['ip', 'hostname', 'unknown-endpoint'], 'ip', { since: '7.0' }),
   'cluster-require-full-coverage': yesNo(true),
   'cluster-allow-reads-when-down': yesNo(false),
-  'cluster-allow-pubsubshard-when-down': yesNo(true),
+  'cluster-allow-pubsubshard-when-down': yesNo(true, { since: '7.0' }),
   'cluster-replica-no-failover': yesNo(false, { alias: 'cluster-slave-no-failover' }),
   'cluster-replica-validity-factor': integer(10, 0, INT_MAX, { alias: 'cluster-slave-validity-factor' }),
   'cluster-migration-barrier': integer(1, 0, INT_MAX),
@@ -80,5 +81,5 @@ export const CLUSTER_DIRECTIVES = directiveTable({
   }),
   'cluster-slot-migration-write-pause-timeout': integer(10_000, 0, LONG_MAX, { since: { redis: '8.4' } }),
   'cluster-compatibility-sample-ratio': integer(0, 0, 100, { since: { redis: '8.0' } }),
-  'cluster-link-sendbuf-limit': memory(0, 0, ULONG_MAX, { unsigned: true }),
+  'cluster-link-sendbuf-limit': memory(0, 0, ULONG_MAX, { unsigned: true, since: '7.0' }),
 });

@@ -50,14 +50,22 @@ export const DATA_DIRECTIVES = directiveTable({
     since: { redis: '8.6' },
     refusesLater: (value, atStart) => (value && !atStart ? MEMORY_FROM_THE_START : null),
   }),
-  'vset-force-single-threaded-execution': yesNo(false, { since: { redis: '8.0' } }),
+  'vset-force-single-threaded-execution': yesNo(false, { since: { redis: '8.2' } }),
 
   'hash-max-listpack-entries': integer(512, 0, LONG_MAX, {
     unsigned: true,
     alias: 'hash-max-ziplist-entries',
+    nameSince: '7.0',
   }),
-  'hash-max-listpack-value': memory(64, 0, LONG_MAX, { unsigned: true, alias: 'hash-max-ziplist-value' }),
-  'list-max-listpack-size': integer(-2, INT_MIN, INT_MAX, { alias: 'list-max-ziplist-size' }),
+  'hash-max-listpack-value': memory(64, 0, LONG_MAX, {
+    unsigned: true,
+    alias: 'hash-max-ziplist-value',
+    nameSince: '7.0',
+  }),
+  'list-max-listpack-size': integer(-2, INT_MIN, INT_MAX, {
+    alias: 'list-max-ziplist-size',
+    nameSince: '7.0',
+  }),
   'list-compress-depth': integer(0, 0, INT_MAX),
   'set-max-intset-entries': integer(512, 0, LONG_MAX, { unsigned: true }),
   'set-max-listpack-entries': integer(128, 0, LONG_MAX, { unsigned: true, since: '7.2' }),
@@ -65,8 +73,13 @@ export const DATA_DIRECTIVES = directiveTable({
   'zset-max-listpack-entries': integer(128, 0, LONG_MAX, {
     unsigned: true,
     alias: 'zset-max-ziplist-entries',
+    nameSince: '7.0',
   }),
-  'zset-max-listpack-value': memory(64, 0, LONG_MAX, { unsigned: true, alias: 'zset-max-ziplist-value' }),
+  'zset-max-listpack-value': memory(64, 0, LONG_MAX, {
+    unsigned: true,
+    alias: 'zset-max-ziplist-value',
+    nameSince: '7.0',
+  }),
   'array-slice-size': integer(4096, 256, 65_536, {
     since: { redis: '8.8' },
     refuses: (size) => ((size & (size - 1)) === 0 ? null : 'array-slice-size must be a power of two'),

@@ -24,11 +24,11 @@ const PARTED: Since = { redis: '7.4', valkey: '8.0' };
 
 export const NETWORK_DIRECTIVES = directiveTable({
   bind: bindAddresses(['*', '-::*']),
-  'bind-source-addr': text(''),
+  'bind-source-addr': text('', { since: '7.0' }),
   port: integer(6379, 0, PORT_MAX),
   'tcp-backlog': integer(511, 0, INT_MAX, { immutable: true }),
   'tcp-keepalive': integer(300, 0, INT_MAX),
-  'socket-mark-id': integer(0, 0, UINT_MAX, { immutable: true, unsigned: true }),
+  'socket-mark-id': integer(0, 0, UINT_MAX, { immutable: true, unsigned: true, since: '7.0' }),
   unixsocket: text('', { immutable: true }),
   unixsocketgroup: text('', { immutable: true, since: { valkey: '8.0' } }),
   unixsocketperm: octal(0, 0, 0o777, { immutable: true }),
@@ -42,7 +42,7 @@ export const NETWORK_DIRECTIVES = directiveTable({
     replica: { hard: 256 * MB, soft: 64 * MB, softSeconds: 60 },
     pubsub: { hard: 32 * MB, soft: 8 * MB, softSeconds: 60 },
   }),
-  'maxmemory-clients': memoryOrPercent(0, 100, LONG_MAX),
+  'maxmemory-clients': memoryOrPercent(0, 100, LONG_MAX, { since: '7.0' }),
   'tracking-table-max-keys': integer(1000000, 0, LONG_MAX, { unsigned: true }),
   'max-new-connections-per-cycle': integer(10, 1, 1000, { unsigned: true, since: PARTED }),
   'max-new-tls-connections-per-cycle': integer(1, 1, 1000, { unsigned: true, since: PARTED }),
@@ -51,13 +51,16 @@ export const NETWORK_DIRECTIVES = directiveTable({
     [since({ valkey: '9.0' }), integer(1, 1, 256)],
     [inValkey, integer(1, 1, 256, { immutable: true })],
   ),
-  'io-threads-do-reads': yesNo(false, { immutable: true, until: { redis: '8.0', valkey: '8.1' } }),
-  'prefetch-batch-max-size': varying(integer(16, 0, 128, { since: { redis: '8.0', valkey: '8.0' } }), [
+  'io-threads-do-reads': varying(yesNo(false, { immutable: true, until: { redis: '8.0' } }), [
+    inValkey,
+    yesNo(true, { immutable: true, until: { valkey: '8.1' } }),
+  ]),
+  'prefetch-batch-max-size': varying(integer(16, 0, 128, { since: { valkey: '8.0' } }), [
     inRedis,
-    integer(16, 0, 128, { hidden: true, since: { redis: '8.0' } }),
+    integer(16, 0, 128, { hidden: true, since: { redis: '8.2' } }),
   ]),
   'events-per-io-thread': integer(2, 0, INT_MAX, {
-    hidden: true,
+    hidden: since({ valkey: '8.1' }),
     since: { valkey: '8.0' },
     until: { valkey: '9.1' },
   }),
@@ -72,6 +75,7 @@ export const NETWORK_DIRECTIVES = directiveTable({
     since: { valkey: '9.0' },
   }),
   lookahead: integer(16, 1, INT_MAX, { since: { redis: '8.4' } }),
+  'gopher-enabled': yesNo(false, { until: '7.0' }),
   mptcp: yesNo(false, { immutable: true, since: { valkey: '9.0' } }),
   'rdma-bind': text('', { since: { valkey: '8.1' }, validate: () => 'No RDMA building support.' }),
   'rdma-port': integer(0, 0, PORT_MAX, { since: { valkey: '8.1' } }),

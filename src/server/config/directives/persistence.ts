@@ -22,8 +22,8 @@ export const PERSISTENCE_DIRECTIVES = directiveTable({
   rdbcompression: yesNo(true),
   'rdb-del-sync-files': yesNo(false),
   'rdb-save-incremental-fsync': yesNo(true),
-  'rdb-key-save-delay': integer(0, INT_MIN, INT_MAX, { hidden: true }),
-  'key-load-delay': integer(0, INT_MIN, INT_MAX, { hidden: true }),
+  'rdb-key-save-delay': integer(0, INT_MIN, INT_MAX, { hidden: since('7.0') }),
+  'key-load-delay': integer(0, INT_MIN, INT_MAX, { hidden: since('7.0') }),
   'loading-process-events-interval-bytes': varying(integer(2 * MB, 1024, INT_MAX, { hidden: true }), [
     since({ redis: '8.0' }),
     integer(MB / 2, 1024, INT_MAX, { hidden: true }),
@@ -36,6 +36,7 @@ export const PERSISTENCE_DIRECTIVES = directiveTable({
     immutable: true,
     emptyIsValue: true,
     validate: validateAofDirectory,
+    since: '7.0',
   }),
   appendfsync: choice(['everysec', 'always', 'no'], 'everysec'),
   'no-appendfsync-on-rewrite': yesNo(false),
@@ -45,7 +46,7 @@ export const PERSISTENCE_DIRECTIVES = directiveTable({
   'aof-load-corrupt-tail-max-size': integer(0, 0, LONG_MAX, { since: { redis: '8.4' } }),
   'rdb-version-check': choice(['strict', 'relaxed'], 'strict', { since: { valkey: '8.1' } }),
   'aof-use-rdb-preamble': yesNo(true),
-  'aof-timestamp-enabled': yesNo(false),
+  'aof-timestamp-enabled': yesNo(false, { since: '7.0' }),
   'aof-rewrite-incremental-fsync': yesNo(true),
-  'aof-disable-auto-gc': yesNo(false, { hidden: since('7.2') }),
+  'aof-disable-auto-gc': yesNo(false, { hidden: since('7.2'), since: '7.0' }),
 });

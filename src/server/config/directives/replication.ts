@@ -1,5 +1,5 @@
 // Directives of replication.
-import { inValkey } from '../../releases/since.js';
+import { inValkey, until } from '../../releases/since.js';
 import { directiveTable, varying } from '../directive.js';
 import { masterAddress } from '../list-directives.js';
 import { INT_MAX, integer, LONG_MAX, memory } from '../number-directives.js';
@@ -30,7 +30,7 @@ export const REPLICATION_DIRECTIVES = directiveTable({
   'repl-rdb-channel': yesNo(true, { hidden: true, since: { redis: '8.0' } }),
   'repl-mptcp': yesNo(false, { immutable: true, since: { valkey: '9.0' } }),
   'replica-ignore-maxmemory': yesNo(true, { alias: 'slave-ignore-maxmemory' }),
-  'replica-ignore-disk-write-errors': yesNo(false),
+  'replica-ignore-disk-write-errors': yesNo(false, { since: '7.0' }),
   'replica-priority': integer(100, 0, INT_MAX, { alias: 'slave-priority' }),
   'replica-announced': yesNo(true),
   'replica-announce-ip': text('', { alias: 'slave-announce-ip' }),
@@ -43,9 +43,9 @@ export const REPLICATION_DIRECTIVES = directiveTable({
     memory(10 * MB, 1, LONG_MAX, { clamp: clampBacklog }),
   ]),
   'repl-backlog-ttl': integer(3600, 0, LONG_MAX),
-  'repl-diskless-sync': yesNo(true),
+  'repl-diskless-sync': varying(yesNo(true), [until('7.0'), yesNo(false)]),
   'repl-diskless-sync-delay': integer(5, 0, INT_MAX),
-  'repl-diskless-sync-max-replicas': integer(0, 0, INT_MAX),
+  'repl-diskless-sync-max-replicas': integer(0, 0, INT_MAX, { since: '7.0' }),
   // The last two are one thing.
   'repl-diskless-load': choice(
     ['disabled', 'on-empty-db', 'swapdb', 'flush-before-load', 'flushdb'],
@@ -54,5 +54,5 @@ export const REPLICATION_DIRECTIVES = directiveTable({
   ),
   'min-replicas-to-write': integer(0, 0, INT_MAX, { alias: 'min-slaves-to-write' }),
   'min-replicas-max-lag': integer(10, 0, INT_MAX, { alias: 'min-slaves-max-lag' }),
-  'propagation-error-behavior': choice(['ignore', 'panic', 'panic-on-replicas'], 'ignore'),
+  'propagation-error-behavior': choice(['ignore', 'panic', 'panic-on-replicas'], 'ignore', { since: '7.0' }),
 });

@@ -1,5 +1,5 @@
 // Directives of the process, its log, security, latency tracking and shutdown.
-import { inRedis, inValkey, type Since, since } from '../../releases/since.js';
+import { inRedis, inValkey, type Since, since, until } from '../../releases/since.js';
 import { directiveTable, varying } from '../directive.js';
 import { keyspaceEvents, oomScoreValues, percentiles } from '../list-directives.js';
 import { INT_MAX, integer, LONG_MAX } from '../number-directives.js';
@@ -23,7 +23,13 @@ const COMMAND_LOG: Since = { valkey: '8.1' };
 const HZ_MIN = 1n;
 const HZ_MAX = 500n;
 
-const shutdownOptions = varying(choices(SHUTDOWN_OPTIONS, { conflict: SHUTDOWN_CONFLICT }), [
+/** Redis 6.2 protects nothing. */
+const protection = varying(choice(PROTECTED_ACTION, 'no', { immutable: true }), [
+  until('7.0'),
+  choice(PROTECTED_ACTION, 'yes', { since: '7.0' }),
+]);
+
+const shutdownOptions = varying(choices(SHUTDOWN_OPTIONS, { conflict: SHUTDOWN_CONFLICT, since: '7.0' }), [
   since({ valkey: '9.0' }),
   choices(SHUTDOWN_OPTIONS_OF_VALKEY_9, { conflict: SHUTDOWN_CONFLICT }),
 ]);
@@ -61,7 +67,7 @@ export const SERVER_DIRECTIVES = directiveTable({
   'crash-log-enabled': yesNo(true),
   'crash-memcheck-enabled': yesNo(true),
   'enable-debug-assert': yesNo(false, { immutable: true, hidden: true, since: { valkey: '8.0' } }),
-  'debug-context': text('', { hidden: true, emptyIsValue: true, since: { valkey: '8.1' } }),
+  'debug-context': text('', { hidden: true, emptyIsValue: true, since: { valkey: '8.0' } }),
   'lua-enable-deprecated-api': varying(
     yesNo(false, {
       hidden: true,
@@ -71,7 +77,7 @@ export const SERVER_DIRECTIVES = directiveTable({
     }),
     [inRedis, yesNo(false, { hidden: true, immutable: true, since: { redis: '7.4' } })],
   ),
-  'use-exit-on-panic': yesNo(false, { hidden: true }),
+  'use-exit-on-panic': yesNo(false, { hidden: since('7.0') }),
   'always-show-logo': yesNo(false, { immutable: true }),
   'set-proc-title': yesNo(true, { immutable: true }),
   'proc-title-template': text('{title} {listen-addr} {server-mode}', {
@@ -85,7 +91,7 @@ export const SERVER_DIRECTIVES = directiveTable({
   'availability-zone': text('', { emptyIsValue: true, since: { valkey: '8.0' } }),
   hz: integer(10, 0, INT_MAX, { clamp: (hz) => (hz < HZ_MIN ? HZ_MIN : hz > HZ_MAX ? HZ_MAX : hz) }),
   'dynamic-hz': yesNo(true, { until: { valkey: '8.1' } }),
-  'watchdog-period': integer(0, 0, INT_MAX, { hidden: true }),
+  'watchdog-period': integer(0, 0, INT_MAX, { hidden: since('7.0') }),
   activerehashing: yesNo(true),
   'disable-thp': yesNo(true, { immutable: true }),
   'jemalloc-bg-thread': yesNo(true),
@@ -98,13 +104,17 @@ export const SERVER_DIRECTIVES = directiveTable({
 
   aclfile: text('', { immutable: true, emptyIsValue: true }),
   requirepass: text('', { sensitive: true, binary: true }),
-  'acl-pubsub-default': choice(['allchannels', 'resetchannels'], 'resetchannels'),
+  'acl-pubsub-default': varying(choice(['allchannels', 'resetchannels'], 'resetchannels'), [
+    until('7.0'),
+    choice(['allchannels', 'resetchannels'], 'allchannels'),
+  ]),
   'acllog-max-len': integer(128, 0, LONG_MAX),
-  'enable-protected-configs': choice(PROTECTED_ACTION, 'no', { immutable: true }),
-  'enable-debug-command': choice(PROTECTED_ACTION, 'no', { immutable: true }),
-  'enable-module-command': choice(PROTECTED_ACTION, 'no', { immutable: true }),
+  'enable-protected-configs': protection,
+  'enable-debug-command': protection,
+  'enable-module-command': protection,
 
-  'busy-reply-threshold': integer(5000, 0, LONG_MAX, { alias: 'lua-time-limit' }),
+  'lua-replicate-commands': yesNo(true, { until: '7.0' }),
+  'busy-reply-threshold': integer(5000, 0, LONG_MAX, { alias: 'lua-time-limit', nameSince: '7.0' }),
   'slowlog-log-slower-than': integer(10000, -1, LONG_MAX, {
     renamed: { to: 'commandlog-execution-slower-than', since: COMMAND_LOG },
   }),
@@ -118,11 +128,12 @@ export const SERVER_DIRECTIVES = directiveTable({
   'commandlog-reply-larger-than': integer(MB, -1, LONG_MAX, { since: COMMAND_LOG }),
   'commandlog-large-reply-max-len': integer(128, 0, LONG_MAX, { unsigned: true, since: COMMAND_LOG }),
   'latency-monitor-threshold': integer(0, 0, LONG_MAX),
-  'latency-tracking': yesNo(true),
-  'latency-tracking-info-percentiles': percentiles([50, 99, 99.9]),
+  'latency-tracking': yesNo(true, { since: '7.0' }),
+  'latency-tracking-info-percentiles': { ...percentiles([50, 99, 99.9]), since: '7.0' },
   'notify-keyspace-events': keyspaceEvents(),
 
-  'shutdown-timeout': integer(10, 0, INT_MAX),
+  // Redis 6.2 does not wait for its replicas.
+  'shutdown-timeout': varying(integer(10, 0, INT_MAX), [until('7.0'), integer(0, 0, 0, { since: '7.0' })]),
   'shutdown-on-sigint': shutdownOptions,
   'shutdown-on-sigterm': shutdownOptions,
 

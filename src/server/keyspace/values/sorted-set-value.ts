@@ -7,6 +7,8 @@ import { ScanIndex } from '../../structures/scan-index.js';
 export interface SortedSetLimits {
   readonly maxListpackEntries: number;
   readonly maxListpackValue: number;
+  /** The ziplist of Redis 6.2 does. A listpack holds whole numbers as integers, which have no negative zero. */
+  readonly keepsNegativeZero?: boolean;
 }
 
 export type SortedSetEncoding = 'listpack' | 'skiplist';
@@ -58,14 +60,14 @@ export class SortedSetValue {
     } else {
       this.#byScore.remove(previous.score, member);
     }
-    this.#put(member, score);
+    this.#put(member, score, limits.keepsNegativeZero);
   }
 
   /** As `set` for a new member, whatever the encoding is. */
-  add(member: ByteString, score: number): void {
+  add(member: ByteString, score: number, keepsNegativeZero = false): void {
     this.#scanIndex?.add(member);
     this.#textLength += member.length;
-    this.#put(member, score);
+    this.#put(member, score, keepsNegativeZero);
   }
 
   delete(member: ByteString): boolean {
@@ -116,10 +118,15 @@ export class SortedSetValue {
   }
 
   /** To be called when a set has been made or loaded as a whole (zsetConvertToListpackIfNeeded). */
-  convertToListpackIfSmall({ maxListpackEntries, maxListpackValue }: SortedSetLimits): void {
+  convertToListpackIfSmall({
+    maxListpackEntries,
+    maxListpackValue,
+    keepsNegativeZero,
+  }: SortedSetLimits): void {
     if (this.#encoding === 'listpack' || this.size > maxListpackEntries) return;
     for (const member of this.#byMember.keys()) if (member.length > maxListpackValue) return;
     this.#encoding = 'listpack';
+    if (keepsNegativeZero) return;
     for (const { member, score } of this.slice(0, this.size)) {
       if (!Object.is(score, -0)) continue;
       this.delete(member);
@@ -129,7 +136,7 @@ export class SortedSetValue {
 
   copy(): SortedSetValue {
     const copy = new SortedSetValue(this.#encoding);
-    for (const { member, score } of this.entries()) copy.add(member, score);
+    for (const { member, score } of this.entries()) copy.add(member, score, true);
     return copy;
   }
 
@@ -146,9 +153,11 @@ export class SortedSetValue {
     return { cursor: step.next ?? 0, members: step.members };
   }
 
-  #put(member: ByteString, score: number): void {
-    // A listpack holds whole numbers as integers, which have no negative zero.
-    const entry = { member, score: this.#encoding === 'listpack' && score === 0 ? 0 : score };
+  #put(member: ByteString, score: number, keepsNegativeZero = false): void {
+    const entry = {
+      member,
+      score: this.#encoding === 'listpack' && score === 0 && !keepsNegativeZero ? 0 : score,
+    };
     this.#byMember.set(member, entry);
     this.#byScore.insert(entry);
   }

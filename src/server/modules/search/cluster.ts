@@ -125,7 +125,7 @@ export function readShards(
           if (!isFirst && answer?.lost !== 'closed') return CANNOT_SEND;
         }
       }
-      return replying(() => read.merge(parts, false));
+      return replying(command, () => read.merge(parts, false));
     },
   });
 }

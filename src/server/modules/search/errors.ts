@@ -1,4 +1,7 @@
 /** The module's errors, and the limits of this implementation. */
+
+import type { KnownCommand } from '../../commands/known-command.js';
+import { since, until } from '../../releases/since.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 
 /** Thrown anywhere in this folder; the command replies with the message. */
@@ -16,11 +19,24 @@ export const MAX_HIGHLIGHTED_BYTES = 16 * 1024 * 1024;
 export const MAX_FIELDS = 1024;
 export const MAX_TEXT_FIELDS = 128;
 
-export function replying(run: () => Reply): Reply {
+const INDEX_NOT_FOUND = 'SEARCH_INDEX_NOT_FOUND Index not found: ';
+const hasErrorCodes = since({ redis: '8.6' });
+const isRedisStack = until({ redis: '8.0' });
+
+/** Libraries match the texts of older releases, such as 'Index already exists' and 'Unknown Index name'. */
+function worded(message: string, { version, fullName }: KnownCommand): string {
+  if (hasErrorCodes(version)) return message;
+  if (!message.startsWith(INDEX_NOT_FOUND)) return message.replace(/^SEARCH_[A-Z_]+ /, '');
+  if (!isRedisStack(version) || /SEARCH|AGGREGATE|EXPLAIN|PROFILE/i.test(fullName))
+    return `${message.slice(INDEX_NOT_FOUND.length)}: no such index`;
+  return /DROP/i.test(fullName) ? 'Unknown Index name' : 'Unknown index name';
+}
+
+export function replying(command: KnownCommand, run: () => Reply): Reply {
   try {
     return run();
   } catch (error) {
-    if (error instanceof SearchError) return new ErrorReply(error.message);
+    if (error instanceof SearchError) return new ErrorReply(worded(error.message, command));
     throw error;
   }
 }
@@ -42,5 +58,5 @@ export function overLimit(what: string, limit: number): never {
 }
 
 export function noSuchIndex(name: string): never {
-  return fail(`SEARCH_INDEX_NOT_FOUND Index not found: ${name}`);
+  return fail(INDEX_NOT_FOUND + name);
 }

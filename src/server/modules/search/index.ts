@@ -67,7 +67,7 @@ function declare(name: string, facts: Facts, summary: string, run: CommandHandle
   return {
     ...describe(name, facts, summary),
     run: (context, argv) =>
-      replying(() => {
+      replying(context.command, () => {
         if (indexAt !== 0 && summary !== REFUSED_SUMMARY) checkAccess(context, argv[indexAt]!);
         return run(context, argv);
       }),

@@ -176,7 +176,6 @@ export const vismember = {
   ...reading,
   name: 'VISMEMBER',
   summary: 'Checks whether a vector set has an element.',
-  since: { redis: '8.2.0' },
   arity: 3,
   flags: ['readonly', 'module'],
   run: (context, argv) =>

@@ -71,7 +71,7 @@ export interface SessionOwner {
 }
 
 /** Clients share one query buffer, and get their own only when unprocessed input remains. */
-const sharesInput = since({ valkey: '8.1.0' });
+const sharesInput = since({ valkey: '8.0.0' });
 /** All received commands are parsed before the first one runs. */
 const parsesAhead = since({ valkey: '9.0.0' });
 

@@ -10,7 +10,7 @@ import { AUX_OPEN_SLOTS, type ReplicationPoint } from '../../rdb/rdb-file.js';
 import { RdbFormatError } from '../../rdb/rdb-format-error.js';
 import { type RdbInfo, type RdbSink, readRdb } from '../../rdb/read-rdb.js';
 import { writeRdb } from '../../rdb/write-rdb.js';
-import { releaseOf } from '../../releases/releases.js';
+import { newestFilesOf, releaseOf } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { SnapshotRequest } from '../../replication/ports.js';
 import type { CommandInterceptor } from '../clients/command-interceptor.js';
@@ -99,28 +99,32 @@ export class Snapshots {
     const dropsFields = dropsExpired && dropsExpiredFields(this.#context.version);
     const expired: ExpiredKey[] = [];
     const expiredFields: ExpiredKey[] = [];
-    const info = this.#read(rdb, {
-      onKey(dbIndex, key, value, expiresAtMs, use): boolean {
-        if (dropsExpired && expiresAtMs !== null && expiresAtMs < nowMs) {
-          expired.push({ dbIndex, key });
-          return true;
-        }
-        if (dropsFields && typeof value !== 'string' && value.type === 'hash') {
-          for (const field of value.takeExpired(nowMs)) expiredFields.push({ dbIndex, key, field });
-          if (value.size === 0) {
+    const info = this.#read(
+      rdb,
+      {
+        onKey(dbIndex, key, value, expiresAtMs, use): boolean {
+          if (dropsExpired && expiresAtMs !== null && expiresAtMs < nowMs) {
             expired.push({ dbIndex, key });
             return true;
           }
-        }
-        const database = keyspace.database(dbIndex);
-        if (mayReplace !== true && database.isStored(key)) return false;
-        database.load(key, value, expiresAtMs);
-        if (use !== null) database.setAccess(key, use);
-        return true;
+          if (dropsFields && typeof value !== 'string' && value.type === 'hash') {
+            for (const field of value.takeExpired(nowMs)) expiredFields.push({ dbIndex, key, field });
+            if (value.size === 0) {
+              expired.push({ dbIndex, key });
+              return true;
+            }
+          }
+          const database = keyspace.database(dbIndex);
+          if (mayReplace !== true && database.isStored(key)) return false;
+          database.load(key, value, expiresAtMs);
+          if (use !== null) database.setAccess(key, use);
+          return true;
+        },
+        onFunction: (code) => functions?.loadFromRdb(code, mayReplace),
+        onDefinition: (definition) => this.#restore(definition),
       },
-      onFunction: (code) => functions?.loadFromRdb(code, mayReplace),
-      onDefinition: (definition) => this.#restore(definition),
-    });
+      newestFilesOf(this.#context.version),
+    );
     this.#migrations?.onLoaded(info.slotImports);
     return { ...info, keys: info.keys - expired.length, expired, expiredFields };
   }
@@ -162,10 +166,10 @@ export class Snapshots {
     return rdb;
   }
 
-  #read(rdb: Uint8Array, sink: RdbSink): ReturnType<typeof readRdb> {
+  #read(rdb: Uint8Array, sink: RdbSink, newest = this.#context.version): ReturnType<typeof readRdb> {
     const { keyspace, config } = this.#context;
     return readRdb(rdb, sink, {
-      rdbVersion: this.#rdbVersion,
+      rdbVersion: releaseOf(newest).rdbVersion,
       isRelaxed: config.values['rdb-version-check'] === 'relaxed',
       databaseCount: keyspace.databases.length,
       checksum: config.values.rdbchecksum,

@@ -413,7 +413,7 @@ export class Dispatcher {
         return errors.READONLY_REPLICA;
     }
     if (session.subscriptions !== null && session.protocol === 2 && !FOR_SUBSCRIBERS.has(command.fullName))
-      return errors.notForSubscribers(command.fullName);
+      return errors.notForSubscribers(context.version, command.fullName);
     if (
       replication.masterAddress() !== null &&
       !replication.isMasterLinkUp() &&

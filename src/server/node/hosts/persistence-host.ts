@@ -1,13 +1,14 @@
 /** Gives persistence what it needs of its node (persistence/ports.ts). */
 
 import { hasTooLongArgument } from '../../commands/long-arguments.js';
-import type { CommandTable } from '../../commands/table.js';
+import type { CommandTable, ResolvedCommand } from '../../commands/table.js';
 import type { Config } from '../../config/config.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import { commandTableOf } from '../../modules/command-table.js';
 import type { LoadedRdb, PersistenceHost } from '../../persistence/ports.js';
 import type { ReplicationPoint } from '../../rdb/rdb-file.js';
 import { logAs } from '../../releases/log-words.js';
-import type { RedisVersion } from '../../releases/releases.js';
+import { newestFilesOf, type RedisVersion } from '../../releases/releases.js';
 import type { Replication } from '../../replication/replication.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { TOO_LONG_HERE } from '../../resp/errors/index.js';
@@ -65,7 +66,7 @@ export function createPersistenceHost(
     functions: () => node.functions?.codes ?? [],
     moduleCommands: () => node.modules.restoreCommands(),
     replay(argv: readonly ByteString[]): boolean {
-      const command = node.commands.resolve(argv);
+      const command = replayedCommand(node.commands, argv);
       if (command?.declaration.run === undefined || !command.acceptsArgumentCount(argv.length)) return false;
       if (hasTooLongArgument(command, argv)) {
         host.log('warning', TOO_LONG_HERE.text);
@@ -93,4 +94,11 @@ export function createPersistenceHost(
     exit: (code) => node.exit('', code),
     log: (level, text) => logAs(node.version, host, { level, text }),
   };
+}
+
+/** The AOF may have commands and arguments of a later release. A command that was renamed away stays unknown. */
+function replayedCommand(commands: CommandTable, argv: readonly ByteString[]): ResolvedCommand | undefined {
+  const own = commands.resolve(argv);
+  if ((own ?? commands.original.resolve(argv))?.acceptsArgumentCount(argv.length)) return own;
+  return commandTableOf(newestFilesOf(commands.version)).resolve(argv);
 }

@@ -7,6 +7,7 @@ import { verifyDumpPayload } from '../../rdb/dump-payload.js';
 import { createFunctionPayload, readFunctionPayload } from '../../rdb/function-payload.js';
 import { RdbFormatError } from '../../rdb/rdb-format-error.js';
 import { type RedisVersion, releaseOf } from '../../releases/releases.js';
+import { isSince } from '../../releases/since.js';
 import {
   asCString,
   type ByteString,
@@ -172,6 +173,8 @@ export class Functions implements FunctionsPort<CommandContext> {
 
   /** Test-loads the libraries without changing the node's. @returns the error, or null. */
   problemWith(codes: readonly ByteString[]): string | null {
+    if (codes.length > 0 && !isSince(this.#host.version, '7.0'))
+      return 'function libraries need Redis 7.0 or later';
     const trial = new FunctionLibraries();
     try {
       for (const code of codes) this.#create(this.#liveEnvironment(), trial, code, false, LOAD_TIMEOUT_MS);

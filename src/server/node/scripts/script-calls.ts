@@ -37,7 +37,7 @@ import { routedKeysOf } from '../execution/routed-keys.js';
 import { slotOfQueue } from '../execution/slot-of-command.js';
 import type { ScriptingHost } from '../ports.js';
 
-const reportsReasons = allOf(since({ redis: '7.4.0', valkey: '8.1.0' }), until({ valkey: '9.1.0' }));
+const reportsReasons = allOf(since({ redis: '7.4.0', valkey: '8.0.0' }), until({ valkey: '9.1.0' }));
 
 /** The real time after which a script yields. */
 const TURN_MS = 20;
@@ -73,30 +73,36 @@ const namesSubcommands = since({ valkey: '9.1.0' });
 
 /** The cluster checks come before those that forbid writes. */
 const asksClusterFirst = since({ valkey: '9.1' });
-const nonLocalKeyInScript = perRelease('Script attempted to access a non local key in a cluster node', [
-  asksClusterFirst,
-  'Attempted to access a non local key in a cluster node',
-]);
-const clusterDownInScript = perRelease('Script attempted to execute a command while the cluster is down', [
-  asksClusterFirst,
-  "Can not execute a command '%s' while the cluster is down",
-]);
+const nonLocalKeyInScript = perRelease(
+  'Script attempted to access a non local key in a cluster node',
+  [asksClusterFirst, 'Attempted to access a non local key in a cluster node'],
+  [until('7.0'), 'Lua script attempted to access a non local key in a cluster node'],
+);
+const clusterDownInScript = perRelease(
+  'Script attempted to execute a command while the cluster is down',
+  [asksClusterFirst, "Can not execute a command '%s' while the cluster is down"],
+  [until('7.0'), 'Lua script attempted to execute a command while the cluster is down'],
+);
 const clusterReadOnlyInScript = perRelease(
   'Script attempted to execute a write command while the cluster is down and readonly',
   [asksClusterFirst, "Can not execute a write command '%s' while the cluster is down and readonly"],
+  [until('7.0'), 'Lua script attempted to execute a write command while the cluster is down and readonly'],
 );
-const unknownInScript = perRelease('Unknown Redis command called from script', [
-  inValkey,
-  'Unknown command called from script',
-]);
-const wrongArityInScript = perRelease('Wrong number of args calling Redis command from script', [
-  inValkey,
-  'Wrong number of args calling command from script',
-]);
-const forbiddenInScript = perRelease('This Redis command is not allowed from script', [
-  since({ valkey: '9.0.0' }),
-  'This Valkey command is not allowed from script',
-]);
+const unknownInScript = perRelease(
+  'Unknown Redis command called from script',
+  [inValkey, 'Unknown command called from script'],
+  [until('7.0'), 'Unknown Redis command called from Lua script'],
+);
+const wrongArityInScript = perRelease(
+  'Wrong number of args calling Redis command from script',
+  [inValkey, 'Wrong number of args calling command from script'],
+  [until('7.0'), 'Wrong number of args calling Redis command From Lua script'],
+);
+const forbiddenInScript = perRelease(
+  'This Redis command is not allowed from script',
+  [since({ valkey: '9.0.0' }), 'This Valkey command is not allowed from script'],
+  [until('7.0'), 'This Redis command is not allowed from scripts'],
+);
 
 /** By the flags of redis.set_repl(). */
 const TARGETS: readonly (PropagationTarget | null)[] = [null, 'aof', 'replicas', 'all'];

@@ -1,7 +1,7 @@
 /** The error texts that many commands share: createSharedObjects and processCommand in server.c, object.c, multi.c. */
 
 import type { RedisVersion } from '../../releases/releases.js';
-import { since, until } from '../../releases/since.js';
+import { perRelease, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toUpperAscii } from '../byte-string.js';
 import { LONGEST_STRING } from '../longest-string.js';
 import { ErrorReply } from '../reply.js';
@@ -90,13 +90,13 @@ export const REPLICA_KEYSPACE_ACCESS = new ErrorReply("ERR Replica can't interac
 
 /** Names and arguments that a client sent are quoted up to this many bytes. */
 const QUOTE_LIMIT = 128;
+const quotesOfUnknown = perRelease<readonly [string, string]>(["'", ' '], [until('7.0'), ['`', ', ']]);
+const reportsMissingArguments = until({ redis: '8.2' });
 
 /**
  * `name` as the client spelled it and its arguments, cut as Redis does: at a NUL, the name at 128 bytes, and
  * arguments for as long as what is quoted of them stays under 128 bytes.
  */
-const reportsMissingArguments = until({ redis: '8.2' });
-
 export function unknownCommand(
   version: RedisVersion,
   name: ByteString,
@@ -104,13 +104,16 @@ export function unknownCommand(
 ): ErrorReply {
   if (args.length === 0 && !reportsMissingArguments(version))
     return new ErrorReply(`ERR unknown command '${asCString(name, QUOTE_LIMIT)}'`);
+  const [quote, separator] = quotesOfUnknown(version);
   let quoted = '';
   for (const arg of args) {
     if (quoted.length >= QUOTE_LIMIT) break;
-    quoted += `'${asCString(arg, QUOTE_LIMIT - quoted.length)}' `;
+    quoted += quote + asCString(arg, QUOTE_LIMIT - quoted.length) + quote + separator;
   }
   const quotedName = asCString(name, QUOTE_LIMIT);
-  return new ErrorReply(`ERR unknown command '${quotedName}', with args beginning with: ${quoted}`);
+  return new ErrorReply(
+    `ERR unknown command ${quote}${quotedName}${quote}, with args beginning with: ${quoted}`,
+  );
 }
 
 /** `container` is a command with subcommands, in any case; `subcommand` as the client spelled it. */

@@ -1,6 +1,10 @@
 // Errors of the string commands: t_string.c.
 import { ErrorReply } from '../reply.js';
 
+export const STRALGO_STRINGS_TWICE = new ErrorReply('ERR Either use STRINGS or KEYS');
+export const STRALGO_WITHOUT_STRINGS = new ErrorReply(
+  'ERR Please specify two strings: STRINGS or KEYS options are mandatory',
+);
 export const LCS_NEEDS_STRINGS = new ErrorReply('ERR The specified keys must contain string values');
 export const LCS_LENGTH_AND_INDEXES = new ErrorReply(
   'ERR If you want both the length and indexes, please just use IDX.',

@@ -150,7 +150,7 @@ function empty(node: Node, { libraries, definitions }: Plan): void {
   run('FLUSHALL');
   for (const argv of node.modules.restoreCommands(definitions)) run(...argv);
   if (libraries.length > 0) run('FUNCTION', 'RESTORE', bytesToByteString(libraryPayload(libraries)), 'FLUSH');
-  else if (node.functions?.libraryCount) run('FUNCTION', 'FLUSH');
+  else if (node.functions?.libraryCount && node.commands.original.get('function')) run('FUNCTION', 'FLUSH');
 }
 
 function batchesOf(keys: readonly PlannedKey[]): PlannedKey[][] {

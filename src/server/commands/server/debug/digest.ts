@@ -10,13 +10,14 @@ import { StreamValue } from '../../../keyspace/values/stream-value.js';
 import { bulkOfValue, type StringValue } from '../../../keyspace/values/string-value.js';
 import { moduleValueBytes } from '../../../rdb/codecs/module-codec.js';
 import type { RedisVersion } from '../../../releases/releases.js';
-import { since } from '../../../releases/since.js';
+import { since, until } from '../../../releases/since.js';
 import { type ByteString, byteStringToBytes } from '../../../resp/byte-string.js';
 import { bulkToBytes } from '../../../resp/long-bytes.js';
 import { formatGeneral, formatShortestDigits } from '../../../resp/number-format.js';
 import { sha1 } from '../../../structures/sha1.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../../../structures/stream-id.js';
 
+const printsAllDigits = until('7.2');
 const marksFields = since({ redis: '7.4.0' });
 
 const DIGEST_BYTES = 20;
@@ -84,7 +85,9 @@ const VALUE_DIGESTS: Readonly<Record<ValueType, ValueDigest>> = {
       for (const { member, score } of value.entries()) {
         const pair = new Digest();
         pair.mixText(member);
-        pair.mixText(style === '7.0' ? formatGeneral(score, SCORE_DIGITS) : formatShortestDigits(score));
+        pair.mixText(
+          printsAllDigits(style) ? formatGeneral(score, SCORE_DIGITS) : formatShortestDigits(score),
+        );
         digest.xor(pair);
       }
     },

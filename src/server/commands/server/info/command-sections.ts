@@ -1,13 +1,14 @@
 /** INFO commandstats, errorstats and latencystats: what happened by command and by error code. */
 import { formatPercentile } from '../../../config/list-directives.js';
-import type { CommandContext } from '../../context.js';
+import type { CommandContext, CommandStats } from '../../context.js';
+import { hasFlatTable } from '../../table-before-70.js';
 import type { InfoLines } from './section.js';
 
 export function commandStatsSection({ node }: CommandContext): InfoLines {
   // A command that is still blocked in its first call has no line yet.
-  const counted = [...node.stats.commands].filter(
-    ([, { calls, rejected, failed }]) => calls + rejected + failed > 0,
-  );
+  const counted = [
+    ...(hasFlatTable(node.version) ? byContainer(node.stats.commands) : node.stats.commands),
+  ].filter(([, { calls, rejected, failed }]) => calls + rejected + failed > 0);
   return counted.map(([command, { calls, microseconds, rejected, failed, slow }]) => {
     const slowText =
       slow === undefined
@@ -19,6 +20,19 @@ export function commandStatsSection({ node }: CommandContext): InfoLines {
       `calls=${calls},usec=${Math.round(microseconds)},usec_per_call=${perCall.toFixed(2)},rejected_calls=${rejected},failed_calls=${failed}${slowText}`,
     ] as const;
   });
+}
+
+function byContainer(commands: ReadonlyMap<string, CommandStats>): Map<string, CommandStats> {
+  const sums = new Map<string, CommandStats>();
+  for (const [fullName, stats] of commands) {
+    const [name = ''] = fullName.split('|');
+    const sum = sums.get(name);
+    if (sum === undefined) sums.set(name, { ...stats });
+    else
+      for (const counter of ['calls', 'microseconds', 'rejected', 'failed'] as const)
+        sum[counter] += stats[counter];
+  }
+  return sums;
 }
 
 export function errorStatsSection({ node }: CommandContext): InfoLines {

@@ -1,6 +1,6 @@
 /** INFO fields that later releases added, each with its position. */
 import type { RedisVersion } from '../../../releases/releases.js';
-import { isSince, type Since } from '../../../releases/since.js';
+import { isSince, type Since, until } from '../../../releases/since.js';
 import { allClientsOf } from '../../connection/client-type.js';
 import type { CommandStats } from '../../context.js';
 import type { Field, InfoLines, InfoSource } from './section.js';
@@ -65,7 +65,7 @@ const ADDED: readonly AddedField[] = [
   {
     name: 'used_memory_peak_time',
     after: 'used_memory_peak_human',
-    since: { redis: '8.0.0' },
+    since: { redis: '8.2.0' },
     value: ({ node }) => Math.floor(node.stats.startedAtMs / 1000),
   },
   { name: 'allocator_muzzy', after: 'allocator_resident', since: AFTER_72, value: 0 },
@@ -146,12 +146,14 @@ const ADDED: readonly AddedField[] = [
     since: AFTER_72,
     value: ({ node }) => node.stats.evictedScripts,
   },
-  ...['freed_objects', 'accept_processed', 'poll_processed'].map((name, index, all) => ({
-    name: `io_threaded_${name}`,
-    after: `io_threaded_${index === 0 ? 'writes_processed' : all[index - 1]}`,
-    since: { valkey: '8.0.0' },
-    value: 0,
-  })),
+  ...Object.entries({ freed_objects: '8.0.0', accept_processed: '8.1.0', poll_processed: '8.0.0' }).map(
+    ([name, valkey]) => ({
+      name: `io_threaded_${name}`,
+      after: 'io_threaded_writes_processed',
+      since: { valkey },
+      value: 0,
+    }),
+  ),
   {
     name: 'io_threaded_total_prefetch_batches',
     after: 'io_threaded_poll_processed',
@@ -161,13 +163,13 @@ const ADDED: readonly AddedField[] = [
   {
     name: 'io_threaded_total_prefetch_batches',
     after: 'io_threaded_writes_processed',
-    since: { redis: '8.0.0' },
+    since: { redis: '8.2.0' },
     value: 0,
   },
   {
     name: 'io_threaded_total_prefetch_entries',
     after: 'io_threaded_total_prefetch_batches',
-    since: { redis: '8.0.0', valkey: '8.0.0' },
+    since: { redis: '8.2.0', valkey: '8.0.0' },
     value: 0,
   },
   {
@@ -203,13 +205,19 @@ const ADDED: readonly AddedField[] = [
   },
 ];
 
+const lacksFieldsOf70 = until('7.0');
+const FIELD_OF_70 =
+  /^(monotonic_clock|used_memory_(vm_\w+|scripts_eval|functions)|number_of_(functions|libraries)|mem_(total_replication_buffers|cluster_links)|async_loading|current_cow_peak|rdb_(saves|last_load_\w+)|aof_rewrites\w*|total_net_repl_\w+|instantaneous_\w+_repl_kbps|evicted_clients|\w+_(eviction_exceeded|active_defrag)_time|pubsubshard_channels|reply_buffer_\w+)$/;
+
 type AddedLine = readonly [name: string, value: AddedField['value']];
 
-/** The fields with those that the release adds. */
+/** The fields that the release has. */
 export function withReleaseFields<Own extends Field<never>>(
   fields: readonly Own[],
   version: RedisVersion,
 ): readonly (Own | AddedLine)[] {
+  if (lacksFieldsOf70(version))
+    return fields.filter((field) => typeof field === 'function' || !FIELD_OF_70.test(field[0]));
   const added = addedIn(version);
   if (added.size === 0) return fields;
   const all: (Own | AddedLine)[] = [];

@@ -1,6 +1,6 @@
 /** INFO server, clients and cpu: the process and who is connected to it. */
 import { compatibleNumberOf, type RedisVersion, releaseOf } from '../../../releases/releases.js';
-import { inValkey, since } from '../../../releases/since.js';
+import { inValkey, namedValkey, since } from '../../../releases/since.js';
 import { allClientsOf, clientTypeOf } from '../../connection/client-type.js';
 import type { Field, FieldTable, InfoLines, InfoSource } from './section.js';
 
@@ -17,7 +17,7 @@ const BUILD_LINES: InfoLines = [
 ];
 
 const VALKEY_LINES = (version: RedisVersion): InfoLines =>
-  inValkey(version)
+  namedValkey(version)
     ? [
         ['server_name', 'valkey'],
         ['valkey_version', releaseOf(version).number],
