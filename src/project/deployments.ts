@@ -24,6 +24,7 @@ import type { Relocations } from '../kit/testkit/names/relocations.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { BUS_PORT_OFFSET } from '../server/cluster/constants.js';
 import { CLOSED_PORT, SILENT_ADDRESS } from '../server/virtual-network/resolver.js';
+import type { Surroundings } from '../server/virtual-network/surroundings.js';
 import { StandIns } from './exploration-nodes.js';
 import { Logins } from './logins.js';
 import { namesOf } from './names-data.js';
@@ -59,6 +60,7 @@ export class Deployments implements Nodes {
   onFirstUse: (() => void) | null = null;
   readonly #book: AddressBook;
   readonly #onNamesChanged: () => void;
+  readonly #socketAt: Surroundings['socketAt'];
   readonly #onEvent: () => void;
   readonly #planned: readonly Planned[];
   /** Those that the addresses without a deployment of their own lead to. */
@@ -79,6 +81,7 @@ export class Deployments implements Nodes {
     const unaddressed = servers.filter((one) => one.options.addresses === undefined);
     this.#book = book;
     this.#onNamesChanged = () => boundary.announceNames();
+    this.#socketAt = (clientPort, nodePort) => boundary.socketNotes?.find(clientPort, nodePort);
     this.#onEvent = oncePerTick(() => boundary.announceNodes());
     this.#planned = planned;
     this.#usual = unaddressed.length > 0 ? unaddressed : planned.slice(0, 1);
@@ -137,6 +140,7 @@ export class Deployments implements Nodes {
         this.#ofMadeUp(host, port) ?? this.#targetFor(handle, canonicalHost(host), port),
       redirectBus: (ip, busPort) => this.#busAt(ip, busPort),
       redirectsName: (name) => this.#book.hasName(name),
+      socketAt: this.#socketAt,
       onMigratingScript: () => warnOnce(MIGRATING_SCRIPT),
       onErrorReply: warnOfWrongTopology,
     };

@@ -22,6 +22,9 @@ export function namesOf(handles: readonly Deployment[]): NamesData {
     checkedPorts: all.flatMap(({ hostnames, members, topology }) =>
       members.flatMap((node) => (hostnames.certificates.isChosen(node) ? portsOf(node, topology) : [])),
     ),
+    darkPorts: all.flatMap(({ members, topology }) =>
+      members.flatMap((node) => (node.isDark ? portsOf(node, topology) : [])),
+    ),
     relocations: Object.fromEntries(
       all.flatMap(({ hostnames: { relocations }, members, topology }) =>
         members.flatMap((node) => {
@@ -35,7 +38,7 @@ export function namesOf(handles: readonly Deployment[]): NamesData {
 
 /** A socket with several addresses has to know beforehand which of them will fail. */
 function dataOf({ address, isRunning, isDark, ports }: TestNode): RoutedNode {
-  return { address, isRunning, isDark, ports: { admitsClients: !ports.refusesClients } };
+  return { address, isRunning, isDark, isRemote: true, ports: { admitsClients: !ports.refusesClients } };
 }
 
 /** A child reaches a primary through its server's endpoint. */

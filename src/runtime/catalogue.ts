@@ -99,6 +99,16 @@ export const CATALOGUE = [
     targets: ['net.Socket.prototype.on', 'tcp_wrap.TCP.prototype.connect', 'tcp_wrap.TCP.prototype.connect6'],
   },
   {
+    purpose:
+      'Under `run` and in a child, a connection to a node does not open while its packets are lost, and the node learns the keep-alive of the socket.',
+    periods: ['guard'],
+    targets: [
+      'tcp_wrap.TCP.prototype.connect',
+      'tcp_wrap.TCP.prototype.connect6',
+      'tcp_wrap.TCP.prototype.setKeepAlive',
+    ],
+  },
+  {
     purpose: 'The redirects are passed on to the program that `process.execve()` starts.',
     periods: ['guard'],
     targets: ['process.execve'],

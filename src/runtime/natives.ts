@@ -119,6 +119,12 @@ export function startClientTimer(delayMs: number, run: () => void): RealTimer {
   return { cancel: () => nativeClearTimeout(timer) };
 }
 
+/** Like startClientTimer(), but it keeps the process alive and counts as a timer of the user's code. */
+export function startHoldingTimer(delayMs: number, run: () => void): RealTimer {
+  const timer = nativeSetTimeout(run, delayMs);
+  return { cancel: () => nativeClearTimeout(timer) };
+}
+
 /** The longest delay that Node.js timers accept. */
 const HOLD_MS = 2 ** 31 - 1;
 let held = 0;

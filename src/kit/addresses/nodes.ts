@@ -30,6 +30,8 @@ export interface NamesData {
   readonly tables: readonly NameTableData[];
   /** The real ports of the nodes whose certificates have names that the test has chosen. */
   readonly checkedPorts: readonly number[];
+  /** The real ports of the nodes whose packets to or from clients are lost. */
+  readonly darkPorts: readonly number[];
   /** By the real port of a rescheduled node: the number of its last reschedule(), and of the last one that lookups show. */
   readonly relocations: Record<number, { readonly latest: number; readonly published: number }>;
 }

@@ -1,7 +1,6 @@
 /** Keeps the guard in place when a mocking library that was loaded before it puts back the functions that it had found. */
 import type { Socket } from 'node:net';
-import { builtin } from '../../runtime/catalogue.js';
-import { hidden } from '../../runtime/internals/handles.js';
+import { errnoOf, socketOf } from '../../runtime/internals/tcp-handles.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { AddressBook } from '../addresses/address-book.js';
 import { canonicalHost, textOf } from '../routing/hosts.js';
@@ -23,7 +22,7 @@ export function patchBackstop(patches: Patches, bookOf: () => AddressBook | unde
   });
   for (const method of ['connect', 'connect6'] as const)
     patches.intercept(`tcp_wrap.TCP.prototype.${method}`, (real, self, args) => {
-      const socket = hidden(self as object, 'owner_symbol') as Socket;
+      const socket = socketOf(self as object);
       const book = routed.has(socket) ? undefined : bookOf();
       const address = book && { host: book.nameOf(canonicalHost(String(args[1]))), port: Number(args[2]) };
       if (address === undefined || book?.placeOf(address) === undefined) return real.apply(self, args);
@@ -32,8 +31,7 @@ export function patchBackstop(patches: Patches, bookOf: () => AddressBook | unde
       warnOnce(
         `A connection to ${textOf(address)} was refused, because it began before the setup entry was loaded, or because a library had removed the redirects from net.Socket. Load the entry before every other setup file. ${USE_RUN}`,
       );
-      const errors = builtin('node:util').getSystemErrorMap();
-      return [...errors].find(([, [name]]) => name === 'ECONNREFUSED')?.[0];
+      return errnoOf('ECONNREFUSED');
     });
   return routed;
 }

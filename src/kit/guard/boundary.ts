@@ -90,6 +90,16 @@ export class Boundary implements Rule, Parent {
     return [...(this.#nodes?.rules ?? []), this];
   }
 
+  /** Null unless its nodes run in another process or thread. */
+  get member(): JournalMember | null {
+    return this.#member;
+  }
+
+  /** Those of the descendants. */
+  get socketNotes(): JournalHead['sockets'] | undefined {
+    return this.#head?.sockets;
+  }
+
   get isInherited(): boolean {
     return this.#inherited !== null;
   }

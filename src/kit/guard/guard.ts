@@ -29,6 +29,7 @@ import { joinRouter } from '../routing/router.js';
 import { patchBackstop } from './backstop.js';
 import { Boundary } from './boundary.js';
 import { nativeReplacement, patchGlide } from './native-clients.js';
+import { RemoteTcp } from './remote-tcp.js';
 import { warnOfOpenSockets } from './too-late.js';
 import { type RefusalSource, refuseWithoutNodes, UnlistedConnections } from './unlisted.js';
 
@@ -152,6 +153,7 @@ function installed(): Guard {
       presentBoundary()?.book.own.stateOf(address) === 'open' ? null : refusalOf(address),
     );
     const routed = patchBackstop(patches, () => boundaryOf([])?.book);
+    const remote = new RemoteTcp(patches, () => boundaryOf([])?.member);
     joinRouter({
       isLast: true,
       rulesFor: (args) => boundaryOf(args)?.rules ?? [],
@@ -164,7 +166,10 @@ function installed(): Guard {
         if (isRouted) boundary?.noteConnecting(socket);
         else if (boundary?.book.isMeantAsReal(address) === false) unlisted.watch(socket, address);
       },
-      onTlsAround: (socket, secure) => unlisted.watchInstead(socket, secure),
+      onTlsAround(socket, secure) {
+        unlisted.watchInstead(socket, secure);
+        remote.onTlsAround(socket, secure);
+      },
     });
     noteListeners(patches, () => files.latest?.book);
     patchChildren(patches, () => boundaryOf([]), linkOf);

@@ -7,6 +7,7 @@ import type { Variables } from '../addresses/environment.js';
 import type { NamesData, Nodes, NodesData } from '../addresses/nodes.js';
 import type { Address } from '../routing/hosts.js';
 import { acceptLogins, type LoginsEntry, shareLogins } from './shared-logins.js';
+import { SocketNotes } from './socket-notes.js';
 
 /** What the head publishes, by topic. Each value replaces the one before. */
 interface Facts {
@@ -23,6 +24,7 @@ export type SharedEntry =
 
 /** It may have further kinds of entries. */
 export interface SharedJournal {
+  readonly path: string;
   onEntry(listener: (entry: { readonly kind: string }) => void): void;
   append(entry: SharedEntry): void;
   appendOnce(entry: SharedEntry): void;
@@ -31,6 +33,7 @@ export interface SharedJournal {
 
 export class JournalHead {
   readonly journal: SharedJournal;
+  readonly sockets: SocketNotes;
   /** Counts the publications. */
   version = 0;
   readonly #book: AddressBook;
@@ -39,6 +42,7 @@ export class JournalHead {
 
   constructor(journal: SharedJournal, book: AddressBook, nodesOf: () => Nodes | null) {
     this.journal = journal;
+    this.sockets = new SocketNotes(journal.path);
     this.#book = book;
     journal.append({ kind: 'book', book: book.describe() });
     shareBook(book, journal);
@@ -58,11 +62,13 @@ export class JournalHead {
     this.journal.catchUp();
     this.#book.broadcast = null;
     this.#endLogins();
+    this.sockets.close();
   }
 }
 
 export class JournalMember {
   readonly journal: SharedJournal;
+  readonly sockets: SocketNotes;
   /** These two are as of the journal's last catchUp(). */
   readonly facts: Partial<Facts> = {};
   version = 0;
@@ -71,6 +77,7 @@ export class JournalMember {
 
   constructor(journal: SharedJournal, book: AddressBook) {
     this.journal = journal;
+    this.sockets = new SocketNotes(journal.path);
     shareBook(book, journal);
     journal.onEntry((any) => {
       const entry = any as SharedEntry;

@@ -19,7 +19,7 @@ import {
   wireStateOf,
 } from '../../runtime/internals/sockets.js';
 import { nextTurn } from '../../runtime/natives.js';
-import { connectError, lookupError } from '../../runtime/net/system-errors.js';
+import { connectError, lookupError, rewriteError } from '../../runtime/net/system-errors.js';
 import { keepWaiting } from '../../runtime/net/waiting-socket.js';
 import type { Patches } from '../../runtime/patches.js';
 import { CONNECT_TIMEOUT_MS } from '../../server/virtual-network/client-handshake.js';
@@ -166,9 +166,10 @@ function outcomeOf(
     outcome = { error: 'ENOTFOUND' };
   if (typeof outcome === 'object' && 'route' in outcome && typeof outcome.route === 'object') {
     const node = outcome.route;
-    // A connection in memory waits until the partition heals. The operating system would refuse it at once.
+    // A connection in memory, or to a remote node, waits until the partition heals. The operating system would refuse it at once.
     if (
       node.isDark === true &&
+      node.isRemote !== true &&
       !acceptsClients(node) &&
       carrierFor(participants, optionsFor(options, node)) === null
     )
@@ -347,9 +348,7 @@ function showPeer(socket: Socket, address: string, port: number): void {
 function showRefusal(socket: Socket, address: string, port: number): void {
   const rename = (error: NodeJS.ErrnoException): void => {
     if (error.code !== 'ECONNREFUSED' || error.syscall !== 'connect') return;
-    const { message } = connectError(error.code, address, port);
-    error.stack &&= error.stack.replace(error.message, message);
-    Object.assign(error, { message, address, port });
+    rewriteError(error, connectError(error.code, address, port));
   };
   const events: NodeJS.EventEmitter = socket;
   events.once(errorMonitor, rename).once('connect', () => events.off(errorMonitor, rename));

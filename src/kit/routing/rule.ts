@@ -16,6 +16,8 @@ export interface RoutedNode {
   readonly isRunning?: boolean;
   /** Its machine drops the packets of clients, whether it runs or not. */
   readonly isDark?: boolean;
+  /** It runs in another process or thread. */
+  readonly isRemote?: boolean;
   readonly ports?: { readonly admitsClients: boolean; onRefused?(): void };
   /** Calls `run` once the node is neither frozen nor dark, and so could answer a TLS handshake. @returns what ends the wait. */
   whenAwake?(run: () => void): () => void;

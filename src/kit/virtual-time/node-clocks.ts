@@ -118,6 +118,7 @@ export class NodeClocks {
     const isHeld = ({ members, network, isStopped }: Kit): boolean =>
       !isStopped &&
       (network.heldUntil.size > 0 ||
+        network.nextClientRetransmissionMs < Number.POSITIVE_INFINITY ||
         members.some(({ process }) => process.isRunning && hasWaitingClient(process.node)));
     return this.#parts.some(({ kit }) => isHeld(kit));
   }

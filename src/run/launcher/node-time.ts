@@ -80,6 +80,7 @@ export class NodeTime {
     return (
       this.msToNextWait < Number.POSITIVE_INFINITY ||
       this.#guests.isAwaited ||
+      this.#kits.some(({ network }) => [...network.disturbedClients].some(({ hasTimer }) => hasTimer)) ||
       (this.#clocks.hasWaitingClient && !this.#clocks.hasNothingAhead())
     );
   }

@@ -5,7 +5,11 @@ import { JournalFile } from '../../kit/processes/journal.js';
 import type { Entry } from './protocol.js';
 
 export class Journal extends JournalFile<Entry> {
+  readonly path: string;
+
   constructor(folder: string) {
-    super(openSync(join(folder, 'journal'), 'a+', 0o600));
+    const path = join(folder, 'journal');
+    super(openSync(path, 'a+', 0o600));
+    this.path = path;
   }
 }

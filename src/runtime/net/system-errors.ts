@@ -26,6 +26,12 @@ export function connectError(code: SocketCode, address: string, port: number): E
   return Object.assign(systemError('connect', code, ` ${address}:${port}`), { address, port });
 }
 
+/** Gives an error of the operating system the message and the fields of another, before its listeners get it. */
+export function rewriteError(error: Error, like: Error): void {
+  error.stack &&= error.stack.replace(error.message, like.message);
+  Object.assign(error, like, { message: like.message });
+}
+
 export function bindError(address: string): Error {
   return Object.assign(systemError('bind', 'EADDRNOTAVAIL', ` ${address}`), { address });
 }

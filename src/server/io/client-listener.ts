@@ -22,6 +22,7 @@ import { watchForHanging } from './hanging-clients.js';
 import { BACKLOG, onListening } from './listening.js';
 import { PiecedOutput } from './pieced-output.js';
 import type { RealTimePump } from './real-time-pump.js';
+import { remoteSocketFinder } from './remote-socket.js';
 import { socketOrderOf } from './socket-order.js';
 import { SocketTransport } from './socket-transport.js';
 import { createTlsServer } from './tls-server.js';
@@ -342,7 +343,7 @@ export class ClientListener {
     const output = new PiecedOutput(socket, this.#outputGateOf(socket, process));
     this.#pump.input(() => {
       const isUnix = this.#path !== '';
-      const transport = new SocketTransport(socket, output, this.#pump, {
+      const transport: SocketTransport = new SocketTransport(socket, output, this.#pump, {
         remoteAddress: isUnix ? `${this.#path}:0` : addressOf(socket.remoteAddress, socket.remotePort),
         localAddress: isUnix ? `${this.#path}:0` : addressOf(socket.localAddress, socket.localPort),
         tls,
@@ -350,7 +351,9 @@ export class ClientListener {
           ? certificateNamesOf(socket as TLSSocket, values['tls-auth-clients-user'])
           : undefined,
         wire: isUnix ? undefined : tls ? this.#wires.get(peerOf(socket)) : socket,
-        findSocket: this.#inMemory.get(peerOf(socket))?.findSocket,
+        findSocket:
+          this.#inMemory.get(peerOf(socket))?.findSocket ??
+          remoteSocketFinder(process, { socket, pump: this.#pump, reset: () => transport.reset() }),
       });
       link = ClientLink.accept(process, transport, welcome);
     });

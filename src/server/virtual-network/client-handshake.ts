@@ -7,7 +7,7 @@ import { Lane, type LaneNetwork } from './lane.js';
 export const CONNECT_TIMEOUT_MS = 127_000;
 
 /** When Linux repeats a SYN, counted from the first, with the default tcp_syn_linear_timeouts of 4. */
-const SYN_RETRIES_MS = [1000, 2000, 3000, 4000, 5000, 7000, 11_000, 19_000, 35_000, 67_000];
+export const SYN_RETRIES_MS = [1000, 2000, 3000, 4000, 5000, 7000, 11_000, 19_000, 35_000, 67_000];
 
 /**
  * Calls `done` when packets have passed in both directions, which is at once without a fault, or when the attempt has timed out.

@@ -204,6 +204,10 @@ export class ClientTcp {
     });
   }
 
+  get hasTimer(): boolean {
+    return this.#timer !== null;
+  }
+
   /** The Unix ms of a retransmission that will get through. */
   get nextArrivalMs(): number {
     const arrives = [this.client, this.node].some((end) => end.isWaiting && !end.isCut && !end.peer.isCut);
@@ -237,7 +241,7 @@ export class ClientTcp {
       client.catchUp();
       client.setKeepAlive(socket.keepAlive);
       node.setKeepAlive(this.#isAccepted && !this.#isOutlived ? this.#keepAliveOfNode : null);
-      if (this.#hasClientEnded && socket.closure !== null) client.orphan();
+      if (socket.closure !== null && client.isWaiting) client.orphan();
     }
     client.catchUp();
     node.catchUp();

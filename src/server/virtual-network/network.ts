@@ -35,6 +35,7 @@ interface NetworkProcess {
 }
 
 interface DisturbedClient {
+  readonly hasTimer: boolean;
   readonly nextArrivalMs: number;
   retransmitNow(): void;
   endIfHalfOpen(): void;
@@ -159,6 +160,13 @@ export class Network implements ConnectionNetwork {
   retransmitNow(): void {
     for (const retry of [...this.retransmissions]) retry();
     for (const client of [...this.disturbedClients]) client.retransmitNow();
+  }
+
+  /** The Unix ms of the next one that will get through; infinite if no client's connection waits for one. */
+  get nextClientRetransmissionMs(): number {
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const { nextArrivalMs } of this.disturbedClients) nextMs = Math.min(nextMs, nextArrivalMs);
+    return nextMs;
   }
 
   endHalfOpenClients(): void {

@@ -9,7 +9,7 @@ import { shakeHands } from '../../../server/virtual-network/client-handshake.js'
 import { type ClientInput, ClientLink } from '../../../server/virtual-network/client-link.js';
 import type { ClientSocket, ClientTcp } from '../../../server/virtual-network/client-tcp.js';
 import { BUFFER_BYTES } from '../../../server/virtual-network/socket-buffers.js';
-import type { TcpEnd } from '../../../server/virtual-network/tcp-end.js';
+import type { TcpEnd, TcpError } from '../../../server/virtual-network/tcp-end.js';
 import { type KeepAlive, KeepAliveSetting } from '../../../server/virtual-network/tcp-timeouts.js';
 import type { Instance } from '../../backends/backend.js';
 
@@ -82,16 +82,15 @@ export class MemorySocket extends Duplex implements ClientSocket {
   }
 
   timeOut(): void {
-    this.destroy(systemError('ETIMEDOUT', 'read ETIMEDOUT'));
+    this.#fail('ETIMEDOUT');
   }
 
   onProgress(client: TcpEnd): void {
     const onRoom = this.#onRoom;
     if (onRoom === null || (client.state !== 'closed' && client.unacknowledgedBytes > BUFFER_BYTES)) return;
     this.#onRoom = null;
-    const error = client.state === 'closed' ? systemError('ECONNRESET', 'write ECONNRESET') : undefined;
-    // The client's listeners must not run inside an input of the nodes.
-    void Promise.resolve().then(() => onRoom(error));
+    this.#pump.traffic++;
+    onRoom(client.state === 'closed' ? systemError('ECONNRESET', 'write ECONNRESET') : undefined);
   }
 
   // What clients call on a socket; there is nothing to set on this one.
@@ -189,7 +188,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
         write: (bytes) => this.#receive(bytes),
         end: () => this.#closedByNode(),
         destroy: () => this.#closedByNode(),
-        reset: () => this.destroy(systemError('ECONNRESET', 'read ECONNRESET')),
+        reset: () => this.#fail('ECONNRESET'),
       });
     });
     if (this.destroyed) return;
@@ -199,6 +198,8 @@ export class MemorySocket extends Duplex implements ClientSocket {
 
   #receive(bytes: ByteString | Uint8Array): void {
     this.#pump.traffic++;
+    // A write completes before its reply arrives.
+    if (this.#tcp !== null) this.onProgress(this.#tcp.client);
     if (!this.destroyed) this.push(typeof bytes === 'string' ? Buffer.from(bytes, 'latin1') : bytes);
   }
 
@@ -210,6 +211,11 @@ export class MemorySocket extends Duplex implements ClientSocket {
     if (this.destroyed) return;
     this.push(null);
     this.end();
+  }
+
+  #fail(code: TcpError): void {
+    this.#pump.traffic++;
+    this.destroy(systemError(code, `read ${code}`));
   }
 
   #tellEnd(): void {

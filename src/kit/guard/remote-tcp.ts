@@ -1,0 +1,94 @@
+/**
+ * The client's part of the TCP model, for nodes in another process or thread. Loopback loses no packets, so an attempt to connect
+ * waits here while its node is dark. Everything later happens beside the node, from the notes on each socket.
+ */
+import { type EventEmitter, errorMonitor } from 'node:events';
+import type { Socket } from 'node:net';
+import { localPortOf } from '../../runtime/internals/callbacks.js';
+import { errnoOf, failConnect, isInUse, keepAliveIn, socketOf } from '../../runtime/internals/tcp-handles.js';
+import { startHoldingTimer } from '../../runtime/natives.js';
+import { rewriteError, systemError } from '../../runtime/net/system-errors.js';
+import type { Patches } from '../../runtime/patches.js';
+import { CONNECT_TIMEOUT_MS, SYN_RETRIES_MS } from '../../server/virtual-network/client-handshake.js';
+import { KeepAliveSetting } from '../../server/virtual-network/tcp-timeouts.js';
+import type { JournalMember } from '../processes/journal-protocol.js';
+import type { SocketNotes } from '../processes/socket-notes.js';
+
+const LOOPBACK = /^(?:127\.|::1$)/;
+
+export class RemoteTcp {
+  /** By handle. */
+  readonly #onKeepAlive = new WeakMap<object, (args: readonly unknown[]) => void>();
+  readonly #onError = new WeakMap<Socket, (error: NodeJS.ErrnoException) => void>();
+
+  /** @param memberOf gives nothing if the nodes of the calling code run in this thread. */
+  constructor(patches: Patches, memberOf: () => JournalMember | null | undefined) {
+    for (const method of ['connect', 'connect6'] as const)
+      patches.intercept(`tcp_wrap.TCP.prototype.${method}`, (real, self, args) => {
+        const [handle, port, member] = [self as object, Number(args[2]), memberOf()];
+        const isOfNode = member?.facts.nodes?.deployments.some(({ ports }) => ports.includes(port));
+        if (!member || !isOfNode || !LOOPBACK.test(String(args[1]))) return real.apply(self, args);
+        const connect = (): unknown => {
+          const errno = real.apply(self, args);
+          if (errno === 0) this.#describe(handle, port, member.sockets);
+          return errno;
+        };
+        if (!isDark(member, port)) return connect();
+        repeatSyn(handle, (isTooLate) => {
+          member.journal.catchUp();
+          if (!isTooLate && isDark(member, port)) return false;
+          const errno = isTooLate ? errnoOf('ETIMEDOUT') : connect();
+          if (errno !== 0) failConnect(handle, args[0], errno);
+          return true;
+        });
+        return 0;
+      });
+    patches.intercept('tcp_wrap.TCP.prototype.setKeepAlive', (real, self, args) => {
+      this.#onKeepAlive.get(self as object)?.(args);
+      return real.apply(self, args);
+    });
+  }
+
+  /** TLS takes over the handle, and gets its errors. */
+  onTlsAround(socket: Socket, secure: EventEmitter): void {
+    secure.on(errorMonitor, (error) => this.#onError.get(socket)?.(error));
+  }
+
+  #describe(handle: object, nodePort: number, notes: SocketNotes): void {
+    const socket = socketOf(handle);
+    const events: EventEmitter = socket;
+    const port = Number(localPortOf(handle));
+    const keepAlive = new KeepAliveSetting();
+    notes.add(port, nodePort);
+    this.#onKeepAlive.set(handle, (args) => {
+      keepAlive.set(...keepAliveIn(args));
+      notes.add(port, nodePort, { keepAlive: keepAlive.value });
+    });
+    // A reset is the only error that the node's process can cause here.
+    const onError = (error: NodeJS.ErrnoException): void => {
+      if (error.code !== 'ECONNRESET' && error.code !== 'EPIPE') return;
+      if (notes.find(port, nodePort)?.read().hasTimedOut === true)
+        rewriteError(error, systemError(error.syscall ?? 'read', 'ETIMEDOUT'));
+    };
+    this.#onError.set(socket, onError);
+    events.on(errorMonitor, onError).prependOnceListener('close', () => {
+      events.off(errorMonitor, onError);
+      notes.add(port, nodePort, { isClosed: true });
+    });
+  }
+}
+
+function isDark({ facts }: JournalMember, port: number): boolean {
+  return facts.names?.darkPorts.includes(port) === true;
+}
+
+/** Calls `attempt` whenever Linux would send the next SYN, and when it would give up, until that returns true. */
+function repeatSyn(handle: object, attempt: (isTooLate: boolean) => boolean, count = 0): void {
+  const socket = socketOf(handle);
+  const delayMs = (SYN_RETRIES_MS[count] ?? CONNECT_TIMEOUT_MS) - (SYN_RETRIES_MS[count - 1] ?? 0);
+  const { cancel } = startHoldingTimer(delayMs, () => {
+    socket.off('close', cancel);
+    if (isInUse(handle) && !attempt(count === SYN_RETRIES_MS.length)) repeatSyn(handle, attempt, count + 1);
+  });
+  socket.once('close', cancel);
+}

@@ -1,0 +1,71 @@
+/**
+ * What the bytes of a connection between two processes do not show. A client notes its keep-alive and its close, and the TCP model
+ * beside the node notes that it has timed the client out. The notes have a file of their own, which nobody reads without a fault.
+ */
+import { openSync } from 'node:fs';
+import { withRealFiles } from '../../runtime/real-files.js';
+import type { NotedSocket } from '../../server/virtual-network/surroundings.js';
+import type { KeepAlive } from '../../server/virtual-network/tcp-timeouts.js';
+import { JournalFile } from './journal.js';
+
+interface State {
+  keepAlive: KeepAlive | null;
+  isClosed: boolean;
+  hasTimedOut: boolean;
+}
+
+/** The first note of a connection has no change. */
+type Note = readonly [clientPort: number, nodePort: number, change?: Partial<State>];
+
+export class SocketNotes {
+  readonly #path: string;
+  /** Undefined until its first use. */
+  #file: JournalFile<Note> | null | undefined;
+  readonly #open = new Map<string, State>();
+
+  constructor(journalPath: string) {
+    this.#path = `${journalPath}-sockets`;
+  }
+
+  add(...note: Note): void {
+    this.#opened()?.append(note);
+  }
+
+  /** @returns undefined unless a client has noted this connection, and has not closed it. */
+  find(clientPort: number, nodePort: number): NotedSocket | undefined {
+    this.#opened()?.catchUp();
+    const state = this.#open.get(`${clientPort}>${nodePort}`);
+    if (state === undefined) return undefined;
+    return {
+      read: () => {
+        this.#file?.catchUp();
+        return state;
+      },
+      noteTimeout: () => this.add(clientPort, nodePort, { hasTimedOut: true }),
+    };
+  }
+
+  close(): void {
+    this.#file?.close();
+    this.#file = null;
+  }
+
+  #opened(): JournalFile<Note> | null {
+    if (this.#file !== undefined) return this.#file;
+    try {
+      this.#file = new JournalFile(withRealFiles(() => openSync(this.#path, 'a+', 0o600)));
+      this.#file.onEntry((note) => this.#apply(note));
+    } catch {
+      // A child can outlive the folder of its test file.
+      this.#file = null;
+    }
+    return this.#file;
+  }
+
+  #apply([clientPort, nodePort, change]: Note): void {
+    const key = `${clientPort}>${nodePort}`;
+    if (change === undefined) this.#open.set(key, { keepAlive: null, isClosed: false, hasTimedOut: false });
+    else Object.assign(this.#open.get(key) ?? {}, change);
+    if (change?.isClosed === true) this.#open.delete(key);
+  }
+}

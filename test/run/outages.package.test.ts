@@ -1,0 +1,73 @@
+/** A client's TCP connection under faults, in each way of using the built package. */
+import { execFile } from 'node:child_process';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { describe, expect, it } from 'vitest';
+import { Project } from './project.js';
+
+const project = new Project();
+const LONG = { timeout: 300_000 };
+const ENTRY = ['--import', 'redis-test-cluster/setup'];
+const REPLAY = join(project.path('fault-matrix'), 'replay.mjs');
+
+/** This list may only shrink. */
+const KNOWN_DIFFERENCES = [
+  // Linux also retransmits the server's SYN-ACK.
+  'replies-lost 75s / connecting',
+  // Linux still sends the reply of the closed socket after 108 s.
+  'replies-lost 75s / request-then-end',
+  // Linux reports the server's FIN before the reset.
+  'dead-behind-blackhole 10s / large-write',
+];
+
+async function node(args: readonly string[], variables: Record<string, string>): Promise<string> {
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(REDIS|VITEST)/.test(name));
+  const env = { ...Object.fromEntries(inherited), ...variables };
+  return (await promisify(execFile)(process.execPath, args, { cwd: dirname(REPLAY), env })).stdout;
+}
+
+describe('the fault matrix, recorded from Redis on Linux', LONG, () => {
+  const strict = { REDIS_TEST_CLUSTER_STRICT: '1' };
+  const ofEntry = { REDIS_TEST_CLUSTER_SETUP: '{"strict":true,"timeout":"100h"}' };
+  const underRun = async () =>
+    (await project.start([process.execPath, REPLAY, 'run'], { flags: ['--strict'] }).outcome).stdout;
+
+  it.each([
+    ['in inVirtualTime()', () => node([REPLAY, 'virtual'], strict)],
+    ['through Connector', () => node([REPLAY, 'connector'], strict)],
+    ['under the setup entry', () => node([...ENTRY, REPLAY, 'setup'], ofEntry)],
+    ['under run', underRun],
+  ])('agrees with strict nodes %s', async (_, replay) => {
+    const { cells, differing } = JSON.parse(/^\{.*/m.exec(await replay())?.[0] ?? '{}');
+    expect(cells).toBe(154);
+    expect(Object.entries(differing).filter(([name]) => !KNOWN_DIFFERENCES.includes(name))).toEqual([]);
+  });
+});
+
+describe('an outage of nodes in another process', LONG, () => {
+  it('trips the connect timeout and keep-alive without strict, and the half-open connection loses a job', async () => {
+    const { result } = await project.run('outages.cjs', 'worker');
+    expect(result).toEqual(['Connection timeout', 'ETIMEDOUT', 'second']);
+  });
+
+  it('has the same effects over TLS', async () => {
+    const options = { strict: true, server: { tls: true } };
+    expect((await project.run('outages.cjs', 'secure', { options })).result).toEqual({
+      errors: ['read ETIMEDOUT', 'read ETIMEDOUT'],
+      wasConnecting: true,
+      reply: ':1\r\n',
+      hasWaited: true,
+    });
+  });
+
+  it('applies at the address that a cluster node announces', async () => {
+    const { result } = await project.run('outages.cjs', 'announcedAddress', { options: { cluster: {} } });
+    expect(result).toEqual(['read ETIMEDOUT', expect.stringMatching(/^connect ETIMEDOUT 127.0.0.1:/)]);
+  });
+
+  it('reaches a child of the setup entry', async () => {
+    const variables = { REDIS_TEST_CLUSTER_SETUP: '{"virtualTime":false}' };
+    const printed = await node([...ENTRY, project.path('outages.cjs'), 'parent'], variables);
+    expect(printed).toContain('["read ETIMEDOUT",true]');
+  });
+});
