@@ -1,6 +1,6 @@
 /** Writes the JavaScript of the package: CommonJS, which can load its parts synchronously, and ES modules that re-export it. */
 import { readdirSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createRequire, isBuiltin } from 'node:module';
 import { basename, resolve } from 'node:path';
 import { bundle, PACKAGES } from './bundle.js';
@@ -16,7 +16,7 @@ import {
   STAND_INS,
   START,
 } from './lazy-parts.js';
-import { CLI_WRAPPER, OWN_SETUP_CHECK, SETUP_ENTRIES } from './setup-entries.js';
+import { OWN_SETUP_CHECK, SETUP_ENTRIES } from './setup-entries.js';
 
 export const TARGET = 'dist/src';
 export const FOR_BOTH = { index: 'src/index.ts', hooks: 'src/hooks/hooks.ts' };
@@ -34,6 +34,8 @@ const OF_SETUP = 'src/setup/set-up-tests.ts';
 const IMPORTS_VITEST = /(^\.|hooks)\/vitest[\w-]*\.[jt]s$/;
 /** All libraries are bundled. The bundler itself leaves out the modules of Node.js. */
 const EXTERNAL = /^$/;
+/** The script that stands before each program on the PATH of a child: see src/kit/processes/wrappers.ts. */
+const WRAPPERS = { cli: 'client', benchmark: 'client', server: 'server', sentinel: 'server' };
 /** Comments are for the declarations; characters beyond ASCII would double what V8 has to read. */
 const PLAIN = /** @type {const} */ ({
   comments: { legal: true, annotation: false, jsdoc: false },
@@ -142,10 +144,12 @@ export async function buildCode(plugins) {
   await bundle(FOR_VITEST, { ...PLAIN, dir: TARGET, format: 'esm' }, PACKAGES, [fromCommonJs()]);
   for (const [name, code] of Object.entries(SETUP_ENTRIES)) await writeFile(`${TARGET}/${name}`, code);
   await writeFile(`${TARGET}/cli.js`, COMMAND_LINE, { mode: 0o755 });
-  for (const name of ['redis-cli', 'valkey-cli', 'redis-benchmark', 'valkey-benchmark']) {
-    await mkdir(`${TARGET}/wrappers/${name}`, { recursive: true });
-    await writeFile(`${TARGET}/wrappers/${name}/${name}`, CLI_WRAPPER, { mode: 0o755 });
-  }
+  for (const [program, script] of Object.entries(WRAPPERS))
+    for (const name of [`redis-${program}`, `valkey-${program}`]) {
+      const text = (await readFile(`src/shell/wrappers/${script}.sh`, 'utf8')).replaceAll('\r', '');
+      await mkdir(`${TARGET}/wrappers/${name}`, { recursive: true });
+      await writeFile(`${TARGET}/wrappers/${name}/${name}`, text, { mode: 0o755 });
+    }
 }
 
 /** @param {readonly string[]} modules below src/ */

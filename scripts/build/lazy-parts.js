@@ -85,6 +85,7 @@ export const PER_THREAD = [
   'run/member/member',
   // Programs of their own, which have to start quickly.
   'kit/guard/cli-address',
+  'kit/guard/server-address',
   'run/launcher/watchdog',
   'server/io/free-port',
 ];

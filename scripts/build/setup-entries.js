@@ -54,18 +54,3 @@ require('node:module').runMain(process.argv[1]);
 export const OWN_SETUP_CHECK = `if (Symbol.for('jest-native-promise') in globalThis && !require.main)
   require('./loader.cjs').loadBuilt(module.filename, 'of-setup.cjs')?.expectOwnSetUp(module);
 `;
-
-/** Stands before the machine's redis-cli, redis-benchmark or their Valkey forms on the PATH of a child: see src/kit/processes/cli-wrappers.ts. */
-export const CLI_WRAPPER = `#!/bin/sh
-folder=\${0%/*}
-words=$("\${REDIS_TEST_CLUSTER_NODE:-node}" "$folder/../../thread/cli-address.cjs" "\${0##*/}" "$@" </dev/null) || exit
-rest=$PATH:
-while [ -n "$rest" ]; do
-  place=\${rest%%:*} rest=\${rest#*:}
-  program=\${place:-.}/\${0##*/}
-  case $place in */wrappers/*-cli | */wrappers/*-benchmark) continue ;; esac
-  if [ -x "$program" ] && [ ! -d "$program" ]; then eval "exec \\"\\$program\\" $words"; fi
-done
-echo "\${0##*/}: not found" >&2
-exit 127
-`;

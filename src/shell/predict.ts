@@ -273,7 +273,7 @@ class Prediction {
     const resetsPath = isShell
       ? flags.some((flag) => /^(-[a-z]*l|--login)/.test(flag))
       : name === 'sudo' || (name === 'command' && args[0] === '-p');
-    if (resetsPath) state.variables['PATH'] = undefined;
+    if (resetsPath) state.variables['PATH'] = `/usr/bin:${step.path ?? ''}`;
     if (isShell) state.args = args.slice(flags.length + (isInline ? 2 : 1));
     const own = isShell ? args[flags.length + Number(isInline)] : step.words[0];
     if (isShell || own?.includes('/')) Object.assign(state.variables, { 0: own, BASH_SOURCE: own });

@@ -45,7 +45,7 @@ export interface Step extends Call, Setting {
   /** That of the program, without its folder. */
   readonly name: string;
   readonly folder: string;
-  /** Its PATH; undefined after `env -i` or sudo, and in a login shell. */
+  /** Its PATH; undefined after `env -i`. Behind sudo and in a login shell, a folder of the system comes first. */
   readonly path: string | undefined;
   /** The steps of its inner script follow it. */
   hasInner: boolean;

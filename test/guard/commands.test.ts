@@ -1,13 +1,14 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { withAssignmentsReplaced } from '../../src/kit/processes/assignments.js';
-import { commandOf, runsOnlyNode } from '../../src/kit/processes/commands.js';
-import { fileThatRemovesGuard, missesCliWrapper } from '../../src/kit/processes/scripts.js';
-import { serversStartedBy } from '../../src/kit/processes/server-starts.js';
+import { AddressBook } from '../../src/kit/addresses/address-book.js';
+import { addressEdits } from '../../src/kit/processes/assignments.js';
+import { missesCliWrapper, stepThatDropsPreload } from '../../src/kit/processes/scripts.js';
+import { planOf, type SpawnPlan } from '../../src/kit/processes/spawn-plan.js';
 import { socketAt } from '../../src/kit/routing/hosts.js';
+import { withEdits } from '../../src/shell/edits.js';
 import { listening } from '../virtual-time/helpers.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'commands-'));
@@ -42,7 +43,15 @@ writeFileSync(join(folder, 'moves.conf'), 'dir nested\ninclude out*.conf\n');
 writeFileSync(join(folder, 'empties'), 'env -i PATH="$PATH" node tool\n');
 writeFileSync(join(folder, 'unsets'), 'exec env -u NODE_OPTIONS node tool\n');
 
-const inShell = (script: string) => commandOf('/bin/sh', ['/bin/sh', '-c', script], folder);
+const PATH = [join(folder, 'tools'), dirname(process.execPath)].join(delimiter);
+const envPairs = [`PATH=${PATH}`, 'PORT=32', 'CLI=/usr/bin/redis-cli'];
+const inShell = (...args: string[]) =>
+  planOf({ file: '/bin/sh', args: ['/bin/sh', '-c', ...args], envPairs, cwd: folder });
+/** Those that stop being redirected. */
+const serversStartedBy = ({ servers }: SpawnPlan) =>
+  servers.flatMap(({ addresses, how }) =>
+    addresses.filter((one) => new AddressBook(() => []).own.expect(one, how)),
+  );
 
 describe('the command of a child', () => {
   it.each([
@@ -57,7 +66,7 @@ describe('the command of a child', () => {
     [false, 'node app.js "$(redis-cli -u redis://cache get key)"'],
     [false, 'missing-program'],
   ])('runs only Node.js: %s for %s', (expected, script) => {
-    expect(runsOnlyNode(inShell(script), { PATH: dirname(process.execPath) })).toBe(expected);
+    expect(inShell(script).runsOnlyNode).toBe(expected);
   });
 
   it.each([
@@ -77,7 +86,7 @@ describe('the command of a child', () => {
     ['eval "$(cat replaces.env)"; node app.js', 'replaces.env'],
     ['make -f keeps.mk', undefined],
   ])('loses the guard in %s through the file %s', (script, file) => {
-    expect(fileThatRemovesGuard(inShell(script))).toBe(file);
+    expect(stepThatDropsPreload(inShell(script).steps)?.file).toBe(file);
   });
 
   // Nothing listens at these ports, and nothing connects to them.
@@ -114,24 +123,24 @@ describe('the command of a child', () => {
     ['node worker.js --port 29'],
     ['redis-cli -p 30 ping'],
   ] as [string, ...number[]][])('starts servers in %s at %j', (script, ...ports) => {
-    expect(serversStartedBy(inShell(script), { PORT: '32' }).map(({ port }) => port)).toEqual(ports);
+    expect(serversStartedBy(inShell(script)).map(({ port }) => port)).toEqual(ports);
   });
 
   it.each([
     ['--dir nested --unixsocket own.sock', 'nested/own.sock'],
     ['--unixsocket own.sock --dir "my data"', 'my data/own.sock'],
   ])('starts a server with %s at %s', (flags, path) => {
-    expect(serversStartedBy(inShell(`redis-server --port 0 ${flags}`), {})).toEqual([socketAt(path, folder)]);
+    expect(serversStartedBy(inShell(`redis-server --port 0 ${flags}`))).toEqual([socketAt(path, folder)]);
   });
 
   it.each(['redis-server --port "$2"', 'exec redis-server "$@"'])('has the parameters of %s', (script) => {
-    const command = commandOf('sh', ['sh', '-c', script, 'sh', '--port', '16'], folder);
-    expect(serversStartedBy(command, {})).toEqual([{ host: 'localhost', port: 16 }]);
+    const command = inShell(script, 'sh', '--port', '16');
+    expect(serversStartedBy(command)).toEqual([{ host: 'localhost', port: 16 }]);
   });
 
   it('starts a server at the addresses of bind that this machine has', () => {
     const command = inShell('redis-server --port 16 --bind 127.0.0.1 127.0.0.2 -203.0.113.9');
-    expect(serversStartedBy(command, {}).map(({ host }) => host)).toEqual(['localhost', '127.0.0.2']);
+    expect(serversStartedBy(command).map(({ host }) => host)).toEqual(['localhost', '127.0.0.2']);
   });
 
   it.each([
@@ -145,19 +154,19 @@ describe('the command of a child', () => {
     ['echo "; REDIS_HOST=cache a" REDIS_HOST=cache b'],
     ['cat <<END\nexport REDIS_HOST=cache\nEND'],
   ])('gets the address of the nodes only at an @ in %j', (script) => {
-    const result = withAssignmentsReplaced(
-      script.replace('@', ''),
-      folder,
-      { PATH: dirname(process.execPath) },
-      ({ port }) => (port === 6379 ? { host: '127.0.0.1', port: 14, isSecure: false } : undefined),
+    const given = script.replace('@', '');
+    const edits = addressEdits(inShell(given).steps, { PATH }, ({ port }) =>
+      port === 6379 ? { host: '127.0.0.1', port: 14, isSecure: false } : undefined,
     );
-    expect(result).toBe(script.replace('@', " REDIS_HOST='127.0.0.1' REDIS_PORT='14'"));
+    expect(withEdits(['sh', '-c', given], edits)[2]).toBe(
+      script.replace('@', " REDIS_HOST='127.0.0.1' REDIS_PORT='14'"),
+    );
   });
 
   it('starts no server at a port that another server has', async () => {
     let connections = 0;
     const port = await listening(createServer(() => connections++));
-    expect(serversStartedBy(inShell(`redis-server --port ${port}`), {})).toEqual([]);
+    expect(serversStartedBy(inShell(`redis-server --port ${port}`))).toEqual([]);
     expect(connections).toBe(0);
   });
 });
@@ -183,7 +192,5 @@ it.each([
   [false, 'sh given-url'],
   [false, 'PATH=/usr/bin ls'],
 ])('knows whether redis-cli misses its wrapper (%s): %s', (expected, script) => {
-  expect(missesCliWrapper(inShell(script), ['/bin/sh', '-c', script], { CLI: '/usr/bin/redis-cli' })).toBe(
-    expected,
-  );
+  expect(missesCliWrapper(inShell(script).steps, PATH)).toBe(expected);
 });

@@ -1,5 +1,6 @@
 /** The program behind the wrappers of redis-cli and redis-benchmark. It gets their name and arguments, and prints the words of a shell that take their place. */
 
+import { argumentAt, quote } from '../../shell/quote.js';
 import { withCliAddressReplaced } from '../addresses/cli-arguments.js';
 import { presentReplacement } from './guard.js';
 
@@ -7,7 +8,7 @@ async function main([program, ...args]: readonly string[]): Promise<void> {
   const replace = await presentReplacement();
   const words = withCliAddressReplaced(args, replace, program).map((word) =>
     // The shell keeps the bytes of its own arguments, which need not be UTF-8.
-    typeof word === 'number' ? `"\${${word + 1}}"` : `'${word.replaceAll("'", "'\\''")}'`,
+    typeof word === 'number' ? argumentAt(word) : quote(word),
   );
   process.stdout.write(words.join(' '));
 }

@@ -3,34 +3,29 @@
  * arguments and variables as they were given. Any other program gets the real addresses in place of those of Redis.
  */
 
+import { type Address, isSame } from '../routing/hosts.js';
 import type { ChildProcess } from 'node:child_process';
 import type { Patches } from '../../runtime/patches.js';
 import { withRealFiles } from '../../runtime/real-files.js';
+import { withEdits } from '../../shell/edits.js';
 import { type Variables, withAddressesReplaced } from '../addresses/environment.js';
 import { isFree } from '../addresses/own-servers.js';
-import { withUrlsReplaced } from '../addresses/urls.js';
+import { type Replacement, withUrlsReplaced } from '../addresses/urls.js';
 import { warnOnce } from '../guard/warnings.js';
-import { withAssignmentsReplaced } from './assignments.js';
-import { addCliWrappers, isWrapped, removeCliWrappers } from './cli-wrappers.js';
-import { commandOf, nameOfProgram, runsOnlyNode, scriptsOfNodeRun } from './commands.js';
-import { optionsInEnvFiles, withOptionsOfEnvFiles } from './env-files.js';
+import { addressEdits } from './assignments.js';
+import { envFileEdits, optionsInEnvFiles } from './env-files.js';
 import { INHERITED, type LinkSource, type Parent, replacementOf, ticketOf } from './inheritance.js';
-import { hasPermissionModel, PRELOAD, withoutPreload, withPreload } from './preload.js';
+import { hasPermissionModel, PRELOAD, withPreload } from './preload.js';
+import { missesCliWrapper, preloadEdits, stepThatDropsPreload } from './scripts.js';
 import {
-  fileThatRemovesGuard,
-  missesCliWrapper,
-  withGuardInArguments,
-  withGuardInScript,
-} from './scripts.js';
-import { serversStartedBy } from './server-starts.js';
-
-/** What lib/child_process.js makes of the arguments of every function that starts a process, 20 to 26. */
-export interface SpawnOptions {
-  readonly file: string;
-  readonly args: string[];
-  readonly envPairs: string[];
-  readonly cwd?: string;
-}
+  givenVariablesOf,
+  isSpawn,
+  planOf,
+  type SpawnOptions,
+  type SpawnPlan,
+  variablesOf,
+} from './spawn-plan.js';
+import { isWrappedClient, wrapClients, wrapNode, wrapServers } from './wrappers.js';
 
 /** The exit codes with which a shell or Docker says that it could not run the program. */
 const NOT_RUN = new Set<number | null>([125, 126, 127]);
@@ -43,27 +38,31 @@ export function patchChildren(
   /** @param child null for a synchronous call. */
   const start = (given: unknown, child: ChildProcess | null, spawn: (options: unknown) => boolean): void => {
     const boundary = boundaryOf();
-    const options = Object(given) as SpawnOptions;
-    if (boundary === undefined || !Array.isArray(options.args) || !Array.isArray(options.envPairs)) {
+    if (boundary === undefined || !isSpawn(given)) {
       spawn(given);
       return;
     }
     const { own } = boundary.book;
-    const addresses = withRealFiles(() =>
-      serversStartedBy(commandOf(options.file, options.args, options.cwd ?? ''), variablesOf(options)),
-    );
+    const { servers, runsOnlyNode } = planOf(given);
     // Already now, so that the server's own environment keeps its address.
-    const undos = addresses.map((address) => own.expect(address, 'likely')).reverse();
+    const expected = servers.flatMap(({ addresses, how }) =>
+      addresses.flatMap((address) => {
+        const undo = withRealFiles(() => own.expect(address, how));
+        return undo !== null && how === 'likely' ? { address, undo } : [];
+      }),
+    );
     const giveBack = (): void => {
-      for (const undo of undos) undo?.();
+      for (const { address, undo } of [...expected].reverse()) if (isFree(address)) undo();
     };
-    if (!spawn(withRealFiles(() => guarded(options, boundary, child === null, linkOf)))) giveBack();
-    else if (addresses.length > 0) {
-      for (const address of addresses) own.opened(address);
-      child?.once('exit', (code) => {
-        if (NOT_RUN.has(code) && addresses.every(isFree)) giveBack();
-      });
-    }
+    if (!spawn(withRealFiles(() => guarded(given, boundary, child === null, linkOf)))) giveBack();
+    else for (const { address } of expected) own.opened(address);
+    if (runsOnlyNode && servers.length === 0) return;
+    // A wrapper may have reported a server, whose early clients are closed now.
+    boundary.catchUp();
+    child?.once('exit', (code) => {
+      boundary.catchUp();
+      if (NOT_RUN.has(code)) giveBack();
+    });
   };
 
   // spawn(), exec(), execFile(), fork() and cluster.fork() all end here.
@@ -83,7 +82,9 @@ export function patchChildren(
       return real.apply(self, args);
     const envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     // Nodes that run in this process end with it, as they would wait for a synchronous child.
-    const options = withRealFiles(() => guarded({ file, args: given, envPairs }, boundary, true, linkOf));
+    const options = withRealFiles(() =>
+      guarded({ file, args: [...given], envPairs }, boundary, true, linkOf),
+    );
     return real.call(self, file, options.args, variablesOf(options));
   });
 
@@ -97,80 +98,102 @@ export function patchChildren(
   });
 }
 
-export function variablesOf({ envPairs }: SpawnOptions): Variables {
-  return Object.fromEntries(envPairs.map((pair) => pair.split(/(?<=.)=(.*)/s, 2)));
-}
-
 function guarded(
   options: SpawnOptions,
   boundary: Parent,
   isSynchronous: boolean,
   linkOf: LinkSource,
 ): SpawnOptions {
-  const given = variablesOf(options);
-  const command = commandOf(options.file, options.args, options.cwd ?? '');
+  const plan = planOf(options);
+  const given = givenVariablesOf(options);
   const inheritance = boundary.handOver(given, isSynchronous);
-  // Under `run`, the child's variables are often a copy of this process's, which have the preload and the wrappers.
-  given['NODE_OPTIONS'] = withoutPreload(given['NODE_OPTIONS']);
-  if (given['NODE_OPTIONS'] === undefined) delete given['NODE_OPTIONS'];
-  removeCliWrappers(given);
-  const { NODE_OPTIONS: nodeOptions = optionsInEnvFiles(command) } = given;
-  const isRestricted = hasPermissionModel([...options.args, nodeOptions ?? '']);
+  const { NODE_OPTIONS: nodeOptions = optionsInEnvFiles(plan.programs) } = given;
+  const isRestricted = !plan.keepsPreload || hasPermissionModel([nodeOptions ?? '']);
   const isGuarded = !isRestricted && PRELOAD !== null;
   if (isRestricted)
     warnOnce(
       'A child process runs under the permission model of Node.js, which cannot load the redirects. It gets the addresses of the nodes in its URLs, but a fixed address such as localhost:6379 leads to whatever really listens there.',
     );
-  const replace = replacementOf(boundary.book, inheritance);
-  const isKept = isGuarded && runsOnlyNode(command, given);
+  const toNodes = replacementOf(boundary.book, inheritance);
+  const replace: Replacement = (address) => (mayBind(plan, address) ? undefined : toNodes(address));
+  const isKept = isGuarded && plan.runsOnlyNode;
   const link = linkOf(boundary, given);
   const launcher = link && isKept ? { ...link, variables: {} } : link;
   const variables = isKept ? given : { ...withAddressesReplaced(given, replace), ...launcher?.variables };
-  const text = JSON.stringify({ ...inheritance, nodeOptions: nodeOptions ?? null, launcher });
-  // For redis-cli, a URL that does not follow -u is data.
-  const isCli = command.steps.every((words) => isWrapped(String(words[0])) && !/[$`]/.test(words.join()));
-  let args = options.args.map((arg, index) => {
-    if (isKept || typeof arg !== 'string') return arg;
-    if (!isCli || options.args[index - 1] === '-u') return withUrlsReplaced(arg, replace);
-    return arg.replace(/-u["']?\s+\S+/g, (flag) => withUrlsReplaced(flag, replace));
-  });
-  if (!isKept && command.script !== undefined)
-    args[command.scriptAt] = withAssignmentsReplaced(
-      args[command.scriptAt] as string,
-      command.folder,
-      given,
-      replace,
-    );
+  const args = isKept ? options.args : withRealUrls(options.args, plan, replace);
+  // A replaced URL moves the positions of the steps.
+  const { steps } = args.every((arg, index) => arg === options.args[index])
+    ? plan
+    : planOf({ ...options, args });
+  const edits = isKept ? [] : addressEdits(steps, given, replace);
   // Another program may start Node.js in turn.
   if (isGuarded) {
     const ticket = ticketOf({ ...inheritance, launcher });
-    variables[INHERITED] = text;
+    variables[INHERITED] = JSON.stringify({ ...inheritance, nodeOptions: nodeOptions ?? null, launcher });
     variables['NODE_OPTIONS'] = withPreload(ticket, nodeOptions);
+    edits.push(...preloadEdits(steps, withPreload(ticket), variables[INHERITED]));
+    if (nodeOptions === undefined) edits.push(...envFileEdits(steps, ticket));
     // Under `run`, an addon of a Node.js child may start a shell, as Nx does.
-    const needsWrappers = !isKept || (link !== undefined && 'PATH' in variables);
-    if (
-      needsWrappers &&
-      addCliWrappers(variables, options.file) &&
-      !isKept &&
-      missesCliWrapper(command, options.args, given)
-    )
-      warnOnce(
-        `The child process ${JSON.stringify(nameOfProgram(String(command.steps[0]?.[0])))} calls redis-cli by its full path or with a PATH of its own, or redis-benchmark in that way, so that call is not redirected and reaches whatever really listens at its address. Call it by its name and keep $PATH at the front, or set REDIS_URL in the test's environment and give it -u "$REDIS_URL". Behind sudo or "env -i", use -u.`,
-      );
-    const { scriptAt } = command;
-    if (scriptAt >= 0 && nodeOptions === undefined)
-      args[scriptAt] = withOptionsOfEnvFiles(args[scriptAt] as string, command.folder);
-    if (scriptAt >= 0) args[scriptAt] = withGuardInScript(args[scriptAt] as string, ticket, text);
-    else args = withGuardInArguments(args, ticket, text);
+    if (!isKept || (link !== undefined && 'PATH' in variables))
+      addWrappers(variables, options.file, plan, link?.folder);
   }
-  if (scriptsOfNodeRun(command).some((script) => script.includes('NODE_OPTIONS')))
+  return {
+    ...options,
+    args: withEdits(args, edits),
+    envPairs: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
+  };
+}
+
+/** A server in a branch may take its port from a variable, which must then keep its value. */
+function mayBind({ servers }: SpawnPlan, address: Address): boolean {
+  const computed = servers.filter(({ step }) => step.fields.some(({ isLiteral }) => !isLiteral));
+  return computed.some(({ addresses }) => addresses.some((one) => isSame(one, address))) && isFree(address);
+}
+
+function withRealUrls(args: readonly string[], { programs }: SpawnPlan, replace: Replacement): string[] {
+  // For redis-cli, a URL that does not follow -u is data.
+  const isCli = programs.every(
+    ({ words, fields }) => isWrappedClient(words[0] ?? '') && fields.every(({ isLiteral }) => isLiteral),
+  );
+  return args.map((arg, index) => {
+    if (typeof arg !== 'string') return arg;
+    if (!isCli || args[index - 1] === '-u') return withUrlsReplaced(arg, replace);
+    return arg.replace(/-u\W?\s+\S+/g, (flag) => withUrlsReplaced(flag, replace));
+  });
+}
+
+/** It warns of the steps that pass them. @param run the launcher's folder. */
+function addWrappers(variables: Variables, program: string, plan: SpawnPlan, run: string | undefined): void {
+  const { steps, programs } = plan;
+  const path = variables['PATH'];
+  const hasClients = wrapClients(variables, program);
+  if (!showsItsServers(plan)) wrapServers(variables, program, run);
+  if (plan.runsOnlyNode) return;
+  if (hasClients && missesCliWrapper(steps, path))
     warnOnce(
-      'A script that "node --run" starts changes NODE_OPTIONS, which removes the redirects from Node.js there. A fixed address such as localhost:6379 then leads to whatever really listens there. Use "npm run", or let the script keep $NODE_OPTIONS.',
+      `The child process ${JSON.stringify(programs[0]?.name)} calls redis-cli by its full path or with a PATH of its own, or redis-benchmark in that way, so that call is not redirected and reaches whatever really listens at its address. Call it by its name and keep $PATH at the front, or set REDIS_URL in the test's environment and give it -u "$REDIS_URL". Behind sudo or "env -i", use -u.`,
     );
-  const file = isGuarded && !isKept ? fileThatRemovesGuard(command) : undefined;
-  if (file !== undefined)
-    warnOnce(
-      `A child process reads ${JSON.stringify(file)}, which replaces NODE_OPTIONS and so removes the redirects from Node.js there. A fixed address such as localhost:6379 then leads to whatever really listens there. Let the file keep $NODE_OPTIONS, or load a .env file with node --env-file.`,
-    );
-  return { ...options, args, envPairs: Object.entries(variables).map(([name, value]) => `${name}=${value}`) };
+  const dropping = stepThatDropsPreload(
+    steps,
+    run !== undefined && wrapNode(variables, run) ? path : undefined,
+  );
+  if (dropping === undefined) return;
+  const { file } = dropping;
+  warnOnce(
+    file === undefined
+      ? 'A script that "node --run" starts changes NODE_OPTIONS, which removes the redirects from Node.js there. A fixed address such as localhost:6379 then leads to whatever really listens there. Use "npm run", or let the script keep $NODE_OPTIONS.'
+      : `A child process reads ${JSON.stringify(file)}, which replaces NODE_OPTIONS and so removes the redirects from Node.js there. A fixed address such as localhost:6379 then leads to whatever really listens there. Let the file keep $NODE_OPTIONS, or load a .env file with node --env-file.`,
+  );
+}
+
+/** The wrapper delays a server by a start of Node.js, and suites wait only briefly. So it is left out where the text leaves no doubt. */
+function showsItsServers({ servers, steps }: SpawnPlan): boolean {
+  if (servers.length === 0) return false;
+  // Another step may write the configuration file.
+  const isAlone = steps.every(({ name }) => /^(cd|sleep)$|-(server|sentinel)/.test(name));
+  return servers.every(({ step, addresses }) =>
+    addresses.length === 0
+      ? steps.length === 1
+      : isAlone || step.words.includes('--port') || (step.words[1] ?? '-').startsWith('-'),
+  );
 }

@@ -1,30 +1,28 @@
 /** Node.js ignores the NODE_OPTIONS of an --env-file if the variable is set, and the guard sets it. So the guard passes them on itself. */
+
 import { resolve } from 'node:path';
 import * as util from 'node:util';
+import type { Edit } from '../../shell/edits.js';
+import type { Step } from '../../shell/step.js';
 import { warnOnce } from '../guard/warnings.js';
-import { type Command, commandOf, nameOfProgram, startOf } from './commands.js';
+import { type Ticket, withPreload } from './preload.js';
+import { NODE_NAME, startOf } from './program-paths.js';
 
 const FLAG = /^--env-file(?:-if-exists)?(?:=(.*))?$/s;
-/** One program of a shell's script, with its variables and arguments. */
-const STEP = /(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^;&|()`\n"'\\])+/gs;
-const KEYWORDS = /^\s*(?:(?:if|then|else|do|time)\s+)*/;
 const MAX_FILE_BYTES = 1 << 20;
 
 /** The NODE_OPTIONS in the files of a command that is one call of Node.js. */
-export function optionsInEnvFiles({ steps, folder }: Command): string | undefined {
-  const [program, ...args] = steps[0] ?? [];
-  const isNode = steps.length === 1 && /^node(js)?[\d.]*$/.test(nameOfProgram(String(program)));
-  return isNode ? optionsIn(args, folder) : undefined;
+export function optionsInEnvFiles([step, other]: readonly Step[]): string | undefined {
+  return step && !other && NODE_NAME.test(step.name) ? optionsIn(step.words, step.folder) : undefined;
 }
 
 /** Puts them before each call of Node.js in a script of several programs. */
-export function withOptionsOfEnvFiles(script: string, folder: string): string {
-  const isUnclear = process.platform === 'win32' || /NODE_OPTIONS=|<<|\b(cd|pushd)\s/.test(script);
-  if (isUnclear || !script.includes('--env-file')) return script;
-  return script.replace(STEP, (step) => {
-    const options = optionsInEnvFiles(commandOf('sh', ['sh', '-c', step], folder));
-    if (options === undefined) return step;
-    return step.replace(KEYWORDS, (start) => `${start}NODE_OPTIONS='${options.replaceAll("'", "'\\''")}' `);
+export function envFileEdits(steps: readonly Step[], ticket: Ticket): Edit[] {
+  if (steps.some(({ assignments, file }) => !file && assignments.some(({ name }) => name === 'NODE_OPTIONS')))
+    return [];
+  return steps.flatMap((step) => {
+    const options = optionsInEnvFiles([step]);
+    return options === undefined ? [] : step.assignBefore({ NODE_OPTIONS: withPreload(ticket, options) });
   });
 }
 

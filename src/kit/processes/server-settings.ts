@@ -1,7 +1,7 @@
 /** Reads the directives that decide where a server is going to listen. */
 import { resolve } from 'node:path';
 import { filesLike } from '../../server/io/files-like.js';
-import { startOf } from './commands.js';
+import { startOf } from './program-paths.js';
 
 type Settings = Record<'port' | 'tls-port' | 'unixsocket' | 'dir' | 'bind', string[]>;
 

@@ -1,71 +1,67 @@
 /** The addresses at which a command is going to start Redis servers. */
+
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { resolve } from 'node:path';
-import type { Variables } from '../addresses/environment.js';
-import { isFree } from '../addresses/own-servers.js';
+import { nameOfProgram, type Step, UNKNOWN } from '../../shell/step.js';
 import { REDIS_PORT, SENTINEL_PORT } from '../addresses/urls.js';
 import { type Address, canonicalHost, socketAt } from '../routing/hosts.js';
-import { type Command, commandOf, nameOfProgram, scriptRunBy } from './commands.js';
+import { startOf } from './program-paths.js';
 import { settingsOf } from './server-settings.js';
-import { spelledOut } from './spelled-out.js';
 
 const SERVER = /^(redis|valkey|keydb)(-stack)?-(server|sentinel)([-.][\d.]+)?$|^dragonfly$/;
-/** The depth of nested package scripts that is followed. */
-const MAX_DEPTH = 3;
 const OWN_PROGRAM = /redis-test-cluster([\\/]dist[\\/]src[\\/]cli\.js)?$/;
 
-/** The addresses at which a command is going to start a Redis server. One that another server has is left out: the start will fail. */
-export function serversStartedBy(command: Command, variables: Variables, depth = 0): Address[] {
-  const { steps, folder, scriptAt } = command.script
-    ? commandOf('sh', ['sh', '-c', spelledOut(command.script, command.parameters)], command.folder)
-    : command;
-  let present = folder;
-  const variableOf = (name: string): string | undefined =>
-    name === 'PWD' ? resolve(present) : variables[name];
-  const expanded = (word: string): string =>
-    word.replace(
-      /\$(\w+)|\$\{(\w+)(?::?-([^}]*))?\}/g,
-      (_, plain, braced, fallback) => variableOf(plain ?? braced) || (fallback ?? ''),
-    );
-  return steps
-    .flatMap((given) => {
-      const words = scriptAt < 0 ? given.map(String) : given.map(expanded);
-      if (words[0] === 'cd') present = resolve(present, words[1] ?? '');
-      const script = depth < MAX_DEPTH ? scriptRunBy(words, present) : undefined;
-      return script ? serversStartedBy(script, variables, depth + 1) : listenersOf(words, present);
-    })
-    .filter(isFree);
+export interface ServerStart {
+  readonly step: Step;
+  /** Empty if the text does not show them. */
+  readonly addresses: readonly Address[];
+  readonly how: 'likely' | 'possible';
 }
 
-function listenersOf(words: readonly string[], folder: string): Address[] {
+/** @returns null for a step that starts no server. */
+export function serverStartOf(step: Step): ServerStart | null {
+  const addresses = listenersOf(step.words, step.folder);
+  return addresses && { step, addresses, how: step.isConditional ? 'possible' : 'likely' };
+}
+
+/** @param words the program and its arguments. @returns null if that is no server. */
+export function listenersOf(words: readonly string[], folder: string): Address[] | null {
   const [program = '', ...args] = words;
   const name = nameOfProgram(program);
   if (/^(docker|podman)$/.test(name)) return publishedBy(args);
   const own = words.findIndex((word) => OWN_PROGRAM.test(word));
   const [subcommand, ...rest] = own < 0 ? [] : words.slice(own + 1);
   if (subcommand === 'start') return settingsOf(rest, folder).port.map(local);
-  if (subcommand !== 'server' && !SERVER.test(name)) return [];
+  if (subcommand !== 'server' && !SERVER.test(name)) return null;
   const given = subcommand === 'server' ? rest : args;
   if (given.some((word) => /^(-|-v|-h|--version|--help|--test-memory)$/.test(word))) return [];
+  if (!given.includes('--port') && hidesPort(given, folder)) return [];
   const { port, 'tls-port': securePort, unixsocket, dir, bind } = settingsOf(given, folder);
   const usual = name.includes('sentinel') || given.includes('--sentinel') ? SENTINEL_PORT : REDIS_PORT;
   // A flag whose value only the shell knows does not mean the usual port.
   const plainPort = port.at(-1) ?? (given.includes('--port') ? 0 : usual);
-  const ports = [plainPort, ...securePort.slice(-1)].map(Number).filter((one) => one > 0);
+  const ports = [plainPort, ...securePort.slice(-1)].map(Number).filter((one) => one > 0 && one < 65_536);
   return [
     ...['localhost', ...otherHostsIn(bind.at(-1))].flatMap((host) =>
       ports.map((one) => ({ host, port: one })),
     ),
     // Each `dir` changes the working directory of the server before it listens.
     ...unixsocket.slice(-1).map((path) => socketAt(path, resolve(folder, ...dir))),
-  ];
+  ].filter(({ host }) => !host.includes(UNKNOWN));
+}
+
+/** The script may be going to write the configuration file, and an unexpanded variable could be `--port`. */
+function hidesPort(args: readonly string[], folder: string): boolean {
+  const [file = '--'] = args;
+  if (!file.startsWith('-') && startOf(resolve(folder, file), 1) === '') return true;
+  return args.some((word, at) => word.includes(UNKNOWN) && !/^--(?!include$)/.test(args[at - 1] ?? ''));
 }
 
 /** For `docker run -p 6380:6379 redis`. */
-function publishedBy(args: readonly string[]): Address[] {
+function publishedBy(args: readonly string[]): Address[] | null {
   const line = args.join(' ');
-  if (!args.includes('run') || !/redis|valkey/.test(line)) return [];
+  if (!args.includes('run') || !/redis|valkey/.test(line)) return null;
   return [...line.matchAll(/ (?:-p|--publish)[ =]?(?:[\d.]+:)?(\d+):\d+/g)].map(([, port = '']) =>
     local(port),
   );

@@ -1,8 +1,10 @@
 /** Under Yarn's Plug'n'Play the wrappers of redis-cli lie in an archive, which no shell can read. They are copied to where Yarn unpacks such files. */
+
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { threadId } from 'node:worker_threads';
+import { relocatedWrapper } from '../../shell/wrapper-scripts.js';
 import { warnOnce } from '../guard/warnings.js';
 
 /** @param entries the folder of the package's entry points. @returns the folder of the copy, or undefined after a warning. */
@@ -11,9 +13,7 @@ export function unplugWrapper(entries: string, name: string): string | undefined
     const project = dirname(createRequire(`${entries}/`).resolve('pnpapi'));
     const folder = join(project, '.yarn/unplugged/redis-test-cluster/wrappers', name);
     const file = join(folder, name);
-    const script = readFileSync(join(entries, 'wrappers', name, name), 'utf8').replace('$folder/../..', () =>
-      entries.replace(/["$`\\]/g, '\\$&'),
-    );
+    const script = relocatedWrapper(readFileSync(join(entries, 'wrappers', name, name), 'utf8'), entries);
     if (existsSync(file) && readFileSync(file, 'utf8') === script) return folder;
     mkdirSync(folder, { recursive: true });
     // Another worker may be running the file.

@@ -1,12 +1,15 @@
 /** Starts the command with the redirects and the link to the launcher. */
+
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { show } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { patchChildren, type SpawnOptions } from '../../kit/processes/children.js';
+import { patchChildren } from '../../kit/processes/children.js';
 import { PRELOAD } from '../../kit/processes/preload.js';
+import type { SpawnOptions } from '../../kit/processes/spawn-plan.js';
+import { writeNodeWrapper } from '../../kit/processes/wrappers.js';
 import { noteCodeUse } from '../../loading/code-cache.js';
 import { Patches } from '../../runtime/patches.js';
 import { type Program, programOf } from '../member/programs.js';
@@ -30,6 +33,7 @@ export async function startCommand(
   stdio: StdioOptions,
 ): Promise<StartedCommand> {
   noteCodeUse('run');
+  writeNodeWrapper(folder);
   const patches = new Patches();
   let program: Program | undefined;
   patchChildren(

@@ -1,4 +1,5 @@
 /** `redis-test-cluster run --explore -- npm test`: the command runs many times, each time in a tree of its own. */
+
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -17,6 +18,7 @@ import { SuiteSearch } from '../../kit/explore/suite/search.js';
 import { Senders } from '../../kit/explore/suite/senders.js';
 import type { CommandRun, RunOutcome } from '../../kit/explore/suite/trials.js';
 import { startRealTimer } from '../../runtime/natives.js';
+import { quote } from '../../shell/quote.js';
 import { type Entry, SENDERS_FILE } from '../member/protocol.js';
 import type { RunArguments } from './arguments.js';
 import { Summary } from './summary.js';
@@ -167,7 +169,5 @@ class Watched {
 
 function quoted(word: string): string {
   if (/^[\w./:=@,+-]+$/.test(word)) return word;
-  return process.platform === 'win32'
-    ? `"${word.replaceAll('"', '""')}"`
-    : `'${word.replaceAll("'", "'\\''")}'`;
+  return process.platform === 'win32' ? `"${word.replaceAll('"', '""')}"` : quote(word);
 }

@@ -1,4 +1,5 @@
 /** Joins a process or thread to the tree of `redis-test-cluster run`, before its own code runs. The package loads it outside all sandboxes. */
+
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, join } from 'node:path';
@@ -8,6 +9,7 @@ import type { AddressBook } from '../../kit/addresses/address-book.js';
 import { noteListeners } from '../../kit/addresses/listeners.js';
 import { guardThread } from '../../kit/guard/guard.js';
 import type { LauncherLink } from '../../kit/processes/inheritance.js';
+import { wrapNode } from '../../kit/processes/wrappers.js';
 import { addressIn } from '../../kit/routing/connect.js';
 import { type Address, textOf } from '../../kit/routing/hosts.js';
 import { joinRouter } from '../../kit/routing/router.js';
@@ -43,6 +45,8 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   journal.append({ kind: 'joined' });
   const redirects = new Redirects(journal, name);
   const { services } = redirects;
+  // This process may be a task runner that starts its scripts from native code.
+  if (isMainThread) wrapNode(process.env, folder);
   // A task runner may have dropped it.
   if (token === '') process.env[CONTROL] ??= services.variables[CONTROL];
   // The thread of module hooks polls for its requests, so it would never be idle. Its parent knows when it works.

@@ -3,11 +3,11 @@ import type { ChildProcess } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
 import type { Worker } from 'node:worker_threads';
 import type { Variables } from '../../kit/addresses/environment.js';
-import { type SpawnOptions, variablesOf } from '../../kit/processes/children.js';
+import { isSpawn, variablesOf } from '../../kit/processes/spawn-plan.js';
 import { handleOf, isLoaderThread, keepsProcessAlive } from '../../runtime/internals/handles.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Journal } from './journal.js';
-import { noteProgram, noteServers, type Program, programOf, SERVICE } from './programs.js';
+import { noteProgram, type Program, programOf, SERVICE } from './programs.js';
 import type { Child } from './protocol.js';
 
 export interface OffspringOwner {
@@ -30,14 +30,11 @@ export class Offspring {
   constructor(patches: Patches, journal: Journal, id: string, owner: OffspringOwner) {
     this.#id = id;
     this.#journal = journal;
-    const inspect = (given: unknown): Program | null => {
-      const options = Object(given) as SpawnOptions;
-      if (!Array.isArray(options.args) || !Array.isArray(options.envPairs)) return null;
+    const inspect = (options: unknown): Program | null => {
+      if (!isSpawn(options)) return null;
       const program = programOf(options);
-      // Already now, so that the script's own environment keeps the addresses.
-      noteServers(journal, program);
       if (!program.isNode) owner.onOtherProgram(variablesOf(options));
-      return { ...program, servers: [], possibleServers: [] };
+      return program;
     };
 
     patches.intercept('child_process.ChildProcess.prototype.spawn', (real, self, args) => {

@@ -4,9 +4,8 @@ import { type EventEmitter, errorMonitor } from 'node:events';
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { threadId } from 'node:worker_threads';
-import { type SpawnOptions, variablesOf } from '../../../kit/processes/children.js';
-import { commandOf } from '../../../kit/processes/commands.js';
 import { PRELOAD } from '../../../kit/processes/preload.js';
+import { isSpawn, planOf, type SpawnOptions } from '../../../kit/processes/spawn-plan.js';
 import { addressIn } from '../../../kit/routing/connect.js';
 import type { Target } from '../../../runtime/catalogue.js';
 import { connectArguments } from '../../../runtime/internals/sockets.js';
@@ -148,19 +147,20 @@ function awaitSpawnedServers(
     const run = (): unknown => real.apply(self, args);
     if (withRealFiles(() => argumentsOfStandIn(options, folder)) === null) return run();
     // The time of other commands, such as sleep, does count.
-    const { steps } = commandOf(options.file, options.args, options.cwd ?? '');
-    return steps.filter(([one]) => one !== 'cd').length === 1 ? holdTimers(run) : run();
+    return planOf(options).programs.filter(({ name }) => name !== 'cd').length === 1
+      ? holdTimers(run)
+      : run();
   });
 }
 
 /** @returns null if it does not start the stand-in for a server. */
 function argumentsOfStandIn(options: SpawnOptions, folder: string): readonly string[] | null {
-  const { file, args, envPairs, cwd = '' } = options;
-  if (!Array.isArray(args) || !Array.isArray(envPairs) || !SERVER.test(args.join(' '))) return null;
-  const [program = '', ...rest] = commandOf(file, args, cwd ?? '').steps.find(([one]) => one !== 'cd') ?? [];
-  if (!SERVER.test(program)) return null;
-  const { PATH: list = '' } = variablesOf(options);
-  return findProgram(program, list, cwd ?? '')?.startsWith(programsIn(folder)) ? rest : null;
+  const step = isSpawn(options)
+    ? planOf(options).programs.find((one) => one.name !== 'cd' && !one.isSubstituted)
+    : undefined;
+  if (step === undefined || !SERVER.test(step.name)) return null;
+  const [program = '', ...rest] = step.words;
+  return findProgram(program, step.path ?? '', step.folder)?.startsWith(programsIn(folder)) ? rest : null;
 }
 
 /** The launcher looks for a Compose file that has the port. */

@@ -1,8 +1,10 @@
 /** The small scripts that stand for redis-server and redis-cli. They lie in the launcher's folder. */
+
 import { existsSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { threadId } from 'node:worker_threads';
 import { PRELOAD } from '../../../kit/processes/preload.js';
+import { switchingWrapper } from '../../../shell/wrapper-scripts.js';
 
 /** It names a file that a server's script creates when the server is ready, or has failed. */
 export const READY_FILE = 'REDIS_TEST_CLUSTER_READY_FILE';
@@ -55,10 +57,7 @@ export function writePortTools(folder: string, list: string): string | null {
     const portTool = findProgram(program, list, process.cwd());
     if (portTool === null) continue;
     const script = writeProgram('port-tools', { folder, program, image: '', portTool });
-    const [mark, ours, real] = [spawnMarkIn(folder), script, portTool].map(
-      (path) => `'${path.replaceAll("'", "'\\''")}'`,
-    );
-    const text = `#!/bin/sh\n[ -e ${mark} ] && exec ${ours} "$@"\nexec ${real} "$@"\n`;
+    const text = switchingWrapper(spawnMarkIn(folder), script, portTool);
     mkdirSync(place, { recursive: true });
     writeFileSync(join(place, program), text, { mode: 0o755 });
   }

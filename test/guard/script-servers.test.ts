@@ -3,18 +3,17 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { commandOf } from '../../src/kit/processes/commands.js';
-import { serversOfScripts } from '../../src/run/member/script-servers.js';
+import { planOf } from '../../src/kit/processes/spawn-plan.js';
 
-function portsOf(script: string, line = 'sh -e bin/start.sh 35', starts?: 'possible'): number[] {
+function portsOf(script: string, line = 'sh -e bin/start.sh 35', starts = 'likely'): number[] {
   const folder = mkdtempSync(join(tmpdir(), 'rtc-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   mkdirSync(join(folder, 'bin'));
   const files = { 'start.sh': script, 'inner.sh': 'redis-server --port $1', 'redis.conf': 'port 34\n' };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, 'bin', name), text);
-  return serversOfScripts(commandOf('sh', ['sh', '-c', line], folder), { PORT: '32' }, starts).map(
-    ({ port }) => port,
-  );
+  return planOf({ file: 'sh', args: ['sh', '-c', line], envPairs: ['PORT=32'], cwd: folder })
+    .servers.flatMap(({ addresses, how }) => (how === starts ? addresses : []))
+    .map(({ port }) => port);
 }
 
 describe.skipIf(process.platform === 'win32')('the servers of a script file', () => {
@@ -27,6 +26,8 @@ describe.skipIf(process.platform === 'win32')('the servers of a script file', ()
     ['./bin/inner.sh 36', [36]],
     ['case $1 in\n  35) redis-server --port 31 ;;\nesac', [31]],
     ['start() { redis-server --port 31; }\nstart\nnpm test', [31]],
+    ['for p in 31 32; do redis-server --port $p; done', [31, 32]],
+    ['case $1 in\n  35) redis-server --port 31 ;;\nesac\nnpm test', [31]],
   ])('are found in %j', (script, ports) => {
     expect(portsOf(script)).toEqual(ports);
   });
@@ -36,7 +37,7 @@ describe.skipIf(process.platform === 'win32')('the servers of a script file', ()
     'echo "redis-server --port 31"',
     'cat <<END\nredis-server --port 31\nEND',
     'redis-server --port $(cat port)',
-    'for p in 31 32; do redis-server --port $p; done',
+    'case $1 in\n  start) redis-server --port 31 ;;\nesac',
     'redis-server $FLAGS',
     'echo "port 31" > new.conf\nredis-server new.conf',
     'redis-cli -p 31 ping || redis-server --port 31',
@@ -51,7 +52,7 @@ describe.skipIf(process.platform === 'win32')('the servers of a script file', ()
     'if [ -n "$CI" ]; then\n  redis-server --port 31 &\nfi\nnpm test',
     'if [ -n "$CI" ]; then redis-server --port 31 & fi; npm test',
     'if [ -n "$CI" ]; then ./bin/inner.sh 31; else echo skipped; fi; npm test',
-    'case $1 in\n  35) redis-server --port 31 ;;\nesac\nnpm test',
+    'case $MODE in\n  35) redis-server --port 31 ;;\nesac\nnpm test',
   ])('count as possible in %j', (script) => {
     expect(portsOf(script, undefined, 'possible')).toEqual([31]);
   });

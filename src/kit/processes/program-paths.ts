@@ -1,0 +1,53 @@
+/** Finds the file of a program, and tells whether it is Node.js. */
+import { closeSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
+import { delimiter, resolve } from 'node:path';
+import { nameOfProgram, type Step } from '../../shell/step.js';
+
+export const NODE_NAME = /^node(js)?[\d.]*$/;
+/** A first line that replaces or removes NODE_OPTIONS, so that Node.js starts without the guard. */
+export const REPLACING_SHEBANG =
+  /^#!(?!.*\$\{NODE_OPTIONS).*(NODE_OPTIONS\b|\benv +-S *(-i?|--ignore-environment) )/;
+
+/** The script of package.json that `node --run` is asked for. Node.js starts it in native code, where the guard does not see it. */
+export function nameOfRunScript({ name, words }: Step): string | undefined {
+  return name === 'node' ? /^--run[= ](\S+)/.exec(words.slice(1, 3).join(' '))?.[1] : undefined;
+}
+
+/** Whether the step is Node.js, or a script for it that keeps NODE_OPTIONS. In doubt it is not. */
+export function isNode(step: Step): boolean {
+  const path = pathOf(step);
+  if (path === null || nameOfRunScript(step) !== undefined) return false;
+  if (NODE_NAME.test(nameOfProgram(path))) return true;
+  const start = startOf(path, 256);
+  return /^#!.*\bnode\b/.test(start) && !REPLACING_SHEBANG.test(start);
+}
+
+/** The real path, since Bun and Deno can be linked under the name `node`. */
+export function pathOf({ words: [program = ''], folder, path }: Step): string | null {
+  const list = path ?? process.env['PATH'] ?? '';
+  for (const place of /[\\/]/.test(program) ? [''] : list.split(delimiter))
+    for (const ending of process.platform === 'win32' ? ['.exe', ''] : [''])
+      try {
+        return realpathSync.native(resolve(folder, place, program + ending));
+      } catch {
+        // It is in another folder.
+      }
+  return null;
+}
+
+/** The first bytes of a file; '' for anything else, since reading a pipe would block. */
+export function startOf(path: string, length: number, encoding: BufferEncoding = 'latin1'): string {
+  try {
+    if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return '';
+    const start = Buffer.alloc(length);
+    const file = openSync(path, 'r');
+    try {
+      // graceful-fs, which npm loads, reads nothing without all arguments.
+      return start.toString(encoding, 0, readSync(file, start, 0, start.length, 0));
+    } finally {
+      closeSync(file);
+    }
+  } catch {
+    return '';
+  }
+}

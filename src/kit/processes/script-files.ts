@@ -1,0 +1,78 @@
+/** Reads the scripts that a step runs: files, scripts of package.json and Makefiles. */
+import { isAbsolute, relative, resolve } from 'node:path';
+import type { Field } from '../../shell/edits.js';
+import { scriptOfMakefile } from '../../shell/parse.js';
+import type { Script } from '../../shell/predict.js';
+import { quote } from '../../shell/quote.js';
+import type { Step } from '../../shell/step.js';
+import { NODE_NAME, nameOfRunScript, REPLACING_SHEBANG, startOf } from './program-paths.js';
+
+const MAX_SCRIPT_BYTES = 65_536;
+const MAX_PACKAGE_BYTES = 1 << 20;
+const MAKEFILES = ['GNUmakefile', 'makefile', 'Makefile'];
+/** A script without any of these is not worth loading the parser. */
+const OF_INTEREST = /redis|valkey|keydb|dragonfly|NODE_OPTIONS|\benv +-|\.(sh|env)\b|\b(p?npm|yarn|-run) /i;
+/** Outside Linux, `run` also has to know whether a script leaves a program in the background. */
+const READS_ALL = process.platform !== 'linux';
+
+/** @param given the file that the step gives to a shell. @param root the folder of the child, from which messages name a file. */
+export function scriptsOf(step: Step, given: Field | undefined, root: string): Script[] {
+  const { name, folder } = step;
+  const [program, ...args] = step.fields;
+  const read = (
+    { value, isLiteral }: Pick<Field, 'value' | 'isLiteral'>,
+    origin: Script['origin'],
+    from = folder,
+  ): Script => {
+    const path = resolve(from, value);
+    const isAsWritten = isAbsolute(value) ? isLiteral : from === root;
+    const file = isAsWritten ? value : `${isAbsolute(value) ? './' : ''}${relative(root, path)}`;
+    return { text: startOf(path, MAX_SCRIPT_BYTES, 'utf8'), file, origin };
+  };
+  const find = (): Script[] => {
+    if (given !== undefined) return [read(given, 'indirect')];
+    if (NODE_NAME.test(name) || /^(npm|pnpm|yarn)$/.test(name)) return packageScriptOf(step);
+    // As in `env $(cat .env) node`.
+    if (step.isSubstituted && /^(cat|e?grep|sed)$/.test(name))
+      return args.slice(-1).map((one) => read(one, 'guess'));
+    if (name !== 'make')
+      return program && /[\\/]|\.(bat|cmd)$/i.test(program.value) ? executed(read(program, 'indirect')) : [];
+    const after = (flag: RegExp): string[] =>
+      step.words.filter((_, at) => flag.test(step.words[at - 1] ?? ''));
+    const named = after(/^(-f|--file)$/);
+    return (named.length > 0 ? named : MAKEFILES)
+      .map((value) =>
+        read({ value, isLiteral: true }, 'guess', resolve(folder, ...after(/^(-C|--directory)$/))),
+      )
+      .map((one) => ({ ...one, text: scriptOfMakefile(one.text) }));
+  };
+  return find().filter(
+    ({ text, origin }) => text !== '' && (READS_ALL || origin === 'inner' || OF_INTEREST.test(text)),
+  );
+}
+
+/** A file that is started by its path is a script of sh, unless it is binary or its first line names another program. */
+function executed(script: Script): Script[] {
+  const { text, file = '' } = script;
+  const [, line] = /^#!(.*)/.exec(text) ?? [];
+  if (REPLACING_SHEBANG.test(text)) return [{ ...script, text: line as string, origin: 'guess' }];
+  const isScript = line === undefined ? !text.includes('\0') : /sh\b/.test(line);
+  return isScript ? [{ ...script, isCmd: /\.(bat|cmd)$/i.test(file) }] : [];
+}
+
+function packageScriptOf(step: Step): Script[] {
+  const args = step.words.slice(1);
+  const isNode = NODE_NAME.test(step.name);
+  const name = isNode ? nameOfRunScript(step) : args.find((word) => !/^(-|run(-script)?$)/.test(word));
+  const more = args.includes('--') ? args.slice(args.indexOf('--') + 1) : [];
+  try {
+    const text: unknown =
+      name &&
+      JSON.parse(startOf(resolve(step.folder, 'package.json'), MAX_PACKAGE_BYTES, 'utf8')).scripts[name];
+    return typeof text === 'string'
+      ? [{ text: [text, ...more.map(quote)].join(' '), origin: isNode ? 'inner' : 'indirect' }]
+      : [];
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,88 @@
+/** What a child process is going to do, as far as its command line shows. It is worked out once for each spawn. */
+import { resolve } from 'node:path';
+import { withRealFiles } from '../../runtime/real-files.js';
+import { predictSteps } from '../../shell/predict.js';
+import type { Step } from '../../shell/step.js';
+import type { Variables } from '../addresses/environment.js';
+import { hasPermissionModel, withoutPreload } from './preload.js';
+import { isNode } from './program-paths.js';
+import { scriptsOf } from './script-files.js';
+import { type ServerStart, serverStartOf } from './server-starts.js';
+import { removeWrappers } from './wrappers.js';
+
+/** What lib/child_process.js makes of the arguments of every function that starts a process, 20 to 26. */
+export interface SpawnOptions {
+  readonly file: string;
+  readonly args: string[];
+  readonly envPairs: string[];
+  readonly cwd?: string;
+}
+
+export interface SpawnPlan {
+  /** All of them, down into script files. */
+  readonly steps: readonly Step[];
+  /** The steps that the command line itself shows: the child's program, or those that its shell runs. */
+  readonly programs: readonly Step[];
+  readonly hasShell: boolean;
+  readonly runsOnlyNode: boolean;
+  /** False under the permission model of Node.js. */
+  readonly keepsPreload: boolean;
+  readonly servers: readonly ServerStart[];
+}
+
+/** By the arguments, which Node.js creates for each spawn, and which all its handlers get. */
+const plans = new WeakMap<object, SpawnPlan>();
+
+export function isSpawn(given: unknown): given is SpawnOptions {
+  return Array.isArray(Object(given).args) && Array.isArray(Object(given).envPairs);
+}
+
+export function planOf(options: SpawnOptions): SpawnPlan {
+  const plan = plans.get(options.args) ?? withRealFiles(() => newPlan(options));
+  plans.set(options.args, plan);
+  return plan;
+}
+
+function newPlan(options: SpawnOptions): SpawnPlan {
+  const variables = givenVariablesOf(options);
+  const folder = folderOf(options);
+  const argv = [options.file, ...options.args.slice(1)].map(String);
+  const all = predictSteps(argv, {
+    variables: { ...variables, PATH: variables['PATH'] ?? variables['Path'] ?? process.env['PATH'] },
+    folder,
+    scriptsOf: (step, file) => scriptsOf(step, file, folder),
+  });
+  const hasShell = all[1]?.origin === 'command';
+  const steps = all.slice(Number(hasShell));
+  const programs = steps.filter(({ origin, words }) => origin === 'command' && words.length > 0);
+  return {
+    steps,
+    programs,
+    hasShell,
+    runsOnlyNode: programs.length > 0 && programs.every((step) => step.name === 'cd' || isNode(step)),
+    keepsPreload: !hasPermissionModel([...argv, variables['NODE_OPTIONS'] ?? '']),
+    servers: steps.flatMap((step) => (step.origin !== 'guess' && serverStartOf(step)) || []),
+  };
+}
+
+function folderOf({ cwd }: SpawnOptions): string {
+  try {
+    return resolve(cwd ?? '');
+  } catch {
+    // The working directory has been removed, which does not keep a child from starting.
+    return '/';
+  }
+}
+
+export function variablesOf({ envPairs }: SpawnOptions): Variables {
+  return Object.fromEntries(envPairs.map((pair) => pair.split(/(?<=.)=(.*)/s, 2)));
+}
+
+/** Without the preload and the wrappers, which a copy of process.env has under `run`. */
+export function givenVariablesOf(options: SpawnOptions): Variables {
+  const variables = variablesOf(options);
+  variables['NODE_OPTIONS'] = withoutPreload(variables['NODE_OPTIONS']);
+  if (variables['NODE_OPTIONS'] === undefined) delete variables['NODE_OPTIONS'];
+  removeWrappers(variables);
+  return variables;
+}

@@ -1,0 +1,13 @@
+#!/bin/sh
+# Runs redis-cli or redis-benchmark with the address of the nodes.
+folder=${0%/*}
+words=$("${REDIS_TEST_CLUSTER_NODE:-node}" "$folder/../../thread/cli-address.cjs" "${0##*/}" "$@" </dev/null) || exit
+rest=$PATH:
+while [ -n "$rest" ]; do
+  place=${rest%%:*} rest=${rest#*:}
+  program=${place:-.}/${0##*/}
+  case $place in */wrappers/*-cli | */wrappers/*-benchmark) continue ;; esac
+  if [ -x "$program" ] && [ ! -d "$program" ]; then eval "exec \"\$program\" $words"; fi
+done
+echo "${0##*/}: not found" >&2
+exit 127
