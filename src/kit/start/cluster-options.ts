@@ -40,6 +40,9 @@ export interface ClusterOptions {
    * - `skipping`: like `manual`, but when every pending command waits on a timer (BLPOP with a timeout, a delayed
    *   reply, CLIENT PAUSE), the clock jumps to the next deadline.
    * - `follow`: it follows the test's Date and timers, so fake timers move it too.
+   *
+   * With `follow`, setting the Date back makes TTLs grow, and `startTime` and advance() put the nodes ahead of it. If the Date
+   * starts at 0, the nodes are one day ahead.
    */
   readonly clock?: ClockMode | 'skipping';
   /** Virtual time at which the cluster is ready, Unix milliseconds. Default: the real time. */
@@ -111,6 +114,10 @@ export interface ClusterOptions {
    * Gives each node and each Sentinel a made-up IP address of its own, like a pod. It announces that address, the other nodes
    * connect to it, and `reschedule()` replaces it. Clients reach these addresses in virtual time; outside, those of a cluster
    * or a Sentinel group need `natMap`. Not on an engine, and not with `bus: 'tcp'`. Default false.
+   *
+   * As in a pod, 127.0.0.1 leads a node only to itself. Nodes reach each other on their own ports and on 6379, 16379 and
+   * 26379; any other announced port is refused. `config` may set neither an address in `cluster-announce-ip` nor another bus
+   * port, so use CONFIG SET for those.
    * @since 0.4.0
    * @example
    * await startCluster({ ownAddresses: true });
