@@ -72,6 +72,10 @@ export const startOptions = () => ({
   strict: nullish(flag(), 'Turn off the defaults that are kinder than production.'),
   bus: nullish(oneOf('memory', 'tcp'), 'Transport of the cluster bus. Default memory.'),
   formed: nullish(flag(), 'Start the nodes without knowing each other. The default is --formed.'),
+  password: nullish(
+    noted(text(), { isSecret: true }),
+    'Require this password: sets requirepass and masterauth.',
+  ),
   tls: nullish(flag(), 'Use TLS, with a generated certificate.'),
   version: nullish(version(), `The release to emulate. Default ${DEFAULT_VERSION}.`),
   modules: nullish(

@@ -1,4 +1,5 @@
 /** `redis-test-cluster explore --exec`: explore() for a program in any language. A run fails when the program does. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
@@ -6,6 +7,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { type Entries, list, nonEmpty, notesOf, oneOf, optional, text } from '../api/schema.js';
 import { sentinelOptions, startOptions } from '../api/start-options.js';
 import { isLocal } from '../api/structure.js';
+import { configOf } from '../base/password-option.js';
 import { ExplorationFailure } from '../kit/explore/exploration-failure.js';
 import { FAULT_NAMES, kindsIn } from '../kit/explore/faults.js';
 import { exploreOptions, planOf } from '../kit/explore/plan.js';
@@ -78,7 +80,7 @@ export async function exploreCommand(args: readonly string[]): Promise<number> {
       isProgram: true,
       run: async (handle, { defer }) => {
         const { address } = await handle.openControl();
-        const environment = environmentOf(handle, address, (options as ClusterOptions).config);
+        const environment = environmentOf(handle, address, configOf(options as ClusterOptions));
         await runProgram(command, { ...environment, REDIS_CA_FILE: writeCaFile(handle, defer) }, defer);
       },
     });

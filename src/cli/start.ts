@@ -1,10 +1,11 @@
 /** `redis-test-cluster start`: runs clusters and servers until they are stopped. */
 
-import type { ClusterHazard } from '../api/types/hazards.js';
 import { spawn } from 'node:child_process';
 import type { TopologyKind } from '../api/capabilities.js';
 import { hazardTable } from '../api/hazard-report.js';
 import { TOPOLOGIES } from '../api/topologies.js';
+import type { ClusterHazard } from '../api/types/hazards.js';
+import { configOf } from '../base/password-option.js';
 import { seedsOf } from '../kit/control/control-methods.js';
 import type { ClusterOptions } from '../kit/start/cluster-options.js';
 import type { SentinelOptions } from '../kit/start/launch-sentinel.js';
@@ -117,7 +118,7 @@ async function serve(
 }
 
 function announced({ cluster, given, control = '', caFile = '' }: Served): Announced {
-  const standard = environmentOf(cluster, control, given.cluster.config);
+  const standard = environmentOf(cluster, control, configOf(given.cluster));
   const { host, port } = dataAddressOf(cluster);
   const nodes = cluster.nodes.map(({ name }) => name).join(',');
   const sentinels = standard['REDIS_SENTINELS'] ?? '';

@@ -1,6 +1,7 @@
 /** simulate(): whole clusters under random faults, one for each seed, and the invariants of Redis Cluster checked all the way. */
 
 import { tracedAsync } from '../../base/call-site.js';
+import { configOf } from '../../base/password-option.js';
 import { report } from '../report/reported.js';
 import { hasSecrets } from '../start/repeat-line.js';
 import type { Simulation } from './simulation.js';
@@ -121,7 +122,7 @@ export async function runPlan(
 /** Why the playground cannot replay this run, or null. */
 function whyNotInPlayground({ cluster }: RunPlan, workload: Workload | undefined): string | null {
   if (workload !== undefined) return 'a function of the test drove this run, and only the test has it';
-  if (hasSecrets(cluster.config)) return 'its configuration contains a password';
+  if (hasSecrets(configOf(cluster))) return 'its configuration contains a password';
   return cluster.bus === 'tcp' ? 'its nodes talked to each other over sockets' : null;
 }
 

@@ -17,6 +17,7 @@ import { startOptions } from '../../api/start-options.js';
 import { invalid } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { variable } from '../../base/environment.js';
+import { configOf } from '../../base/password-option.js';
 import { isStrict } from '../../base/strict.js';
 import { Random } from '../../server/time/random.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
@@ -177,7 +178,7 @@ export function repeatingOptions(plan: RunPlan): SimulateOptions {
 /** The call that repeats a run. */
 export function repeatLine(plan: RunPlan): string {
   const parts = Object.entries(repeatingOptions(plan)).map(([name, value]) =>
-    name === 'cluster' && hasSecrets(plan.cluster.config)
+    name === 'cluster' && hasSecrets(configOf(plan.cluster))
       ? 'cluster: options.cluster'
       : `${name}: ${JSON.stringify(value)}`,
   );

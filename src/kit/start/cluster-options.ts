@@ -8,6 +8,7 @@ import { MAX_NODES, startOptions, testOptions } from '../../api/start-options.js
 import { checkOptions, isPlainObject, show } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { configOf } from '../../base/password-option.js';
 import { isStrict } from '../../base/strict.js';
 import type { ConfigValue } from '../../server/config/config.js';
 import { DIRECTIVES } from '../../server/config/directives.js';
@@ -59,6 +60,12 @@ export interface ClusterOptions {
   readonly bus?: 'memory' | 'tcp';
   /** False: nodes are started empty and do not know each other, for CLUSTER MEET or redis-cli --cluster create. Default true. */
   readonly formed?: boolean;
+  /**
+   * The password of the default user: short for `requirepass` and `masterauth` in `config`. Pass it to your clients too, since no
+   * `url` contains it. Sentinels use it to log in to the data nodes, and require none themselves.
+   * @since 0.5.0
+   */
+  readonly password?: string;
   /**
    * Use TLS for clients, the cluster bus and replication. The certificate is generated (see `cluster.tls`) unless
    * `config` names your own files. Clients need a certificate only with `'tls-auth-clients': 'yes'`. Default false.
@@ -130,8 +137,8 @@ export interface ClusterOptions {
    */
   readonly onLog?: LogListener;
   /**
-   * A folder for HTML reports. One is written when a wait times out and, with `redis-test-cluster/vitest`, when a
-   * test fails. Default: the environment variable REDIS_TEST_CLUSTER_REPORT; without it, no reports.
+   * A folder for HTML reports. One is written when a wait times out and, with hooks, fixtures or the setup entry,
+   * when a test fails. Default: the environment variable REDIS_TEST_CLUSTER_REPORT; without it, no reports.
    * @example
    * await startCluster({ report: 'reports' });
    */
@@ -265,7 +272,7 @@ export function resolveClusterOptions(
 /** Refuses unknown options, and points to `config` for those that belong there. */
 export function checkStartOptions(call: string, options: unknown, known: readonly string[]): void {
   for (const name of isPlainObject(options) ? Object.keys(options) : []) {
-    const directive = name === 'password' ? 'requirepass' : name.replace(/[A-Z]/g, '-$&').toLowerCase();
+    const directive = name.replace(/[A-Z]/g, '-$&').toLowerCase();
     if (!known.includes(name) && Object.hasOwn(DIRECTIVES, directive) && !OWN_DIRECTIVES.has(directive))
       fail(`unknown option ${name}; directives of redis.conf go into config: { ${show(directive)}: ... }`);
   }
@@ -273,7 +280,9 @@ export function checkStartOptions(call: string, options: unknown, known: readonl
 }
 
 function directivesOf(options: ClusterOptions): Readonly<Record<string, ConfigValue>> {
-  const config: Record<string, ConfigValue> = { ...options.config };
+  if (options.password && directive(options.config ?? {}, 'requirepass') !== '')
+    fail('the password is given twice: in the option password, and as requirepass in config');
+  const config: Record<string, ConfigValue> = configOf(options);
   if (options.nodeTimeout !== undefined) {
     config['cluster-node-timeout'] = toMilliseconds(options.nodeTimeout, 'nodeTimeout');
   }

@@ -20,6 +20,7 @@ const SHARED_OPTIONS = [
   'startTime',
   'seed',
   'strict',
+  'password',
   'tls',
   'engine',
   'version',

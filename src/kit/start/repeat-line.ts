@@ -21,7 +21,8 @@ export function repeatLine(topology: TopologyKind, options: ResolvedClusterOptio
   );
   const printed = entries.flatMap(([name, value]) => {
     const code =
-      name === 'files' || name === 'sentinelConfig' || (name === 'config' && hasSecrets(options.config))
+      ['files', 'password', 'sentinelConfig'].includes(name) ||
+      (name === 'config' && hasSecrets(options.config))
         ? undefined
         : codeOf(value);
     return code === undefined || code.length > LONGEST_VALUE ? [] : `${name}: ${code}`;

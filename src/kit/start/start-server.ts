@@ -14,6 +14,7 @@ const SHARED_OPTIONS = [
   'startTime',
   'seed',
   'strict',
+  'password',
   'tls',
   'engine',
   'version',
