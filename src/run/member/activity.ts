@@ -27,6 +27,8 @@ export class Activity implements WorkHolder {
   line = { asyncId: -1, isConnecting: false };
   /** The process has had a listener for a signal. */
   hearsSignals = false;
+  /** Called for each timer of the user's code. @param hook the async hook that has seen it. */
+  onTimer: ((timer: object, hook: (...args: never[]) => void) => void) | undefined;
   readonly #work = new RealWork(null);
   readonly #patches: Patches;
   readonly #files: WatchedFiles;
@@ -49,11 +51,13 @@ export class Activity implements WorkHolder {
     this.#onWake = onWake;
     const channel = channelHandle();
     if (channel !== undefined) this.#pipes.add(new WeakRef(channel));
+    const init = (id: number, type: string, _trigger: number, resource: object): void => {
+      if (this.#isOwn) this.#own.set(id, type);
+      else if (type !== 'PROMISE') this.#onResource(id, type, resource);
+      if (type === 'Timeout' && !this.#isOwn) this.onTimer?.(resource, init);
+    };
     watchCallbacks({
-      init: (id, type, _trigger, resource) => {
-        if (this.#isOwn) this.#own.set(id, type);
-        else if (type !== 'PROMISE') this.#onResource(id, type, resource);
-      },
+      init,
       before: (id) => {
         if (id === this.line.asyncId || (this.#own.size > 0 && this.#own.delete(id))) return;
         this.note();

@@ -4,6 +4,7 @@ import { Databases } from '../../kit/waiting/databases/databases.js';
 import { SocketEnds } from '../../kit/waiting/socket-ends.js';
 import { Offset } from '../../runtime/clocks/offset.js';
 import { shiftClocks, shiftRealm } from '../../runtime/clocks/shifted-clocks.js';
+import { timeoutHolders } from '../../runtime/clocks/timeout-holders.js';
 import { patchCompilation, patchHiddenWork } from '../../runtime/hidden-work.js';
 import { isStdio, localPortOf } from '../../runtime/internals/callbacks.js';
 import { TimerLists } from '../../runtime/internals/timer-lists.js';
@@ -12,6 +13,7 @@ import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
 import { Patches } from '../../runtime/patches.js';
 import { Activity } from './activity.js';
 import { patchNotifications, patchWait, type Waiter } from './atomics.js';
+import { HeldTimeouts } from './held-timeouts.js';
 import type { Journal } from './journal.js';
 import type { Line } from './line.js';
 import { OffsetFile } from './offset-file.js';
@@ -36,6 +38,7 @@ export class Follower implements Waiter {
   readonly #file: OffsetFile;
   readonly #offset: Offset;
   readonly #timers: TimerLists;
+  readonly #timeouts: HeldTimeouts;
   readonly #activity: Activity;
   readonly #databases: Databases | null;
   /** The timers have been aged, and libuv does not know yet. */
@@ -53,6 +56,9 @@ export class Follower implements Waiter {
     shiftClocks(patches, this.#offset);
     const activity = new Activity(patches, () => this.#catchUp());
     activity.line = parts.line;
+    this.#timeouts = new HeldTimeouts(this.#timers, this.#offset);
+    activity.onTimer = (timer, hook) => this.#timeouts.onTimer(timer, hook);
+    timeoutHolders.push(this.#timeouts);
     this.#activity = activity;
     const { now } = Date;
     const clock = {
@@ -165,6 +171,7 @@ export class Follower implements Waiter {
     if (byMs <= 0) return;
     this.#offset.add(byMs);
     this.#timers.age(byMs);
+    this.#timeouts.onSkipped(byMs);
     this.#needsRearming = true;
   }
 

@@ -1,0 +1,65 @@
+/** Keeps the time that a test skips on purpose, as with advance(), from counting against the timeouts of its runner. */
+import { type CallSites, captureCallSites } from '../../runtime/call-sites.js';
+import type { Offset } from '../../runtime/clocks/offset.js';
+import type { RunnerFrames, TimeoutHolder } from '../../runtime/clocks/timeout-holders.js';
+import type { TimerLists } from '../../runtime/internals/timer-lists.js';
+import { RunningTimeout } from '../../runtime/internals/timers.js';
+
+/** Enough to get from an async hook or a setter through Node.js to the runner. */
+const FRAMES = 12;
+
+export class HeldTimeouts implements TimeoutHolder {
+  readonly #timers: TimerLists;
+  readonly #offset: Offset;
+  /** The runners are known only to the code that calls hold(), so it judges these stacks. */
+  readonly #stacks = new WeakMap<object, CallSites>();
+  /** By timeout of the runner, the skipped time that does not count. */
+  readonly #creditsMs = new WeakMap<object, number>();
+  /** The timeouts of each pending call. */
+  readonly #holds = new Set<readonly object[]>();
+
+  constructor(timers: TimerLists, offset: Offset) {
+    this.#timers = timers;
+    this.#offset = offset;
+  }
+
+  /** @param hook the async hook that has seen the timer. */
+  onTimer(timer: object, hook: (...args: never[]) => void): void {
+    const { repeats, isOfAbortSignal } = new RunningTimeout(timer);
+    // node-redis creates a signal for each command, which is too often to capture a stack.
+    if (!repeats && !isOfAbortSignal) this.#stacks.set(timer, captureCallSites(hook, FRAMES));
+  }
+
+  hold(frames: RunnerFrames): () => void {
+    const timeouts = this.#timers.pending.filter((timer) => this.#isTimeout(timer, frames));
+    this.#holds.add(timeouts);
+    this.#update();
+    return () => {
+      this.#holds.delete(timeouts);
+      this.#update();
+    };
+  }
+
+  onSkipped(byMs: number): void {
+    for (const timer of this.#timers.held)
+      this.#creditsMs.set(timer, (this.#creditsMs.get(timer) ?? 0) + byMs);
+  }
+
+  #update(): void {
+    this.#timers.held = new Set([...this.#holds].flat());
+  }
+
+  #isTimeout(timer: object, frames: RunnerFrames): boolean {
+    const sites = this.#stacks.get(timer);
+    this.#stacks.delete(timer);
+    if (sites === undefined || !frames.startsTimeout(sites)) return this.#creditsMs.has(timer);
+    this.#creditsMs.set(timer, 0);
+    // vitest and Mocha read the clock right after they have cleared the timer, and fail a test that has taken too long.
+    const onCleared = (): void => {
+      if (frames.checksDuration(captureCallSites(onCleared, FRAMES).slice(1)))
+        this.#offset.reduceNextReading(this.#creditsMs.get(timer) ?? 0);
+    };
+    new RunningTimeout(timer).onCleared(onCleared);
+    return true;
+  }
+}
