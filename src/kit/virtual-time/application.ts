@@ -61,6 +61,8 @@ export interface ScopePort {
   fail(error: Error): void;
 }
 
+type Routes = Pick<ScopePort, 'rules' | 'destinationAt'>;
+
 /** While an application is active. */
 const patches = new Patches();
 /** While one is active or lingers: the async context, and what connects a client. */
@@ -76,6 +78,8 @@ export class Application implements ApplicationParts {
   /** The real time of the synchronous calls of this test that were too short to count by themselves. */
   shortBlocksMs = 0;
   isActive = false;
+  /** Called before the clock moves by at most that much, unless a wait of a handle moves it. */
+  beforeAdvance: ((durationMs: number) => void) | undefined;
   random = new SeededRandomness(0);
   readonly clock = new ApplicationClock();
   readonly timers: Timers = new Timers(
@@ -99,7 +103,7 @@ export class Application implements ApplicationParts {
   );
   #host: ScopePort | null = null;
   /** Also between scopes, while it lingers. */
-  #lastHost: ScopePort | null = null;
+  #lastHost: Routes | null = null;
   #lingers = false;
   #keepers = 0;
   #isExchanging = false;
@@ -139,6 +143,13 @@ export class Application implements ApplicationParts {
     };
   }
 
+  /** Its code connects to these nodes in memory from now on, also before its first scope. */
+  prepare(routes: Routes): void {
+    this.#lastHost ??= routes;
+    if (present.size === 0) lastingPatches.apply(installLasting);
+    present.add(this);
+  }
+
   enter(host: ScopePort): void {
     if (this.#host !== null)
       throw new RedisTestClusterError(
@@ -151,8 +162,7 @@ export class Application implements ApplicationParts {
     this.clock.attach(host.clock, this.isActive, host.fixedStartMs);
     this.timers.longestMs = 0;
     if (this.isActive) return;
-    if (present.size === 0) lastingPatches.apply(installLasting);
-    present.add(this);
+    this.prepare(host);
     if (active.size === 0) patches.apply(install);
     active.add(this);
     this.isActive = true;

@@ -486,6 +486,7 @@ export class Driver implements DriverState {
     const { aheadMs } = this.#application.clock;
     // A wait that ends at traffic is gone after the step.
     const isAsked = this.#nodes.msToNextWait !== Number.POSITIVE_INFINITY;
+    if (!isAsked) this.#application.beforeAdvance?.(durationMs);
     this.#application.renewDate();
     this.#nodes.advance(durationMs, this.#application, this.#isBetweenCommands(durationMs));
     const passedMs = this.#nodes.steadyMs - startMs;

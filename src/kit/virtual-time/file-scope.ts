@@ -8,6 +8,7 @@ import { RunningTimeout } from '../../runtime/internals/timers.js';
 import { isNextTickFaked, realMonotonicMs, realNowMs } from '../../runtime/natives.js';
 import { warn } from '../../runtime/warning.js';
 import { areTimeoutsFaked, areTimeoutsMocked } from '../../server/io/fake-timers.js';
+import { saveVolatileKeys } from '../testkit/data/volatile-keys.js';
 import type { Kit } from '../testkit/kit.js';
 import { Application } from './application.js';
 import { ambients } from './context.js';
@@ -102,6 +103,8 @@ export class FileScope implements FileClockPolicy {
   #hang: string | null = null;
   /** In real time: since when it has been stuck or out of time. Infinite once that is reported. */
   #hangsSinceMs: number | null = null;
+  /** By timeout of the runner that virtual time has passed: what gives the keys the TTLs that they had then. */
+  readonly #savedKeys = new WeakMap<object, (() => void)[]>();
   /** How often each test has begun. */
   readonly #attempts = new Map<string, number>();
 
@@ -146,6 +149,7 @@ export class FileScope implements FileClockPolicy {
       this.#slowTransit = noteOnTransit(timing);
     };
     this.application.timers.onRunnerTimer = (resource, kind) => this.#onRunnerTimer(resource, kind);
+    if (!this.#firesTimeouts) this.application.beforeAdvance = (durationMs) => this.#saveKeys(durationMs);
     this.application.clock.onSkipped = (durationMs) => {
       this.#followers.skip(durationMs);
       for (const application of ambients) {
@@ -379,6 +383,16 @@ export class FileScope implements FileClockPolicy {
     if (this.#scope !== undefined) this.application.timers.known = new KnownCallbacks();
   }
 
+  /** In real time a hung test ends at its timeout. Here the clock jumps on, since the test may only be sleeping. */
+  #saveKeys(durationMs: number): void {
+    for (const { timeout, inMs } of this.#timeouts.dueWithin(this.#passedMs, durationMs)) {
+      this.#savedKeys.set(
+        timeout,
+        this.#kits.map((kit) => saveVolatileKeys(kit, inMs)),
+      );
+    }
+  }
+
   #onRunnerTimer(resource: object, kind: RunnerTimer): void {
     const timeout = new RunningTimeout(resource);
     if (kind === 'other') {
@@ -400,6 +414,8 @@ export class FileScope implements FileClockPolicy {
       const blamesStart = this.#kits.length > earlierKits && timeout.delayMs <= SHORT_TIMEOUT_MS;
       this.#hang ??= blamesStart ? `${this.#explain()}\n${LATE_START}` : this.#explain();
       this.onTimeout?.(this.#slowTransit === null ? waiting : `${waiting}\n${this.#slowTransit}`);
+      // A concurrent test may rely on the time that has passed.
+      if (this.#runningTests <= 1) for (const restore of this.#savedKeys.get(timeout) ?? []) restore();
       // The hooks that clean up need the clock.
       this.#restartBudget();
     });
