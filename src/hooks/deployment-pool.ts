@@ -20,17 +20,16 @@ interface Place<Handle> {
 
 export class DeploymentPool<Handle extends Deployment> {
   readonly #start: () => Promise<Handle>;
-  readonly #hasFixedPorts: boolean;
   readonly #places: Place<Handle>[] = [];
+  #owners = 0;
 
-  /** @param hasFixedPorts only one deployment can run, so concurrent tests take turns. */
-  constructor(start: () => Promise<Handle>, hasFixedPorts: boolean) {
+  constructor(start: () => Promise<Handle>) {
     this.#start = start;
-    this.#hasFixedPorts = hasFixedPorts;
   }
 
-  borrow(): Loan<Handle> {
-    const place = this.#places.find(({ users }) => users === 0 || this.#hasFixedPorts) ?? this.#addPlace();
+  /** @param isSingle concurrent tests take turns on the first deployment. */
+  borrow(isSingle: boolean): Loan<Handle> {
+    const place = this.#places.find(({ users }) => users === 0 || isSingle) ?? this.#addPlace();
     const handle = outsideTests(() => place.free.then(() => this.#prepare(place)));
     let giveBack = (): void => undefined;
     const returned = new Promise<void>((resolve) => {
@@ -42,7 +41,24 @@ export class DeploymentPool<Handle extends Deployment> {
     return { handle, giveBack };
   }
 
-  async stop(): Promise<void> {
+  /** The first deployment, also while a test has borrowed it. */
+  first(): Promise<Handle> {
+    const [place] = this.#places;
+    if (place?.handle && place.users > 0) return place.handle;
+    const loan = this.borrow(true);
+    loan.giveBack();
+    return loan.handle;
+  }
+
+  /** @returns a function that releases the pool. The last release stops the deployments. */
+  retain(): () => Promise<void> {
+    this.#owners++;
+    return async () => {
+      if (--this.#owners === 0) await this.#stop();
+    };
+  }
+
+  async #stop(): Promise<void> {
     const stopOne = async ({ handle }: Place<Handle>): Promise<void> => {
       const started = await handle?.catch(() => null);
       if (started) await stopAfterCalls(started);

@@ -7,7 +7,7 @@ import type { TestHooks } from '../session/test-hooks.js';
 
 interface SuiteHooks {
   readonly afterAll: (() => Promise<void>)[];
-  readonly beforeEach: ((context: TestContext) => unknown)[];
+  readonly beforeEach: ((context: TestContext, suite: RunnerTestSuite) => unknown)[];
 }
 
 interface Internals {
@@ -17,6 +17,7 @@ interface Internals {
   /** The collector of the describe block that is being defined. At the top of a file it has no suite. */
   currentCollector(): {
     readonly suite?: RunnerTestSuite;
+    readonly tasks: readonly object[];
     on(name: string, hook: (given: never) => unknown): void;
   };
 }

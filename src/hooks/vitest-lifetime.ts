@@ -7,9 +7,13 @@ import * as vitest from 'vitest';
 import type { Deployment } from '../index.js';
 import { FixtureLifetime, watchScopedFixtures } from '../runners/fixture-lifetime.js';
 import { stopAfterCalls } from '../runners/running-test.js';
-import { beforeVitestFunctions, ownVitestFunctions, vitestTestOf } from '../runners/vitest-adapter.js';
-import { reportFailedTest } from './report-failed-test.js';
-import type { Remote } from './shared-lease.js';
+import {
+  beforeVitestFunctions,
+  ownVitestFunctions,
+  reportVitestFailure,
+  vitestTestOf,
+} from '../runners/vitest-adapter.js';
+import { useInTest } from '../session/failure-report.js';
 import { afterHooksOf, currentTask, internals } from './vitest-internals.js';
 
 ownVitestFunctions(internals.Runner, internals.functionOf);
@@ -35,19 +39,8 @@ export async function startOwned<Handle extends Deployment>(start: () => Promise
   return await starting;
 }
 
-/** For a deployment that outlives a test. Call it while vitest collects the tests. */
-export function reportAfterEach(deployment: Deployment | Remote): void {
-  // beforeEach() would run the automatic fixtures, ahead of the reset of a later deployment.
-  internals.currentCollector().on('beforeEach', ({ onTestFinished }: TestContext) => {
-    onTestFinished(({ task }) => reportFailedTest(deployment, task));
-  });
-}
-
-/** Makes a test the owner of its calls, and writes a report if it fails. */
 async function useIn(context: TestContext, deployment: Deployment): Promise<void> {
-  const test = vitestTestOf(context);
-  context.onTestFinished(({ task }) => reportFailedTest(deployment, task));
-  await test.use(deployment);
+  await useInTest(vitestTestOf(context), deployment);
 }
 
 async function stop(started: Started): Promise<void> {
@@ -72,8 +65,7 @@ function possibleCallers(file: RunnerTestFile): RunnerTestCase[] {
 async function stopWithTests(callers: readonly RunnerTestCase[], started: Started): Promise<boolean> {
   let left = 0;
   const onFinished = async ({ task }: TestContext): Promise<void> => {
-    const deployment = await started;
-    if (deployment !== null) await reportFailedTest(deployment, task);
+    await reportVitestFailure(task);
     if (--left === 0) await stop(started);
   };
   const tests = callers.flatMap(({ context }) => {
@@ -89,7 +81,7 @@ async function stopWithTests(callers: readonly RunnerTestCase[], started: Starte
   });
   if (tests.length === 0) return false;
   const deployment = await started;
-  if (deployment !== null) for (const test of tests) await test.use(deployment);
+  if (deployment !== null) for (const test of tests) await useInTest(test, deployment);
   return true;
 }
 

@@ -1,39 +1,47 @@
 /** Makes a vitest `test` run the function of each test inside inVirtualTime(). Hooks and the test's timeout stay in real time. */
 import type { VirtualTimeOptions } from '../api/types/time.js';
 import type { Deployment } from '../index.js';
+import { withSource } from '../runners/fixture-definitions.js';
+import type { Lender } from './vitest-lender.js';
+import { adoptFixtures, adoptHooks } from './vitest-test-setup.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
 /** Their functions are not tests. */
 const NOT_TESTS = /^(describe|suite|(before|after|around)(Each|All)|bind|call|apply|toString|constructor)$/;
-/** They take fixtures or cases, and return something that takes tests. */
-const TAKES_NO_TESTS = /^(extend|override|scoped|for)$/;
+const TAKES_FIXTURES = /^(extend|override|scoped)$/;
 
 /** Also covers what is derived from it: `test.only`, `test.for(...)`, `test.extend(...)`. @param fixture its name. */
-export function inVirtualTimeOf<Api>(api: Api, fixture: string, options: VirtualTimeOptions): Api {
+export function inVirtualTimeOf<Api>(
+  api: Api,
+  fixture: string,
+  lender: Lender<Deployment>,
+  options: VirtualTimeOptions,
+): Api {
   const wrapTest = (test: Callable): Callable => {
     const wrapped = (...args: unknown[]): unknown => {
       const handle = Reflect.get(args.at(-1) as object, fixture) as Deployment;
       return handle.inVirtualTime(() => test(...args), options);
     };
-    // Vitest finds the fixtures of a test in its source text.
-    wrapped.toString = () => test.toString();
-    return wrapped;
+    return withSource(String(test), wrapped);
   };
-  const wrap = (value: unknown, owner?: unknown, takesTests = true): unknown =>
+  const wrap = (value: unknown, owner?: unknown, method = ''): unknown =>
     typeof value !== 'function'
       ? value
       : new Proxy(value, {
           get: (target, key, proxy) => {
             if (typeof key === 'symbol' || NOT_TESTS.test(key)) return Reflect.get(target, key);
             if (key === 'each' && key in target) return eachOf(proxy);
-            return wrap(Reflect.get(target, key), target, !TAKES_NO_TESTS.test(key));
+            return wrap(Reflect.get(target, key), target, key);
           },
           apply: (target, _self, args: unknown[]) => {
-            const isTest = (arg: unknown, index: number) =>
-              takesTests && index > 0 && typeof arg === 'function';
+            const call = (given: unknown[]): unknown => wrap(Reflect.apply(target, owner, given));
+            if (TAKES_FIXTURES.test(method)) return call(adoptFixtures(args, fixture));
+            const isTest = (arg: unknown, index: number) => index > 0 && typeof arg === 'function';
+            // The functions in a table of test.for() are cases.
+            if (method === 'for' || !args.some(isTest)) return call(args);
             const given = args.map((arg, index) => (isTest(arg, index) ? wrapTest(arg as Callable) : arg));
-            return wrap(Reflect.apply(target, owner, given));
+            return adoptHooks(lender, () => call(given));
           },
         });
   return wrap(api) as Api;

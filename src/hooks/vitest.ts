@@ -42,7 +42,7 @@ import {
 } from './use-server.js';
 import { withDeployment } from './vitest-fixture.js';
 import { hooks } from './vitest-internals.js';
-import { reportAfterEach, startOwned } from './vitest-lifetime.js';
+import { startOwned } from './vitest-lifetime.js';
 
 export * from '../index.js';
 export { type ClusterMatchers, type ClusterSafeOptions, clusterMatchers } from './matchers.js';
@@ -107,26 +107,19 @@ export function useCluster(
   replicasPerMaster?: number,
   options?: UseClusterOptions,
 ): Cluster {
-  const cluster =
-    typeof mastersOrOptions === 'object'
-      ? use(mastersOrOptions, hooks)
-      : use(mastersOrOptions, replicasPerMaster, hooks, options);
-  reportAfterEach(cluster);
-  return cluster;
+  return typeof mastersOrOptions === 'object'
+    ? use(mastersOrOptions, hooks)
+    : use(mastersOrOptions, replicasPerMaster, hooks, options);
 }
 
 /** Starts a server before the tests, resets it before each, and stops it after the last. */
 export function useServer(options: UseServerOptions = {}): Server {
-  const server = useServerWith(options, hooks);
-  reportAfterEach(server);
-  return server;
+  return useServerWith(options, hooks);
 }
 
 /** Starts a primary, replicas and Sentinels before the tests, resets them before each, and stops them after the last. */
 export function useSentinel(options: UseSentinelOptions = {}): SentinelGroup {
-  const group = useSentinelWith(options, hooks);
-  reportAfterEach(group);
-  return group;
+  return useSentinelWith(options, hooks);
 }
 
 /** The cluster of the global setup, with the hooks of vitest: see useSharedCluster() of `redis-test-cluster/hooks`. */
@@ -149,9 +142,7 @@ function useProvided<Handle extends Remote>(
   options: UseSharedClusterOptions,
 ): Handle {
   const address = inject(PROVIDED);
-  const cluster = useRemote({ ...(address === undefined ? {} : { address }), ...options });
-  reportAfterEach(cluster);
-  return cluster;
+  return useRemote({ ...(address === undefined ? {} : { address }), ...options });
 }
 
 /** The fixture of clusterTest(). */
@@ -163,12 +154,12 @@ export interface ClusterFixtures {
 export interface ClusterTestOptions extends ClusterOptions {
   /**
    * `'file'` (default): one per file. `'worker'`: the files of a worker share one. A `test` that is created in a
-   * describe block has one for that block.
+   * describe block has one for that block. Your own fixtures of the same or a shorter scope can depend on it.
    */
   readonly scope?: 'file' | 'worker';
   /**
    * Runs the function of every test inside `inVirtualTime()`; an object is passed to it as options. Hooks, other fixtures and the
-   * test's timeout stay in real time, so create the clients in the test.
+   * test's timeout stay in real time. The clients and timers of `beforeEach` hooks and fixtures join the test's virtual time.
    */
   readonly virtualTime?: boolean | VirtualTimeOptions;
 }

@@ -1,6 +1,7 @@
 /** What a file- or worker-scoped fixture starts is its own, although vitest sets the fixture up during the first test that needs it. */
 import { currentCaller, runAs, trackCallers } from '../api/calls/caller.js';
 import type { FileCaller } from '../api/calls/pending-call.js';
+import { mapFixtures, withSource } from './fixture-definitions.js';
 
 export class FixtureLifetime implements FileCaller {
   readonly kind = 'file';
@@ -38,7 +39,6 @@ export function outsideTests<Result>(run: () => Result): Result {
   }
 }
 
-type Callable = (...args: never[]) => unknown;
 type ObjectForm = (context: unknown, use: unknown) => unknown;
 type BuilderForm = (context: unknown, helpers: { onCleanup(cleanup: () => unknown): void }) => unknown;
 
@@ -56,25 +56,15 @@ export function watchScopedFixtures(test: object): void {
   }
 }
 
-/** @param args `({ name: [fixture, options] })`, or `(name, options, fixture)`. */
 function withLifetimes(args: readonly unknown[]): unknown[] {
-  const [first, options, fixture] = args;
-  if (typeof first === 'string')
-    return isScoped(fixture, options) ? [first, options, inBuilderForm(fixture as BuilderForm)] : [...args];
-  if (typeof first !== 'object' || first === null) return [...args];
-  const entries = Object.entries(first).map(([name, value]: [string, unknown]) => [
-    name,
-    Array.isArray(value) && isScoped(value[0], value[1]) ? [inObjectForm(value[0]), value[1]] : value,
-  ]);
-  return [Object.fromEntries(entries), ...args.slice(1)];
-}
-
-function isScoped(fixture: unknown, options: unknown): boolean {
-  return typeof fixture === 'function' && ['file', 'worker'].includes(Object(options).scope);
+  return mapFixtures(args, (fixture, { scope, form }) => {
+    if (scope === 'test') return fixture;
+    return form === 'object' ? inObjectForm(fixture as ObjectForm) : inBuilderForm(fixture as BuilderForm);
+  });
 }
 
 function inObjectForm(fixture: ObjectForm): ObjectForm {
-  return withSourceOf(fixture, async (context, use) => {
+  return withSource(String(fixture), async (context, use) => {
     const lifetime = new FixtureLifetime();
     try {
       return await lifetime.run(() => fixture(context, use));
@@ -85,7 +75,7 @@ function inObjectForm(fixture: ObjectForm): ObjectForm {
 }
 
 function inBuilderForm(fixture: BuilderForm): BuilderForm {
-  return withSourceOf(fixture, async (context, helpers) => {
+  return withSource(String(fixture), async (context, helpers) => {
     const lifetime = new FixtureLifetime();
     let hasCleanup = false;
     const onCleanup = (cleanup: () => unknown): void => {
@@ -107,9 +97,4 @@ function inBuilderForm(fixture: BuilderForm): BuilderForm {
       throw error;
     }
   });
-}
-
-/** Vitest finds the dependencies of a fixture in its source text. */
-function withSourceOf<Fixture extends Callable>(fixture: Fixture, wrapper: Fixture): Fixture {
-  return Object.assign(wrapper, { toString: () => fixture.toString() });
 }

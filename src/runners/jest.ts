@@ -167,7 +167,10 @@ function messageOf(error: unknown): string {
 
 function onFailure(entry: JestTest, error: unknown): void {
   const isTimeout = /^Exceeded timeout of /.test(messageOf(error));
-  const text = tests.get(entry)?.test.fail(isTimeout, error) ?? '';
+  addNote(entry, tests.get(entry)?.test.fail(isTimeout, error) ?? '');
+}
+
+function addNote(entry: JestTest, text: string): void {
   // The error of a timeout is a string, which Jest prints in quotes.
   if (text !== '') entry.errors.push(Object.assign(new Error(text), { stack: text }));
 }
@@ -187,6 +190,7 @@ async function end(entry: JestTest): Promise<void> {
   if (lateError !== undefined) onFailure(entry, lateError);
   tests.delete(entry);
   entry.fn = running.fn;
+  if (running.test.outcome !== 'passing') addNote(entry, await running.test.writeReports());
   await running.test.end();
 }
 

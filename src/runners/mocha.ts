@@ -43,6 +43,7 @@ export const mocha: RunnerAdapter = {
   // With its pool of workers.
   files: /[\\/]node_modules[\\/](mocha[-\d]*[\\/]lib|workerpool)[\\/]/,
   startsTimeout: /(^|\.)resetTimeout$/,
+  checksDuration: /(^|\.)done$/,
   find(_given, mochaHooks) {
     if (!isMainThread || !/[\\/]node_modules[\\/]mocha[-\d]*[\\/]/.test(mainFile())) return undefined;
     const into = (name: keyof MochaHooks) => (hook: () => Promise<void>) => mochaHooks[name].push(hook);
@@ -102,15 +103,21 @@ function mochaTestOf({ currentTest: runnable }: MochaContext): RunningTest | und
     runnable.run = run;
     test.run(() =>
       run.call(runnable, (error) => {
-        const note = error ? test.fail(Object(error).code === 'ERR_MOCHA_TIMEOUT', error) : '';
-        const reported = note === '' ? error : copyOf(error);
-        addToError(reported, withShortPaths(note));
         // Mocha goes on from here, and its next hooks are no part of this test.
-        runAs(undefined, () => done(reported));
+        runAs(undefined, () => (error ? void fail(test, error, done) : done(error)));
       }),
     );
   };
   return test;
+}
+
+/** Reporters read the error as soon as `done` is called, so the report is written first. */
+async function fail(test: RunningTest, error: unknown, done: Done): Promise<void> {
+  const notes = [test.fail(Object(error).code === 'ERR_MOCHA_TIMEOUT', error), await test.writeReports()];
+  const note = notes.filter((text) => text !== '').join('\n');
+  const reported = note === '' ? error : copyOf(error);
+  addToError(reported, withShortPaths(note));
+  done(reported);
 }
 
 /** A later test may throw the same object, and compare its message. */

@@ -122,14 +122,16 @@ function nodeTestOf(context: NodeTestContext): RunningTest {
   tests.set(context, test);
   ownFunctions();
   let resource: NodeTest | undefined;
+  // The error of a timeout is printed without its message's further lines.
+  const print = (text: string): void => {
+    for (const line of text === '' ? [] : text.split('\n')) context.diagnostic?.(line);
+  };
   const noticeFailure = (): void => {
     // After a beforeEach hook has failed, the test's function never runs.
     const { error } = resource ?? context;
     if (!error) return;
     test.isAbandoned = error.failureType === 'cancelledByParent';
-    const text = test.fail(error.failureType === 'testTimeoutFailure', error);
-    // The error of a timeout is printed without its message's further lines.
-    for (const line of text === '' ? [] : text.split('\n')) context.diagnostic?.(line);
+    print(test.fail(error.failureType === 'testTimeoutFailure', error));
   };
   context.signal?.addEventListener('abort', noticeFailure);
   // The hooks of t.after() run in the order of their definition, so ours is defined again when the test's function is over.
@@ -138,7 +140,9 @@ function nodeTestOf(context: NodeTestContext): RunningTest {
     const own = ++lastHook;
     context.after(async () => {
       noticeFailure();
-      if (own === lastHook) await test.end();
+      if (own !== lastHook) return;
+      if (test.outcome !== 'passing') print(await test.writeReports());
+      await test.end();
     });
   };
   functions.set(context, (own, run) => {

@@ -27,6 +27,7 @@ export class RunningTest {
   readonly #endings: (() => void)[] = [];
   readonly #cleanUps: (() => Promise<void>)[] = [];
   readonly #notes = new Set<(error: string) => string>();
+  readonly #reports = new Map<object, (failure: string) => Promise<string | null>>();
   #cleaning: Promise<unknown> | undefined;
   #error = '';
   #outcome: 'passing' | 'failed' | 'timed out' = 'passing';
@@ -59,6 +60,11 @@ export class RunningTest {
     this.#notes.add(note);
   }
 
+  /** @param write returns the path of the report, or null if reports are off. */
+  reportOnFailure(handle: object, write: (failure: string) => Promise<string | null>): void {
+    this.#reports.set(handle, write);
+  }
+
   /** What would be added to its error now. */
   get notes(): string[] {
     return [...this.#notes].map((note) => note(this.#error)).filter((text) => text !== '');
@@ -75,13 +81,25 @@ export class RunningTest {
   fail(isTimeout: boolean, error?: unknown): string {
     if (this.#outcome !== 'passing') return '';
     this.#outcome = isTimeout ? 'timed out' : 'failed';
-    const { message } = Object(error);
+    const { message = error } = Object(error);
     this.#error = typeof message === 'string' ? message : '';
     const waiting = isTimeout ? this.#owner.describe() : '';
     const { notes } = this;
     if (isTimeout) this.#owner.timeOut();
     return [waiting && `redis-test-cluster: when the test timed out, it had\n${waiting}`, ...notes]
       .filter((text) => text !== '')
+      .join('\n');
+  }
+
+  /** Call it after fail() and before end(), which repairs the nodes. @returns text for the error; only the first time. */
+  async writeReports(): Promise<string> {
+    // A wait that has timed out has written one already.
+    if (this.#outcome === 'passing' || this.expectsFailure || this.#error.includes('\nreport: ')) return '';
+    const failure = `${this.name.replace(/^ > /, '')}\n${this.#error}`;
+    const writing = [...this.#reports.values()].map((write) => write(failure));
+    this.#reports.clear();
+    return (await Promise.all(writing))
+      .flatMap((file) => (file === null ? [] : `report: ${file}`))
       .join('\n');
   }
 

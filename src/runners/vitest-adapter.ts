@@ -10,6 +10,7 @@ import { type VitestWorker, vitestWorker } from './vitest-worker.js';
 /** The fields of a test of vitest that are used here. */
 interface VitestTask {
   readonly context: VitestContext;
+  readonly fails?: boolean;
   readonly result?: { readonly errors?: readonly unknown[] | undefined } | undefined;
 }
 
@@ -38,6 +39,7 @@ interface VitestSuites {
 }
 
 const tests = new WeakMap<object, RunningTest>();
+const reporters = new WeakMap<object, () => Promise<void>>();
 /** The tests that are inside an aroundEach() hook of ours, with what ends them after the user's. */
 const surrounded = new WeakMap<object, (() => Promise<void>)[]>();
 const hookedRunners = new WeakSet<object>();
@@ -58,6 +60,7 @@ export const vitest: RunnerAdapter = {
   files: /[\\/]node_modules[\\/](@vitest[\\/]runner|vitest[\\/]dist)[\\/]/,
   // The second is for aroundEach() and aroundAll().
   startsTimeout: /(^|\.)(runWithTimeout|createTimeoutPromise)$/,
+  checksDuration: /^resolve\W?\d*$/,
   // The option retry.delay.
   startsWait: /^runTest$/,
   waits: {
@@ -186,9 +189,15 @@ export function vitestTestOf({ task, signal, onTestFinished }: VitestContext): R
   const fail = (error: unknown): void =>
     addToError(error, test.fail(/^(Test|Hook) timed out in /.test(Object(error).message), error));
   const onAbort = (): void => fail(signal?.reason);
+  const report = async (): Promise<void> => {
+    if (errors().length <= earlier) return;
+    fail(errors()[earlier]);
+    if ((task as VitestTask).fails !== true) addToError(errors()[earlier], await test.writeReports());
+  };
+  reporters.set(task, report);
   const end = async (): Promise<void> => {
     signal?.removeEventListener('abort', onAbort);
-    if (errors().length > earlier) fail(errors()[earlier]);
+    await report();
     tests.delete(task);
     await test.end();
   };
@@ -200,6 +209,11 @@ export function vitestTestOf({ task, signal, onTestFinished }: VitestContext): R
   signal?.addEventListener('abort', onAbort);
   tests.set(task, test);
   return test;
+}
+
+/** If the test has failed, writes its reports now, for nodes that stop before its end. */
+export async function reportVitestFailure(task: object): Promise<void> {
+  await reporters.get(task)?.();
 }
 
 function nameOf(task: object): string {

@@ -1,6 +1,7 @@
 /** The nodes, the clock and the tests of one file or suite. The setup entry, the hooks and the fixtures each configure one. */
 import type { ComingNodes } from '../kit/virtual-time/scope.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import { useInTest } from './failure-report.js';
 import type { FileTime } from './file-time.js';
 import { ResetGuard } from './reset-guard.js';
 
@@ -53,7 +54,7 @@ export class Session {
   join(handle: Handle): void {
     this.#handles.push(handle);
     this.#options.time?.join(handle);
-    for (const test of this.#tests) void test.use(handle);
+    for (const test of this.#tests) void useInTest(test, handle);
   }
 
   /** From now on the clock jumps. Call it from a hook of the runner, before any `await`. */
@@ -70,7 +71,7 @@ export class Session {
       this.#tests.add(test);
       test.onEnd(() => this.#tests.delete(test));
     }
-    for (const handle of this.#handles) if (handle.parts.isStopped !== true) await test.use(handle);
+    for (const handle of this.#handles) if (handle.parts.isStopped !== true) await useInTest(test, handle);
     if (prepare !== undefined && isInHook) await this.resetGuard.begin(call, test, prepare);
     if (!test.willEnd) return;
     if (this.#runningTests++ === 0) this.#afterTests = aroundTests?.();

@@ -1,5 +1,5 @@
 /** What lives how long in each runner: calls of tests that time out, the user's hooks, and the fixtures of vitest. */
-import { JEST, type Runner, VITEST } from './runners.js';
+import { body, cjs, JEST, type Runner, VITEST } from './runners.js';
 import { SCENARIO_FILES } from './scenario-runners.js';
 
 const FILES = Object.keys(SCENARIO_FILES).filter((name) => name.endsWith('.life.cjs'));
@@ -15,6 +15,7 @@ const EXPECTED = [
   'pending calls:[\\s#]+whenBlocked\\(\\) at .*timeouts\\.life\\.cjs:\\d+',
   'blocked commands:[\\s#]+blpop \\{cart\\}:jobs',
   'pending timers',
+  'report: \\S+\\.html',
 ];
 
 /** Output that has all of these, and no word of an unhandled rejection. */
@@ -32,6 +33,7 @@ function timeouts(name: string, needs: string[], command: string[], counts: stri
       'vitest.config.mjs': `export default { test: { globals: true, include: ['*.life.cjs'], testTimeout: 30000, hookTimeout: 30000 } };`,
     },
     command: ['with-shared-server.cjs', ...command],
+    env: { REDIS_TEST_CLUSTER_REPORT: 'reports' },
     success: withAll([counts, ...EXPECTED]),
     status,
   };
@@ -116,6 +118,13 @@ export const lifeCycle: readonly Runner[] = [
     ['--test', '--test-reporter=tap', ...FILES],
     `# pass ${PASSED}\\s+# fail 0\\s+# cancelled ${FAILED}\\b`,
   ),
+  {
+    name: 'Jest with --detectOpenHandles',
+    needs: ['jest'],
+    files: { 'a.test.js': `${cjs} const cluster = useCluster(3, 1); ${body}` },
+    command: [...JEST, '--detectOpenHandles', '--testTimeout=30000', '--transform={}'],
+    success: /^(?!.*open handle).*2 passed/s,
+  },
   {
     name: 'the fixtures of vitest',
     needs: ['vitest'],

@@ -413,8 +413,15 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       join(project, 'app.mjs'),
       `import { startCluster, keyForSlot } from 'redis-test-cluster';${useCluster}`,
     );
-    await bundle(join(project, 'app.mjs'), { file: join(project, 'bundled.mjs') }, /^node:/);
-    expect(run('use-bundled.mjs', "import './bundled.mjs';")).toBe('PONG true\n');
+    // Without the polyfill, require() throws as it does in an ESM bundle of esbuild.
+    for (const polyfillRequire of [true, false]) {
+      await bundle(
+        join(project, 'app.mjs'),
+        { file: join(project, 'bundled.mjs'), polyfillRequire },
+        /^node:/,
+      );
+      expect(run('use-bundled.mjs', "import './bundled.mjs';")).toBe('PONG true\n');
+    }
   });
 
   it('types check in a project that imports it and in one that requires it', () => {

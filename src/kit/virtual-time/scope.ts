@@ -102,6 +102,15 @@ export async function inVirtualTime<Result>(
   return await (isOther ? outer.work.waitForOtherClock(run(), `${CALL} of another deployment`) : run());
 }
 
+/** Runs `setUp` in real time. Its clients connect in memory, and the next inVirtualTime() takes over its timers. */
+export function beforeVirtualTime<Result>(kit: Kit, setUp: () => Result): Result {
+  assertKnownRuntime();
+  kit.assertRunning();
+  const application = applicationOf(kit);
+  application.prepare({ rules: kit.rules, destinationAt: (port) => destinationAt(kit, port) });
+  return inside(application, setUp);
+}
+
 export class Scope implements DriverHost {
   readonly application: Application;
   options: DriverOptions;

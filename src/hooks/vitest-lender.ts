@@ -1,0 +1,70 @@
+/** Lends the deployments of one clusterTest(), serverTest() or sentinelTest() to tests and to longer-lived fixtures. */
+import type { RunnerTask, RunnerTestSuite, TestContext } from 'vitest';
+import type { Deployment } from '../index.js';
+import type { RunningTest } from '../runners/running-test.js';
+import { vitestTestOf } from '../runners/vitest-adapter.js';
+import { Session } from '../session/session.js';
+import { DeploymentPool } from './deployment-pool.js';
+import { afterHooksOf, internals } from './vitest-internals.js';
+
+interface TestLoan<Handle> {
+  readonly handle: Promise<Handle>;
+  /** Keeps it beyond the end of the test, for an aroundEach() hook. @returns a function that releases it. */
+  retain(): () => void;
+}
+
+export class Lender<Handle extends Deployment> {
+  /** Concurrent tests take turns on one deployment: it has fixed ports, or an application is connected to it. */
+  isSingle = false;
+  /** Undefined if each file has its own. */
+  readonly workerPool: DeploymentPool<Handle> | undefined;
+  readonly #start: () => Promise<Handle>;
+  /** The describe block in which the fixture was made. Its end frees the ports for the next one. */
+  readonly #block = internals.currentCollector().suite;
+  readonly #pools = new WeakMap<RunnerTestSuite, DeploymentPool<Handle>>();
+  readonly #loans = new WeakMap<RunningTest, TestLoan<Handle>>();
+
+  constructor(start: () => Promise<Handle>, scope: 'file' | 'worker') {
+    this.#start = start;
+    // Vitest refuses scoped fixtures in a describe block, whose tests are all in one file anyway.
+    this.workerPool = scope === 'worker' && this.#block === undefined ? new DeploymentPool(start) : undefined;
+  }
+
+  poolOf(task: RunnerTask): DeploymentPool<Handle> {
+    let suite = task.suite;
+    while (suite !== undefined && suite !== this.#block) suite = suite.suite;
+    const owner = suite ?? task.file;
+    const known = this.workerPool ?? this.#pools.get(owner);
+    if (known !== undefined) return known;
+    const pool = new DeploymentPool(this.#start);
+    this.#pools.set(owner, pool);
+    afterHooksOf(owner, pool.retain());
+    return pool;
+  }
+
+  /** The same for all hooks and fixtures of one attempt at a test. */
+  loanOf(context: TestContext): TestLoan<Handle> {
+    const test = vitestTestOf(context);
+    const loan = this.#loans.get(test) ?? this.#lend(test, context.task);
+    this.#loans.set(test, loan);
+    return loan;
+  }
+
+  #lend(test: RunningTest, task: RunnerTask): TestLoan<Handle> {
+    const loan = this.poolOf(task).borrow(this.isSingle);
+    let holders = 0;
+    const retain = (): (() => void) => {
+      holders++;
+      return () => {
+        if (--holders === 0) loan.giveBack();
+      };
+    };
+    test.onEnd(retain());
+    const handle = loan.handle.then(async (prepared) => {
+      // The test may have timed out meanwhile. The pool has reset the nodes, and no other test shares them.
+      if (holders > 0) await (await Session.open([prepared], { call: 'the fixture' })).beginTest(test);
+      return prepared;
+    });
+    return { handle, retain };
+  }
+}

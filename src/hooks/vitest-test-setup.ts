@@ -1,0 +1,50 @@
+/** Hands the clients and timers of a test's beforeEach hooks and fixtures to its virtual time. Their own code runs in real time. */
+import type { RunnerTestSuite } from 'vitest';
+import type { Deployment } from '../index.js';
+import { mapFixtures, withSource } from '../runners/fixture-definitions.js';
+import { setUpForVirtualTime } from '../session/test-setup.js';
+import { internals } from './vitest-internals.js';
+import type { Lender } from './vitest-lender.js';
+
+/** By task, for the tests that run in virtual time. */
+const lenders = new WeakMap<object, Lender<Deployment>>();
+const wrappedSuites = new WeakSet<RunnerTestSuite>();
+
+/** @param args those of test.extend(). @param name of the deployment's fixture. */
+export function adoptFixtures(args: readonly unknown[], name: string): unknown[] {
+  return mapFixtures(args, (fixture) =>
+    withSource(String(fixture), (context, helpers) => {
+      // A file- or worker-scoped fixture has it only if it depends on it.
+      const handle = Reflect.get(context, name) as Deployment | undefined;
+      const setUp = (): unknown => fixture(context, helpers);
+      return handle === undefined ? setUp() : setUpForVirtualTime(handle, setUp);
+    }),
+  );
+}
+
+/** Applies to the beforeEach hooks of the tests that `define` declares. */
+export function adoptHooks<Result>(lender: Lender<Deployment>, define: () => Result): Result {
+  const collector = internals.currentCollector();
+  const earlier = collector.tasks.length;
+  const result = define();
+  for (const task of collector.tasks.slice(earlier)) lenders.set(task, lender);
+  // Hooks can still be declared after the test.
+  collector.on('beforeAll', wrapHooks);
+  return result;
+}
+
+function wrapHooks(suite: RunnerTestSuite): void {
+  if (wrappedSuites.has(suite)) return;
+  wrappedSuites.add(suite);
+  const { beforeEach } = internals.hooksOf(suite);
+  for (const [index, hook] of beforeEach.entries()) {
+    const wrapped: typeof hook = (context, ...rest) => {
+      const setUp = (): unknown => hook(context, ...rest);
+      const loan = lenders.get(context.task)?.loanOf(context);
+      return loan === undefined ? setUp() : loan.handle.then((handle) => setUpForVirtualTime(handle, setUp));
+    };
+    // Vitest keeps the timeout of a hook's cleanup on the function.
+    beforeEach[index] = Object.assign(wrapped, hook);
+  }
+  wrapHooks(suite.suite ?? suite.file);
+}

@@ -1,0 +1,50 @@
+/** The arguments of vitest's test.extend(): `({ name: fixture })`, `({ name: [fixture, options] })` or `(name, options?, fixture)`. */
+
+/** @param helpers `use` in the object form, and `{ onCleanup }` in the builder form. */
+export type Fixture = (context: object, helpers: never) => unknown;
+
+interface Definition {
+  readonly scope: 'test' | 'file' | 'worker';
+  readonly form: 'object' | 'builder';
+}
+
+/** @returns the same arguments, with each fixture function replaced. */
+export function mapFixtures(
+  args: readonly unknown[],
+  replace: (fixture: Fixture, definition: Definition) => Fixture,
+): unknown[] {
+  const replaced = (value: unknown, options: unknown, form: Definition['form']): unknown =>
+    typeof value === 'function'
+      ? replace(value as Fixture, { scope: Object(options).scope ?? 'test', form })
+      : value;
+  const [first, ...rest] = args;
+  if (typeof first === 'string') return args.map((arg) => replaced(arg, rest[0], 'builder'));
+  if (typeof first !== 'object' || first === null) return [...args];
+  const entries = Object.entries(first).map(([name, value]: [string, unknown]) => [
+    name,
+    hasOptions(value) ? [replaced(value[0], value[1], 'object'), value[1]] : replaced(value, {}, 'object'),
+  ]);
+  return [Object.fromEntries(entries), ...rest];
+}
+
+/** Any other array is the value of the fixture. */
+function hasOptions(value: unknown): value is [unknown, object] {
+  return Array.isArray(value) && ['auto', 'injected', 'scope'].some((name) => name in Object(value[1]));
+}
+
+/** Vitest finds the dependencies of a fixture or a test in its source text. */
+export function withSource<Callable extends object>(source: string, wrapper: Callable): Callable {
+  return Object.assign(wrapper, { toString: () => source });
+}
+
+/** Routes extend() of a `test`, and of every `test` that is derived from it, through `define`. */
+export function interceptExtend<Api extends object>(
+  test: Api,
+  define: (args: unknown[], extend: (...args: unknown[]) => Api) => Api,
+): Api {
+  const extend = Reflect.get(test, 'extend') as (...args: unknown[]) => Api;
+  Reflect.set(test, 'extend', function (this: unknown, ...args: unknown[]): Api {
+    return interceptExtend(define(args, extend.bind(this)), define);
+  });
+  return test;
+}
