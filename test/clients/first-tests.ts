@@ -50,13 +50,11 @@ const CLIENTS: Record<string, (cluster: Cluster) => Connection | Promise<Connect
 };
 
 export function describeFirstTests(engine: string): void {
-  describe.each(Object.entries(CLIENTS))('one long-lived client of %s', (_name, connect) => {
+  describe.each(Object.entries(CLIENTS))('one long-lived client of %s', (name, connect) => {
     const cluster = useCluster({ masters: 3, replicas: 1, engine });
     const spread = [0, 6000, 12_000].map((slot) => keyForSlot(slot));
     let connection: Connection;
     let redis: Client;
-    const untilReadable = (value: string | null) =>
-      cluster.waitFor(async () => (await redis.get('cart').catch(ignore)) === value);
 
     beforeAll(async () => {
       connection = await connect(cluster);
@@ -97,7 +95,9 @@ export function describeFirstTests(engine: string): void {
       await cluster.waitFor('in-sync');
       await cluster.nodeForKey('cart').kill();
       await cluster.waitFor('ok');
-      await untilReadable('book');
+      // node-redis keeps the dead master in its slot map for five seconds.
+      if (name === 'node-redis') await cluster.waitFor(() => redis.get('cart').then(Boolean, () => false));
+      expect(await redis.get('cart')).toBe('book');
       expect(await redis.set('cart', 'pen')).toBe('OK');
     });
 
@@ -125,9 +125,11 @@ export function describeFirstTests(engine: string): void {
     it('recovers from a full outage', async () => {
       await redis.set('cart', 'book');
       for (const node of cluster.nodes) await node.kill();
+      // The other clients keep a command in their offline queue.
+      if (name === 'valkey-glide') await expect(redis.get('cart')).rejects.toThrow();
       for (const node of cluster.nodes) await node.restart();
       await cluster.waitFor('ok');
-      await untilReadable(null);
+      expect(await redis.get('cart')).toBeNull();
       expect(await redis.set('cart', 'pen')).toBe('OK');
     });
   });

@@ -222,11 +222,12 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * await master.kill();
    * await cluster.waitFor(() => replica.role === 'master');
    */
-  waitFor(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<number> {
-    return this.#services.reported(
-      this,
-      this.parts.time.waitFor(this.#conditionOf('waitFor()', condition, options), options),
-    );
+  async waitFor(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<number> {
+    const { time, clients } = this.parts;
+    const wait = time.waitFor(this.#conditionOf('waitFor()', condition, options), options);
+    const elapsedMs = await this.#services.reported(this, wait);
+    if (condition === 'ok') await clients.glide.afterFastForward(elapsedMs);
+    return elapsedMs;
   }
 
   /**

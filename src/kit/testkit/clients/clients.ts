@@ -34,6 +34,7 @@ import type {
 import { connectByName, refusedConnection } from './connect-by-name.js';
 import { runOnNodes, selectConnections } from './connections.js';
 import { Counters } from './counters.js';
+import { GlideRecovery } from './glide-recovery.js';
 import { type CallWatcher, type Interception, Interceptor } from './interceptor.js';
 import { memoryConnector } from './ioredis-connector.js';
 
@@ -43,6 +44,7 @@ export class Clients {
   readonly #kit: Parts;
   /** Faults on clients, of some nodes or all. */
   readonly faults: ClientFaults;
+  readonly glide = new GlideRecovery();
   readonly #shared: Interception;
   readonly #interceptors = new Map<TestNode, Interceptor>();
   /** Every port that a node has had. */
@@ -60,6 +62,7 @@ export class Clients {
       faults: this.faults,
       watchers: new Set(),
       ledger,
+      glide: this.glide,
       twoClocks: kit.time.twoClocks,
       hazards: null,
       commandCount: 0,
@@ -213,6 +216,7 @@ export class Clients {
   /** Forgets counters and lost writes. */
   reset(): void {
     this.#shared.ledger.clear();
+    this.glide.clear();
     const members = new Set(this.#kit.members);
     for (const node of this.#interceptors.keys()) if (!members.has(node)) this.#interceptors.delete(node);
     this.#shared.hazards?.reset();

@@ -22,6 +22,7 @@ import type { TestNode } from '../nodes/test-node.js';
 import type { TwoClocks } from '../time/two-clocks.js';
 import type { CommandCall } from '../types.js';
 import { ClientCounters } from './counters.js';
+import type { GlideRecovery } from './glide-recovery.js';
 
 /** Sees every command of a client before any fault triggers. */
 export type CallWatcher = (incoming: IncomingCall) => void;
@@ -32,6 +33,7 @@ export interface Interception {
   readonly faults: ClientFaults;
   readonly watchers: Set<CallWatcher>;
   readonly ledger: WriteLedger;
+  readonly glide: GlideRecovery;
   readonly twoClocks: TwoClocks;
   hazards: HazardDetector | null;
   commandCount: number;
@@ -104,7 +106,8 @@ export class Interceptor implements ClientInterceptor {
     else if (code === 'ASK') this.counters.ask++;
   }
 
-  onClosed(): void {
+  onClosed(session: Session): void {
+    this.#shared.glide.onClosed(this.#node, session);
     this.counters.closed++;
   }
 
