@@ -155,6 +155,9 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * Runs a function on the nodes' clock. Inside, timers, `Date`, `performance.now()` and `process.hrtime()` are virtual, random
    * numbers come from the seed, and the clock jumps whenever everything is waiting. Create the clients inside; they need no
    * option. Code outside is not affected.
+   *
+   * Timers that are pending at the end continue in real time. They and the open clients return to virtual time in the next
+   * call.
    * @returns the function's result.
    * @throws RedisTestClusterError TIMEOUT, with the pending timers and blocked commands; UNSUPPORTED for real servers,
    *   valkey-glide and a client that connected outside; FAKED_TIMERS; STOPPED.
@@ -313,7 +316,11 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     );
   }
 
-  /** Partitions one node from all others. */
+  /**
+   * Partitions one node from all others.
+   *
+   * That includes nodes that are added later, whereas those can reach both sides of `partition([a], [b])`.
+   */
   isolate(node: TestNode, options: PartitionOptions = {}): Partition {
     return this.parts.links.partition('isolate()', [node], undefined, options);
   }
@@ -353,6 +360,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * Points a hostname at a node, for the nodes, the Sentinels and clients in virtual time. The name resolves to a made-up IP
    * address, every port of which leads to the node, and the generated TLS certificate lists it. Open connections stay where
    * they are. reset() removes the name. With a list of nodes (since 0.4.0), the name has one address for each, in that order.
+   *
+   * A call cancels an earlier move of the name that is still waiting for its `delay`.
    * @throws RedisTestClusterError INVALID_ARGUMENT; UNSUPPORTED on real servers.
    * @example
    * server.pointHostname('redis.example.test', replica, { delay: '30s' });
@@ -387,6 +396,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * Restarts a node with a new IP address for its hostnames, like a pod that has lost its machine. The old address swallows
    * packets, so open connections go silent instead of closing; kill() the node first to close them. Its real `host` and
    * `port` stay the same. With the option `ownAddresses` it announces the new address, and the others have to learn it.
+   *
+   * Faults on the node still apply afterwards. With `ownAddresses`, blackhole() ends, because it stands for the old machine.
    * @throws RedisTestClusterError as restart() does; UNSUPPORTED on real servers.
    * @example
    * await server.reschedule(server.primary, { data: 'kept', delay: '5s' });
@@ -489,6 +500,9 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * The acknowledged writes whose effect a failover, a restart or REPLICAOF has undone, each with the time and the reason.
    * It covers the last 50,000 writes in all databases, including those of `node.command()`. A write is not listed if its value has
    * since been deleted or has expired anyway, or if its client has not got the reply. Each call returns a new list.
+   *
+   * A transaction is listed command by command, a script as one entry, and a migrated key as the RESTORE-ASKING that moved it.
+   * A write leaves the list if its data comes back.
    * @example
    * expect(cluster.lostWrites()).toMatchObject([{ keys: ['cart'], reason: 'not-replicated' }]);
    */
@@ -594,6 +608,9 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    *
    * Clients stay connected, unless the topology had changed or a node was stopped: then they are disconnected. The
    * clock keeps its time, unless `rewind` is true, and pending calls continue, unless `cancel` is true.
+   *
+   * Held commands run before the data is deleted, a blocked `node.command()` fails, and record() stays on. The port of a
+   * removed node leads to a remaining master for clients that still know it.
    * @throws RedisTestClusterError STOPPED; PORT_IN_USE when the port of a stopped node has been taken.
    * @example
    * afterEach(() => cluster.reset({ rewind: true }));
