@@ -168,7 +168,8 @@ export class TreeDriver {
     if (this.#isStopped) return HANG;
     const answers = members.all.map(({ answer }) => answer as Answer);
     const { activity, traffic } = nodes;
-    if (traffic !== this.#traffic) this.#patience.onTraffic();
+    // advance('30d') has an end, so it is no hang.
+    if (traffic !== this.#traffic || Number.isFinite(nodes.msToNextWait)) this.#patience.onTraffic();
     this.#traffic = traffic;
     // From here on, a member that wakes waits for the new offset. One that has woken before had a timer that is due, so there is no gap.
     file.lock();

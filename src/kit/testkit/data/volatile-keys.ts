@@ -6,7 +6,7 @@ import type { Node } from '../../../server/node/node.js';
 import { createDumpPayload } from '../../../server/rdb/dump-payload.js';
 import { releaseOf } from '../../../server/releases/releases.js';
 import { type ByteString, bytesToByteString } from '../../../server/resp/byte-string.js';
-import type { Core } from '../core.js';
+import type { Kit } from '../kit.js';
 
 interface VolatileKey {
   readonly db: number;
@@ -16,7 +16,7 @@ interface VolatileKey {
 }
 
 /** @returns a function that gives the keys the TTLs that they will have `inMs` from now, and brings back those that have expired since. */
-export function saveVolatileKeys({ builtIn, pump }: Core, inMs: number): () => void {
+export function saveVolatileKeys({ builtIn, pump }: Kit, inMs: number): () => void {
   const saved = builtIn
     .filter(({ isRunning }) => isRunning)
     .map((process) => {
