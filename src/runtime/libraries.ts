@@ -56,8 +56,11 @@ export const LIBRARIES = {
   'esbuild-wasm': { roles: ['compiler'] },
   'esbuild-register': { roles: ['compiler'] },
   synckit: { roles: ['compiler'] },
-  /** This file reports each loaded module to the tsx command, which never replies. */
-  tsx: { roles: ['compiler'], reporter: /[\\/]node_modules[\\/]tsx[\\/]dist[\\/]client-/ },
+  /** The stack frame that reports each loaded module to the tsx command, which never replies. */
+  tsx: {
+    roles: ['compiler'],
+    reporter: /\bsendToParent\b.*[\\/]tsx[\\/]dist[\\/]|[\\/]tsx[\\/]dist[\\/]client-/,
+  },
   /** It runs the event loop inside a call, which virtual time cannot follow. */
   deasync: { addon: 'deasync.node' },
   /** It sends a port to its worker, and ref()s the other one for the duration of each task. */
@@ -72,6 +75,9 @@ export const LIBRARIES = {
   /** It wraps the refresh() of each timer, and replaces the methods of EventEmitter. */
   'zone.js': {},
 } as const satisfies Record<string, Library>;
+
+/** Where ioredis, iovalkey and node-redis create the promise of a command. */
+export const COMMAND_FILES = /[\\/](built[\\/]command|client[\\/]commands-queue)\.js$/i;
 
 export function packagesWith(role: Role): string[] {
   return Object.entries<Library>(LIBRARIES).flatMap(([name, { roles }]) =>

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { OutsidePeers } from '../../api/types/time.js';
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { hasHttpRequest } from '../../runtime/internals/http.js';
-import { wireStateOf } from '../../runtime/internals/sockets.js';
+import { isMocked, wireStateOf } from '../../runtime/internals/sockets.js';
 import { LIBRARIES } from '../../runtime/libraries.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
 import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
@@ -128,7 +128,7 @@ export class RealSockets {
     // tsx connects before this package is loaded, so only its writes can be seen.
     if (!state.hasRef && state.bytesRead === 0)
       tracked.isOneWay ||= captureCallSites(this.onWrite, FRAMES).some((site) =>
-        LIBRARIES.tsx.reporter.test(site.getFileName() ?? ''),
+        LIBRARIES.tsx.reporter.test(String(site)),
       );
     tracked.readAtLastWrite = state.bytesRead;
     if (tracked.isAccepted) this.hasResponded = true;
@@ -238,7 +238,8 @@ export class RealSockets {
     const byKey = new Map<unknown, End[]>();
     const served: unknown[] = [];
     for (const [socket, tracked] of this.#sockets) {
-      const state = wireStateOf(socket);
+      // A mock that lets a request through opens a second socket for it.
+      const state = isMocked(socket) ? null : wireStateOf(socket);
       if (state === null && tracked.isAccepted) served.push(tracked.key);
       if (state === null) this.#sockets.delete(socket);
       else if (socket.connecting && tracked.readAtLastWrite !== null) work.push(CONNECTING);

@@ -4,6 +4,7 @@ import { delimiter, join } from 'node:path';
 import { isNode, pathOf } from '../../kit/processes/program-paths.js';
 import { planOf, type SpawnOptions, variablesOf } from '../../kit/processes/spawn-plan.js';
 import { isWrappedClient } from '../../kit/processes/wrappers.js';
+import { LIBRARIES } from '../../runtime/libraries.js';
 import { nameOfProgram, type Step } from '../../shell/step.js';
 import type { Journal } from './journal.js';
 import type { Child } from './protocol.js';
@@ -21,7 +22,7 @@ const PLAIN_NAME = /^(?!(source|eval|trap|builtin)$)\w[\w.-]*$/;
 const INCLUDES = /^(\.|source|eval)$/;
 
 /** A compiler that stays in the background, and that its library ref()s for each request. */
-export const SERVICE = /^esbuild$/;
+export const SERVICE = LIBRARIES.esbuild.service;
 
 export interface Program extends Pick<Child, 'name' | 'waitsFor'> {
   /** The names of those among its programs that have no redirects, and may connect to Redis. */
