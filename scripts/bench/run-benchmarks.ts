@@ -10,6 +10,7 @@ import { benchEngines } from './parts/engines.js';
 import { benchExplore } from './parts/explore.js';
 import { benchFailover } from './parts/failover.js';
 import { benchFaults } from './parts/faults.js';
+import { benchFirstJobs } from './parts/first-jobs.js';
 import { benchFirstTest } from './parts/first-test.js';
 import { benchJson } from './parts/json.js';
 import { benchMemory } from './parts/memory.js';
@@ -58,6 +59,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   suite: benchSuite,
   setup: benchSetup,
   run: benchRun,
+  'first-jobs': benchFirstJobs,
   curves: benchCurves,
   engines: benchEngines,
   relay: benchRelay,

@@ -25,6 +25,7 @@ export const PARTS = [
   'suite',
   'setup',
   'run',
+  'first-jobs',
   'curves',
   'engines',
   'relay',

@@ -58,6 +58,8 @@ export class Deployments implements Nodes {
   onRedirect: ((address: Address, place: Place) => void) | undefined;
   /** Set while the server waits for its first use. Called before a connection or a child needs the nodes. */
   onFirstUse: (() => void) | null = null;
+  /** False if the nodes have only the users and passwords of their own configuration, as Compose services do. */
+  takesLogins = true;
   readonly #book: AddressBook;
   readonly #onNamesChanged: () => void;
   readonly #socketAt: Surroundings['socketAt'];
@@ -185,6 +187,11 @@ export class Deployments implements Nodes {
     return isName(host) && (relocation ?? relocations.publishedOf(node)) < relocations.latestOf(node);
   }
 
+  handleAt(address: Address): Deployment | undefined {
+    const route = this.#find(address)?.route ?? 'refused';
+    return route === 'refused' ? undefined : this.#handleOf(route);
+  }
+
   /** Leads all these addresses to one node. */
   assign(addresses: readonly string[], node: TestNode): void {
     const list = `${ASSIGNED}${this.#lists.size}`;
@@ -205,6 +212,7 @@ export class Deployments implements Nodes {
 
   /** A client may take its login from a URL, and reach the same nodes at another address. */
   expectLogins(variables: Variables): void {
+    if (!this.takesLogins) return;
     for (const { login, isOfSentinel, ...address } of addressesIn(variables)) {
       if (login === null || isOfSentinel || this.#book.isMeantAsReal(address)) continue;
       // Asking for the node of an address would give it a place in the book before its first connection.
@@ -321,7 +329,7 @@ export class Deployments implements Nodes {
   }
 
   #allow(node: TestNode, address: Address, variables: Variables): void {
-    this.#logins.allow(this.#handleOf(node), address, variables, this.#isInTest);
+    if (this.takesLogins) this.#logins.allow(this.#handleOf(node), address, variables, this.#isInTest);
   }
 
   /** The client of a Sentinel may take its login from a URL such as `redis://app:secret@mymaster`, and never connects to that address. */

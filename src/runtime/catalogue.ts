@@ -94,6 +94,12 @@ export const CATALOGUE = [
   },
   {
     purpose:
+      'The clients of ioredis are noted, so that a failed connection can name the cluster or the Sentinels that its client expects.',
+    periods: ['guard'],
+    targets: ['events.init'],
+  },
+  {
+    purpose:
       'If another library removes the wrappers that redirect connections, the package puts them back. A connection to a redirected address that bypasses those wrappers is refused.',
     periods: ['guard'],
     targets: ['net.Socket.prototype.on', 'tcp_wrap.TCP.prototype.connect', 'tcp_wrap.TCP.prototype.connect6'],
@@ -473,7 +479,7 @@ export const CATALOGUE = [
 export type Target = (typeof CATALOGUE)[number]['targets'][number];
 
 const MODULES =
-  /^(async_hooks|buffer|child_process|crypto|dgram|dns|fs|http|module|net|perf_hooks|tls|vm|worker_threads)$/;
+  /^(async_hooks|buffer|child_process|crypto|dgram|dns|events|fs|http|module|net|perf_hooks|tls|vm|worker_threads)$/;
 
 const ROOTS: Readonly<Record<string, () => unknown>> = {
   // lib/dns.js calls `getaddrinfo(request, hostname, family, ...)` on it, 20 to 26.

@@ -26,6 +26,8 @@ interface Library {
 const HTTP_MOCK = { socketSymbol: 'kPatched' } as const;
 const IOREDIS = {
   roles: ['client'],
+  /** The field of a Cluster that has its seeds. */
+  seeds: 'startupNodes',
   /** The text of the callback that reconnects. A fake timer keeps nothing else that tells who has set it. */
   retry: /\.reconnectTimeout = null;[\s\S]*\.connect\(\)\.catch\(/,
 } as const;

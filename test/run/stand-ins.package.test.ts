@@ -18,6 +18,15 @@ async function closedPort(): Promise<string> {
 }
 
 describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, () => {
+  it('is checked by --hazards', async () => {
+    const port = await closedPort();
+    const script = `const server = child_process.spawn('redis-server', ['--port', '${port}', '--save', '']);
+      child_process.execFileSync('redis-cli', '-p ${port} MSET a 1 b 2'.split(' '));
+      server.kill();`;
+    const { outcome } = project.start([process.execPath, '-e', script], { env, flags: ['--hazards'] });
+    expect(await outcome).toMatchObject({ code: 3, stderr: expect.stringMatching(/cross-slot.+MSET/) });
+  });
+
   it('is ready when spawn() returns, has the common clock and its own data, and ends with its process', async () => {
     const { result, stderr } = await project.run('spawned.cjs', 'life', { env });
     expect(result).toEqual({
@@ -230,7 +239,7 @@ describe('a Compose file', LONG, () => {
       replica: 'master',
       skipped: 'Connection',
     });
-    expect(stderr).toContain('took sessions: Redis 7.0 with a password, at localhost:16380, sessions:6379.');
+    expect(stderr).toContain('took sessions: Redis 6.2 with a password, at localhost:16380, sessions:6379.');
     expect(stderr).toContain('stand-ins were used for the services sessions, primary, replica, watcher');
   });
 
@@ -252,6 +261,30 @@ describe('a Compose file', LONG, () => {
     const settings = { files: { 'compose.yml': compose }, flags: ['--compose', 'compose.yml'] };
     expect((await project.run('composed.cjs', 'links', settings)).result).toEqual(['full', 'full', 'full']);
   });
+
+  it('gives a service no password from the environment of the tests', async () => {
+    const { result } = await project.run('composed.cjs', 'logins', {
+      files: { 'compose.yml': 'services: { cache: { image: redis } }' },
+      flags: ['--compose', 'compose.yml'],
+      env: { REDIS_URL: 'redis://:secret@cache:6379' },
+    });
+    expect(result).toEqual(['PONG', 'PONG']);
+  });
+
+  it.skipIf(process.platform === 'win32')(
+    'listens at its published ports until the suite starts a server there',
+    async () => {
+      const ports = await Promise.all([closedPort(), closedPort()]);
+      const { result } = await project.run('composed.cjs', 'published', {
+        files: {
+          'compose.yml': `services: { cache: { image: redis, ports: [${ports.map((port) => `'${port}:6379'`)}] } }`,
+        },
+        flags: ['--compose', 'compose.yml'],
+        env: { ...env, PORTS: ports.join(' ') },
+      });
+      expect(result).toEqual([':1', ':2', ':1']);
+    },
+  );
 
   it('is named when a connection to one of its ports is refused', async () => {
     await using other = await startServer();

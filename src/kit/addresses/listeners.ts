@@ -1,10 +1,12 @@
 /** Notes the servers that listen in this thread. */
+
 import { subscribe } from 'node:diagnostics_channel';
 import type { Server, Socket } from 'node:net';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
 import { type Address, canonicalHost, isSame, socketAt } from '../routing/hosts.js';
 import type { AddressBook } from './address-book.js';
+import { vacatePort } from './own-servers.js';
 
 export function noteListeners(patches: Patches, bookOf: () => AddressBook | undefined): void {
   const served = new WeakSet<object>();
@@ -15,7 +17,9 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
     const book = bookOf();
     const listener = self as Server;
     if (book === undefined) return real.apply(self, args);
-    const isChosen = Number(Object(args[0]).port ?? args[0]) > 0;
+    const port = Number(Object(args[0]).port ?? args[0]);
+    const isChosen = port > 0;
+    if (isChosen) vacatePort(port);
     const note = (): void => {
       const address = addressOf(listener, isChosen);
       if (address === undefined) return;

@@ -1,7 +1,9 @@
 /** The addresses at which the suite has servers of its own, which are not redirected. */
+
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
+import { perThread } from '../../runtime/thread.js';
 import { type Address, UNIX } from '../routing/hosts.js';
 
 /**
@@ -51,6 +53,7 @@ export class OwnServers {
    */
   expect(address: Address, how: 'likely' | 'possible'): (() => void) | null {
     const before = this.#table[keyAt(address)] ?? null;
+    vacatePort(address.port);
     if (!isFree(address)) return null;
     this.#set(address, how === 'likely' ? 'server' : (before ?? 'possible'));
     return () => this.#set(address, before);
@@ -115,6 +118,14 @@ export class OwnServers {
 
 function keyAt(address: Where): string {
   return typeof address === 'string' ? address : `${address.host}:${address.port}`;
+}
+
+/** Those who hold a port only while the suite has no use for it. */
+export const beforeBind = perThread('before-bind', (realm) => new realm.Set<(port: number) => void>());
+
+/** Call it before a server of the suite binds this port. */
+export function vacatePort(port: number): void {
+  for (const vacate of beforeBind) vacate(port);
 }
 
 /** It finds that out by listening, so no real server sees a connection. */

@@ -8,10 +8,15 @@ const PLUMBING = /^$|^node:net$|[\\/](src[\\/](kit|runtime|thread)|\.build)[\\/]
 /** Enough to get from the router through tls.connect() and the wrappers of other tools. */
 const FRAMES = 24;
 
-export function isCalledByRedisClient(): boolean {
-  return captureCallSites(isCalledByRedisClient, FRAMES)
+/** The files of Redis clients that are on the stack. */
+export function callingClientFiles(): string[] {
+  return captureCallSites(callingClientFiles, FRAMES)
     .map((site) => site.getFileName() ?? '')
-    .some(isClientFile);
+    .filter(isClientFile);
+}
+
+export function isCalledByRedisClient(): boolean {
+  return callingClientFiles().length > 0;
 }
 
 /** Only the direct caller counts, or a request's own createConnection(), since the handler of a request may connect to Redis. */

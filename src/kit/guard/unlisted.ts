@@ -7,7 +7,8 @@ import { nodeSockets, portsOfHandles } from '../../runtime/natives.js';
 import { systemError } from '../../runtime/net/system-errors.js';
 import type { Patches } from '../../runtime/patches.js';
 import { type Address, isMalformed, textOf } from '../routing/hosts.js';
-import { beginsCommand, isCalledByRedisClient, isPartOfHeader } from './clients.js';
+import { beginsCommand, isPartOfHeader } from './clients.js';
+import { type Expectation, expectationAt, noteClients } from './expectations.js';
 import { warnOnce } from './warnings.js';
 import { HOW_TO_KEEP_SERVER } from './wrong-topology.js';
 
@@ -26,6 +27,7 @@ export class UnlistedConnections {
 
   constructor(patches: Patches, refusalOf: RefusalSource) {
     this.#refusalOf = refusalOf;
+    noteClients(patches);
     patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
       const socket = self as Socket;
       const address = this.#silent.get(socket);
@@ -43,8 +45,9 @@ export class UnlistedConnections {
     if (portsOfHandles.has(address.port)) return;
     this.#silent.set(socket, address);
     this.#beginnings.delete(socket);
-    if (!isCalledByRedisClient() || (address.port > 0 && isMalformed(address.host))) return;
-    const onError = ({ code }: NodeJS.ErrnoException): void => warnOfFailure(address, code);
+    const expected = expectationAt(address);
+    if (expected === null || (address.port > 0 && isMalformed(address.host))) return;
+    const onError = ({ code }: NodeJS.ErrnoException): void => warnOfFailure(address, code, expected);
     (socket as EventEmitter)
       .once(errorMonitor, onError)
       .once('connect', () => socket.off(errorMonitor, onError));
@@ -73,9 +76,9 @@ export class UnlistedConnections {
   }
 }
 
-export function warnOfFailure(address: Address, code: string | undefined): void {
+export function warnOfFailure(address: Address, code: string | undefined, expected?: Expectation): void {
   warnOnce(
-    `A Redis client could not connect to ${textOf(address)} (${code}), which is not redirected to the nodes. ${howToList(address)} If the test expects this failure, list the address in the option unreachable. ${OTHER_TOPOLOGIES}`,
+    `A Redis client could not connect to ${textOf(address)} (${code}), which is not redirected to the nodes. ${howToList(address, expected)} If the test expects this failure, list the address in the option unreachable. ${OTHER_TOPOLOGIES}`,
     'refused',
   );
 }
@@ -95,6 +98,14 @@ export function refuseWithoutNodes(address: Address): Error {
   return systemError('write', 'ECONNREFUSED', `: ${text}`);
 }
 
-export function howToList(address: Address): string {
-  return `To redirect it, add "redisTestCluster": { "addresses": [${JSON.stringify(textOf(address))}] } to package.json.`;
+export function howToList(address: Address, expected?: Expectation): string {
+  const { topology = 'server', addresses = [address], name } = expected ?? {};
+  const listing = { name, addresses: addresses.map(textOf) };
+  return `To redirect it, add ${settingText(topology === 'server' ? listing : { [topology]: listing })} to package.json.`;
+}
+
+/** The field of package.json, on one line. */
+export function settingText(options: object): string {
+  const text = JSON.stringify(options, null, 1).replace(/(?<=\[)\n *|\n *(?=\])/g, '');
+  return `"redisTestCluster": ${text.replace(/\n */g, ' ')}`;
 }

@@ -1,12 +1,16 @@
 /** The arguments of `redis-test-cluster run`. */
+
 import { unaccepted } from '../../api/hazard-report.js';
 import { duration, type Entries, flag, list, optional, text } from '../../api/schema.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { CommandLineError, UsageError } from '../../cli/command-line-error.js';
 import { splitArguments } from '../../cli/flags.js';
 import { acceptedOf, flagValues } from '../../cli/start-arguments.js';
+import { quote } from '../../shell/quote.js';
 
 export interface RunArguments {
+  /** All of them, as they were given. */
+  readonly words: readonly string[];
   /** The program and its arguments. */
   readonly command: readonly [string, ...string[]];
   readonly realTime: boolean;
@@ -74,6 +78,7 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
       '--compose asks for stand-ins, and --no-stand-ins for none. For the real services, list their addresses in the option passThrough',
     );
   return {
+    words: args,
     command: [program, ...rest],
     realTime: realTime === true,
     strict: strict as boolean | undefined,
@@ -112,4 +117,10 @@ function exploreArgumentsOf(
         !/^--(?:timeout|replay)\b/.test(arg) && !/^--(?:timeout|replay)$/.test(args[index - 1] ?? ''),
     ),
   };
+}
+
+/** For a command that the user is going to paste. */
+export function quoteForTerminal(word: string): string {
+  if (/^[\w./:=@,+-]+$/.test(word)) return word;
+  return process.platform === 'win32' ? `"${word.replaceAll('"', '""')}"` : quote(word);
 }

@@ -18,9 +18,9 @@ import { SuiteSearch } from '../../kit/explore/suite/search.js';
 import { Senders } from '../../kit/explore/suite/senders.js';
 import type { CommandRun, RunOutcome } from '../../kit/explore/suite/trials.js';
 import { startRealTimer } from '../../runtime/natives.js';
-import { quote } from '../../shell/quote.js';
 import { type Entry, SENDERS_FILE } from '../member/protocol.js';
 import type { RunArguments } from './arguments.js';
+import { quoteForTerminal } from './arguments.js';
 import { Summary } from './summary.js';
 import { Tree } from './tree.js';
 
@@ -81,7 +81,7 @@ export async function exploreRuns(
     const result = await search.run();
     const text = reportOf(result, secrets, (id) =>
       ['npx', 'redis-test-cluster', 'run', ...flags, '--replay', id, '--', ...given.command]
-        .map(quoted)
+        .map(quoteForTerminal)
         .join(' '),
     );
     progress.clear();
@@ -99,7 +99,7 @@ export async function exploreRuns(
 
 async function runOnce(
   tree: Tree,
-  { command }: RunArguments,
+  given: RunArguments,
   maySkip: boolean,
   { wire, limitMs, isShown }: CommandRun,
   signal: AbortSignal,
@@ -113,12 +113,13 @@ async function runOnce(
     const senders = new Senders(file);
     for (const handle of tree.nodes.handles) wire.attach(handle, senders);
     signal.throwIfAborted();
-    const { code, realMs } = await tree.run(command, endings, (child) => {
+    const { code, realMs } = await tree.run(given.command, endings, (child) => {
       watched = new Watched(child, limitMs, isShown, signal);
     });
     const { output, hasHung } = await (watched as Watched).end();
     signal.throwIfAborted();
     senders.catchUp();
+    await tree.advise(given, code !== 0);
     return { code, realMs, output, hasHung };
   } finally {
     endings.forget();
@@ -165,9 +166,4 @@ class Watched {
     timer.cancel();
     return { output: this.#start + this.#rest, hasHung: this.#hasHung };
   }
-}
-
-function quoted(word: string): string {
-  if (/^[\w./:=@,+-]+$/.test(word)) return word;
-  return process.platform === 'win32' ? `"${word.replaceAll('"', '""')}"` : quote(word);
 }

@@ -48,7 +48,9 @@ export async function runCommand(args: readonly string[]): Promise<number> {
         if (text) summary.notice(text);
     }
     if (!tree.hasHadClient) summary.noteUnusedNodes();
-    return await conclude(tree, given, code, summary);
+    const exitCode = await conclude(tree, given, code, summary);
+    await tree.advise(given, code !== 0);
+    return exitCode;
   } finally {
     endings.forget();
     await tree.close();

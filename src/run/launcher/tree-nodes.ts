@@ -2,19 +2,23 @@
 
 import { environmentOf, writeCaFile } from '../../cli/exec.js';
 import { announceRunning } from '../../cli/running-clusters.js';
-import { warmUp } from '../../cli/start.js';
 import { type Announced, variablesOf } from '../../cli/variables.js';
+import { NOWHERE } from '../../kit/addresses/address-book.js';
 import type { NodesData } from '../../kit/addresses/nodes.js';
 import { shareCluster } from '../../kit/control/rpc/control-server.js';
 import { Boundary } from '../../kit/guard/boundary.js';
+import type { Expectation } from '../../kit/guard/expectations.js';
+import type { Address } from '../../kit/routing/hosts.js';
 import type { ClusterOptions } from '../../kit/start/cluster-options.js';
 import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
 import type { Deployment } from '../../kit/topologies/deployment.js';
 import { Deployments } from '../../project/deployments.js';
 import type { Journal } from '../member/journal.js';
 import type { Services } from '../member/protocol.js';
+import type { Seat } from '../stand-ins/compose/compose.js';
+import { PublishedPorts } from '../stand-ins/launcher/published-ports.js';
+import type { Visit } from './advice.js';
 import type { RunOptions } from './options.js';
-import { rehearseClients } from './warm-up.js';
 
 const FORWARDS = 'forwards';
 /** Each child gets them in a variable, so only those of the newest containers are kept. */
@@ -53,13 +57,7 @@ export class TreeNodes {
   async start(maySkip: boolean, defer: (cleanup: () => void) => void): Promise<void> {
     const [deployments, journal, { handles }] = [this.#deployments, this.#journal, this];
     await deployments.start();
-    for (const { deployment, member, addresses } of this.#options.seats ?? []) {
-      const { nodes, parts } = handles[deployment] as Deployment;
-      deployments.assign(addresses, [...new Set([...nodes, ...parts.members])][member] as TestNode);
-    }
-    for (const handle of handles) warmUp(handle);
-    const builtIn = handles[0]?.nodes[0]?.instance.builtIn?.node;
-    if (builtIn !== undefined) await rehearseClients(builtIn.version);
+    if (this.#options.seats !== null) await this.#seat(this.#options.seats, defer);
     this.boundary.lead(journal, () => this.#describe());
     defer(this.boundary.releaseChildren);
     this.boundary.serve(deployments);
@@ -86,6 +84,33 @@ export class TreeNodes {
     };
     this.publish();
     journal.append({ kind: 'services', services: this.#services });
+  }
+
+  /** Gives the nodes the addresses of their Compose services. */
+  async #seat(seats: readonly Seat[], defer: (cleanup: () => void) => void): Promise<void> {
+    const published = new PublishedPorts(this.#journal);
+    defer(() => published.close());
+    this.#deployments.takesLogins = false;
+    for (const { deployment, member, addresses } of seats) {
+      const { nodes, parts } = this.handles[deployment] as Deployment;
+      const node = [...new Set([...nodes, ...parts.members])][member] as TestNode;
+      this.#deployments.assign(addresses, node);
+      for (const port of addresses.flatMap((address) => /^localhost:(\d+)$/.exec(address)?.[1] ?? []))
+        await published.open(Number(port), node);
+    }
+  }
+
+  /** What is at each address of a client. It is empty if the client has used other nodes, or is meant to fail. */
+  visitsOf({ addresses, ...expected }: Expectation, failedPorts: readonly number[]): Visit[] {
+    const { book } = this.boundary;
+    const open = addresses.filter((one) => !book.isMeantAsReal(one) && book.listOf(one) !== NOWHERE);
+    if (!open.some((one) => book.listOf(one) !== undefined || failedPorts.includes(one.port))) return [];
+    return open.map((address) => ({ ...expected, address, found: this.#topologyAt(address) }));
+  }
+
+  #topologyAt(address: Address): Visit['found'] {
+    const kind = this.#deployments.handleAt(address)?.parts.topology.kind ?? null;
+    return kind === 'standalone' ? 'server' : kind;
   }
 
   /** Notes a server of the launcher that is no node. Its address is not redirected, not even after it has stopped. */

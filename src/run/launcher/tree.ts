@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import type { Endings } from '../../cli/ends.js';
 import { exitCodeOf } from '../../cli/exec.js';
 import { REDIS_PORT } from '../../kit/addresses/urls.js';
+import type { Expectation } from '../../kit/guard/expectations.js';
 import type { Kit } from '../../kit/testkit/kit.js';
 import { beforeAccept } from '../../runtime/natives.js';
 import { Journal } from '../member/journal.js';
@@ -24,6 +25,7 @@ import type { RunOptions } from './options.js';
 import { SocketTable } from './socket-table.js';
 import type { Summary } from './summary.js';
 import { TreeNodes } from './tree-nodes.js';
+import { Rehearsal } from './warm-up.js';
 
 /** The path of a Unix socket has at most 103 bytes on macOS. */
 const LONGEST_TEMPORARY_FOLDER = 60;
@@ -41,8 +43,9 @@ export class Tree {
   readonly #journal: Journal;
   readonly #summary: Summary;
   readonly #members = new Members();
-  /** From the Compose files of the project, by port. They are read when the first connection fails. */
-  #hints: Promise<ReadonlyMap<number, string>> | undefined;
+  readonly #expectations = new Map<string, Expectation>();
+  readonly #failedPorts = new Set<number>();
+  #rehearsal: Rehearsal | undefined;
   readonly #cleanups: (() => void)[] = [];
 
   constructor(options: RunOptions, summary: Summary) {
@@ -54,8 +57,10 @@ export class Tree {
     this.#members.listeners.push(summary);
     this.nodes = new TreeNodes(this.#journal, options);
     this.standIns = new StandIns(this.#folder, this.nodes, (text) => summary.notice(text));
-    if (options.seats === null && options.hasStandIns)
-      this.#journal.onEntry((entry) => entry.kind === 'refused' && this.#hintAt(entry.port));
+    this.#journal.onEntry((entry) => {
+      if (entry.kind === 'refused') this.#failedPorts.add(entry.port);
+      if (entry.kind === 'expected') this.#expectations.set(JSON.stringify(entry), entry.expectation);
+    });
   }
 
   /** It is shared with the members, and removed by close(). */
@@ -68,6 +73,7 @@ export class Tree {
     await this.nodes.start(maySkip, (cleanup) => this.#cleanups.push(cleanup));
     if (this.nodes.services.hasStandIns) await this.standIns.start();
     await this.#members.listen(this.#folder);
+    this.#rehearsal = await Rehearsal.open(this.nodes.handles);
   }
 
   /**
@@ -106,6 +112,7 @@ export class Tree {
     this.#cleanups.push(startWatchdog(pid, [this.#folder, ...caFolders]));
     children.addCommand({ token: COMMAND_TOKEN, pid, name: program.name, waitsFor: program.waitsFor });
     noteProgram(journal, program);
+    this.#rehearsal?.begin(() => this.hasHadClient);
     const timer = setInterval(() => journal.catchUp(), NOTICE_MS);
     try {
       // The driver ends first only by an error.
@@ -124,7 +131,6 @@ export class Tree {
       driver?.stop();
       clearInterval(timer);
       journal.catchUp();
-      await this.#hints;
     }
   }
 
@@ -134,23 +140,29 @@ export class Tree {
     for (const cleanup of this.#cleanups.splice(0)) cleanup();
     try {
       // The stop() of a handle would first finish the commands of its clients, such as an endless script.
-      await Promise.all([this.standIns.close(), ...this.nodes.handles.map(({ parts }) => parts.life.stop())]);
+      await Promise.all([
+        this.standIns.close(),
+        this.#rehearsal?.close(),
+        ...this.nodes.handles.map(({ parts }) => parts.life.stop()),
+      ]);
     } finally {
       this.#journal.close();
       removeFolder(this.#folder);
     }
   }
 
-  #hintAt(port: number): void {
+  /** Call it after run(). It prints what gives the clients the nodes that they have missed. */
+  async advise(given: RunArguments, hasFailed: boolean): Promise<void> {
+    if (given.compose !== undefined || (!hasFailed && this.#failedPorts.size === 0)) return;
+    const { own } = this.nodes.boundary.book;
     // These have a server, so a test has stopped it.
-    if (port === REDIS_PORT || this.nodes.boundary.book.own.stateOf({ host: 'localhost', port })) return;
-    this.#hints ??= import('../stand-ins/compose/hint.js').then(({ composeHints }) =>
-      composeHints(process.cwd()),
+    const ports = [...this.#failedPorts].filter(
+      (port) => port !== REDIS_PORT && !own.stateOf(`localhost:${port}`),
     );
-    void this.#hints.then((hints) => {
-      const hint = hints.get(port);
-      if (hint !== undefined) this.#summary.notice(hint, 'compose');
-    });
+    const visits = [...this.#expectations.values()].flatMap((one) => this.nodes.visitsOf(one, ports));
+    const { adviceFor } = await import('./advice.js');
+    const advice = await adviceFor(visits, ports, given, hasFailed);
+    if (advice !== null) this.#summary.notice(advice);
   }
 
   #createDriver(children: Children): TreeDriver {

@@ -19,12 +19,14 @@ import { startRealTimer } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
 import { watchRealms } from '../../runtime/sandboxes.js';
 import { joinStandIns } from '../stand-ins/member/join-stand-ins.js';
+import { claimPublishedPorts } from '../stand-ins/member/published-ports.js';
 import { Follower } from './follower.js';
 import { Journal } from './journal.js';
 import { Line } from './line.js';
 import { Offspring } from './offspring.js';
 import { CONTROL, missingVariables, SENDERS_FILE } from './protocol.js';
 import { Redirects } from './redirects.js';
+import { noteVisits } from './visits.js';
 
 /** Real time for which a process that has outlived the run may handle SIGTERM. */
 const GRACE_MS = 2000;
@@ -43,6 +45,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   if (isMainThread) setEnvironmentData(PROCESS_NAME, name);
   const journal = new Journal(folder);
   journal.append({ kind: 'joined' });
+  claimPublishedPorts(journal);
   const redirects = new Redirects(journal, name);
   const { services } = redirects;
   // This process may be a task runner that starts its scripts from native code.
@@ -83,6 +86,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
       ? new Follower(patches, { id, folder, line, journal, offspring, services })
       : null;
   patches.apply(() => {
+    noteVisits(patches, journal);
     watchSandboxes(patches, redirects, follower);
     joinStandIns(patches, folder, journal, redirects, (wait) =>
       follower === null ? wait() : follower.withTimersHeld(wait),

@@ -7,6 +7,7 @@ import { basename, join } from 'node:path';
 import type { TopologyKind } from '../../api/capabilities.js';
 import type { OutsidePeers } from '../../api/types/time.js';
 import type { Variables } from '../../kit/addresses/environment.js';
+import type { Expectation } from '../../kit/guard/expectations.js';
 import type { SharedEntry } from '../../kit/processes/journal-protocol.js';
 import type { Cause } from '../../kit/waiting/cause.js';
 import type { SocketEnd } from '../../kit/waiting/socket-end.js';
@@ -105,6 +106,10 @@ export type Entry =
   | { readonly kind: 'child'; readonly parent: string; readonly child: Child }
   /** A member that ends at once may never be heard on its line. */
   | { readonly kind: 'joined' }
+  /** The launcher listens at this port for a Compose service, until a server of the suite has `wanted` it. */
+  | { readonly kind: 'published'; readonly port: number; readonly state: 'open' | 'wanted' | 'closed' }
+  /** A Redis client has begun to connect. */
+  | { readonly kind: 'expected'; readonly expectation: Expectation }
   /** A connection to this port has failed. */
   | { readonly kind: 'refused'; readonly port: number }
   | { readonly kind: 'notice'; readonly text: string }

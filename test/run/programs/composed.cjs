@@ -52,6 +52,28 @@ main({
     return await Promise.all([primary, replica, other].map((one) => one.get('cart')));
   },
 
+  logins: async () => [await attempt(process.env.REDIS_URL), await attempt('redis://cache:6379')],
+
+  /** bash is a client that nothing redirects. Then a server of the suite takes each port. */
+  async published() {
+    const { execFileSync, spawn } = require('node:child_process');
+    const ports = process.env.PORTS.split(' ').map(Number);
+    const ask = (port) =>
+      execFileSync('/bin/bash', [
+        '-c',
+        `exec 3<>/dev/tcp/127.0.0.1/${port}; echo INCR count >&3; read reply <&3; echo $reply`,
+      ])
+        .toString()
+        .trim();
+    const before = ports.map(ask);
+    const listener = require('node:net').createServer().listen(ports[0], '127.0.0.1');
+    await require('node:events').once(listener, 'listening');
+    const server = spawn('redis-server', ['--port', ports[1], '--save', ''], { stdio: 'ignore' });
+    const after = ask(ports[1]);
+    server.kill();
+    return [...before, after];
+  },
+
   /** The test has a server at that port, and the guard refuses it. */
   refused: async () => [await attempt(`redis://127.0.0.1:${process.env.OTHER}`)],
 });

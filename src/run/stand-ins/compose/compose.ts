@@ -24,6 +24,7 @@ export interface Seat {
   readonly deployment: number;
   /** Among the data nodes, and then the Sentinels. */
   readonly member: number;
+  readonly topology: Group['kind'];
   readonly addresses: readonly string[];
 }
 
@@ -67,10 +68,11 @@ export async function readCompose(files: readonly string[], environment = proces
       'INVALID_ARGUMENT',
       `${call}: it has no Redis service that can be started. Remove the flag, and set the nodes in "redisTestCluster" in package.json.${indented(reading.skipped)}`,
     );
-  const seats = groups.flatMap(({ nodes, sentinels }, deployment) =>
+  const seats = groups.flatMap(({ kind, nodes, sentinels }, deployment) =>
     [...nodes, ...sentinels].map((server, member) => ({
       deployment,
       member,
+      topology: kind,
       addresses: addressesOf(server),
     })),
   );

@@ -1,8 +1,10 @@
 /** The stand-in for one container: its published ports, its files, its log, and the server that its command starts. */
+
 import { createServer, type Server as Listener } from 'node:net';
 import { posix } from 'node:path';
 import { show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
+import { vacatePort } from '../../../kit/addresses/own-servers.js';
 import { startRealTimer } from '../../../runtime/natives.js';
 import type { ConfigLine } from '../../../server/config/config.js';
 import { ConfigError } from '../../../server/config/config-error.js';
@@ -260,6 +262,7 @@ export class Container {
       const listener: Listener = createServer({ noDelay: true }, (socket) =>
         this.#listeners?.adopt(inner, socket),
       );
+      vacatePort(wanted);
       await onListening(listener.unref(), { host: '127.0.0.1', port: wanted }).catch((cause: unknown) => {
         close();
         const message = `Bind for 127.0.0.1:${wanted} failed: ${systemWords(cause)}. Stop what has that port, or let Testcontainers choose one.`;

@@ -2,7 +2,7 @@
 import { networkInterfaces } from 'node:os';
 import { relative, resolve } from 'node:path';
 import { keyOf, REAL } from '../../../kit/addresses/address-book.js';
-import { EVERY_LOOPBACK, isLocalPortInUse } from '../../../kit/addresses/own-servers.js';
+import { EVERY_LOOPBACK, isLocalPortInUse, vacatePort } from '../../../kit/addresses/own-servers.js';
 import { canonicalHost, UNIX } from '../../../kit/routing/hosts.js';
 import { isPortInUse } from '../../../runtime/internals/sockets.js';
 import type { ConfigLine, ConfigValues } from '../../../server/config/config.js';
@@ -56,6 +56,7 @@ export async function serveFor(
     // A client that polls connects as soon as the port is open, and the guard must know it by then.
     onConfigured(values) {
       const former = addresses;
+      for (const port of [values.port, values['tls-port']]) vacatePort(port);
       addresses = freeAddressesIn(values, folder, former);
       for (const address of former) if (!addresses.includes(address)) nodes.own(address, false);
       const { data, own } = nodes.boundary.book;

@@ -1,14 +1,11 @@
 /** A member's part in the stand-ins. The code for a library loads when that library first starts a server. */
 import type { ChildProcess } from 'node:child_process';
-import { type EventEmitter, errorMonitor } from 'node:events';
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { threadId } from 'node:worker_threads';
 import { PRELOAD } from '../../../kit/processes/preload.js';
 import { isSpawn, planOf, type SpawnOptions } from '../../../kit/processes/spawn-plan.js';
-import { addressIn } from '../../../kit/routing/connect.js';
 import type { Target } from '../../../runtime/catalogue.js';
-import { connectArguments } from '../../../runtime/internals/sockets.js';
 import { type LoadedModule, watchModules } from '../../../runtime/module-loads.js';
 import { Patches } from '../../../runtime/patches.js';
 import { withRealFiles } from '../../../runtime/real-files.js';
@@ -45,7 +42,6 @@ export function joinStandIns(
   });
   if (hasStandIns) awaitSpawnedServers(patches, folder, journal, holdTimers);
   redirects.leavesRefusals = hasStandIns && wrapsStandIn(folder);
-  noteRefusals(patches, journal);
 }
 
 /** Whether this process is a wrapper whose program, its first argument, is a stand-in. A wrapper cannot tell that a port is closed. */
@@ -161,20 +157,4 @@ function argumentsOfStandIn(options: SpawnOptions, folder: string): readonly str
   if (step === undefined || !SERVER.test(step.name)) return null;
   const [program = '', ...rest] = step.words;
   return findProgram(program, step.path ?? '', step.folder)?.startsWith(programsIn(folder)) ? rest : null;
-}
-
-/** The launcher looks for a Compose file that has the port. */
-function noteRefusals(patches: Patches, journal: Journal): void {
-  const ports = new WeakMap<object, number>();
-  function onError(this: object, { code }: NodeJS.ErrnoException): void {
-    const port = ports.get(this) ?? 0;
-    if (port > 0 && ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN'].includes(code ?? ''))
-      journal.appendOnce({ kind: 'refused', port });
-  }
-  patches.intercept('net.Socket.prototype.connect', (real, self, args) => {
-    const socket = self as EventEmitter;
-    if (!ports.has(socket)) socket.on(errorMonitor, onError);
-    ports.set(socket, addressIn(connectArguments(args)[0]).port);
-    return real.apply(self, args);
-  });
 }

@@ -1,0 +1,69 @@
+/** What a client expects at an address. A connection that fails carries no command, so only the client itself can tell. */
+import { LIBRARIES } from '../../runtime/libraries.js';
+import type { Patches } from '../../runtime/patches.js';
+import { perThread } from '../../runtime/thread.js';
+import { REDIS_PORT, SENTINEL_PORT } from '../addresses/urls.js';
+import { type Address, canonicalHost, isSame } from '../routing/hosts.js';
+import { callingClientFiles } from './clients.js';
+
+export interface Expectation {
+  readonly topology: 'server' | 'cluster' | 'sentinel';
+  /** All that the client was given, as far as they are known. */
+  readonly addresses: readonly Address[];
+  /** The name of the primary that a Sentinel client asks for. */
+  readonly name?: string | undefined;
+}
+
+/** The fields of the classes Cluster and Redis of ioredis. */
+interface Ioredis {
+  readonly [LIBRARIES.ioredis.seeds]?: unknown;
+  readonly options?: { readonly sentinels?: unknown; readonly name?: string };
+}
+
+/** A cluster has a further client for each of its nodes. */
+const MAX_CLIENTS = 100;
+/** The newest comes first. */
+const clients = perThread('ioredis clients', (realm) => new realm.Array<WeakRef<Ioredis>>());
+
+/** ioredis connects in a later tick, when the stack no longer shows which class wants the connection. */
+export function noteClients(patches: Patches): void {
+  patches.intercept('events.init', (real, self, args) => {
+    if ('defineCommand' in Object(self) && clients.unshift(new WeakRef(self as Ioredis)) > MAX_CLIENTS)
+      clients.pop();
+    return real.apply(self, args);
+  });
+}
+
+/** Call it within the call that connects. @returns null if the caller is no Redis client. */
+export function expectationAt(address: Address): Expectation | null {
+  const files = callingClientFiles();
+  if (files.length === 0) return null;
+  for (const client of clients) {
+    const found = expectationOf(client.deref() ?? {});
+    if (found.addresses.some((one) => isSame(one, address))) return found;
+  }
+  // node-redis has a folder for each topology.
+  const isIn = (folder: string): boolean => files.some((file) => file.split(/[\\/]/).at(-2) === folder);
+  return {
+    topology: isIn('cluster') ? 'cluster' : isIn('sentinel') ? 'sentinel' : 'server',
+    addresses: [address],
+  };
+}
+
+function expectationOf({ [LIBRARIES.ioredis.seeds]: seeds, options }: Ioredis): Expectation {
+  return seeds === undefined
+    ? { topology: 'sentinel', addresses: addressesOf(options?.sentinels, SENTINEL_PORT), name: options?.name }
+    : { topology: 'cluster', addresses: addressesOf(seeds, REDIS_PORT) };
+}
+
+/** Each node is an object, a port, or a URL with or without its scheme. */
+function addressesOf(nodes: unknown, usualPort: number): Address[] {
+  return (Array.isArray(nodes) ? nodes : []).map((node: unknown) => {
+    const { host, port } = Object(
+      typeof node === 'object'
+        ? node
+        : /^(?:\w+:\/\/)?(?:.*@)?(?<host>(?!\d+$)[^:/]+)?:?(?<port>\d+)?/.exec(String(node))?.groups,
+    );
+    return { host: canonicalHost(String(host || 'localhost')), port: Number(port) || usualPort };
+  });
+}

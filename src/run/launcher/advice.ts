@@ -1,0 +1,144 @@
+/** Ends a failed run with one thing to paste, if clients have expected nodes that the launcher did not have. */
+
+import { escaped } from '../../base/arguments.js';
+import { isSecretName, REDACTED } from '../../base/secrets.js';
+import { keyOf } from '../../kit/addresses/address-book.js';
+import { isLocalPortInUse } from '../../kit/addresses/own-servers.js';
+import type { Expectation } from '../../kit/guard/expectations.js';
+import { settingText } from '../../kit/guard/unlisted.js';
+import { type Address, textOf } from '../../kit/routing/hosts.js';
+import { readOptions, type SetupOptions } from '../../project/options.js';
+import { type ComposeProject, composeProjectsFrom } from '../stand-ins/compose/projects.js';
+import { quoteForTerminal, type RunArguments } from './arguments.js';
+
+type Topology = Expectation['topology'];
+
+/** What a client has expected at one address, and what the launcher has there. */
+export interface Visit extends Omit<Expectation, 'addresses'> {
+  readonly address: Address;
+  readonly found: Topology | null;
+}
+
+/** A cluster has three masters with a replica each by default. */
+const CLUSTER_NODES = 6;
+
+/** A plain client can talk to a node of any topology. */
+function isMet({ topology, found }: Pick<Visit, 'topology' | 'found'>): boolean {
+  return found === topology || (topology === 'server' && found !== null);
+}
+
+/** @param failedPorts those of all failed connections, also of clients that are not recognised. */
+export async function adviceFor(
+  visits: readonly Visit[],
+  failedPorts: readonly number[],
+  { words, hasStandIns }: RunArguments,
+  hasFailed: boolean,
+): Promise<string | null> {
+  const folder = process.cwd();
+  const command = hasStandIns ? await composeAdvice(visits, failedPorts, words, folder) : null;
+  if (command !== null || !hasFailed || visits.every(isMet)) return command;
+  const setting = settingFor(visits, readOptions(undefined, [folder]), (port) => !isLocalPortInUse(port));
+  const shown = JSON.parse(
+    JSON.stringify(setting, (name, value) =>
+      typeof value === 'string' && isSecretName(name) ? REDACTED : value,
+    ),
+  );
+  return `Clients have asked for nodes that were not started. Unless the tests expect that, put this setting into package.json:\n\n  ${settingText(shown)}\n`;
+}
+
+async function composeAdvice(
+  visits: readonly Visit[],
+  failedPorts: readonly number[],
+  args: readonly string[],
+  folder: string,
+): Promise<string | null> {
+  const unmet = visits.filter((visit) => !isMet(visit));
+  const ports = [...new Set([...unmet.map(({ address }) => address.port), ...failedPorts])];
+  if (ports.length === 0) return null;
+  const servedBy = ({ topologies }: ComposeProject): number[] => ports.filter((port) => topologies.has(port));
+  // A test may expect the connection of a plain client to fail, so a file need not have that address.
+  const fits = ({ topologies }: ComposeProject): boolean =>
+    unmet.every(
+      ({ topology, address }) => topology === 'server' || topologies.get(address.port) === topology,
+    );
+  const [best] = (await composeProjectsFrom(folder))
+    .filter(fits)
+    .sort((one, other) => servedBy(other).length - servedBy(one).length);
+  const [port] = best === undefined ? [] : servedBy(best);
+  if (best === undefined || port === undefined) return null;
+  const flags = best.files.flatMap((file) => ['--compose', file]);
+  const command = ['npx', 'redis-test-cluster', 'run', ...flags, ...args].map(quoteForTerminal).join(' ');
+  const cause = `A connection to port ${port} has failed, and ${best.files[0]} has a Redis service there. To start its services, use run ${flags.join(' ')}.`;
+  return `${escaped(cause)}\n\n  ${escaped(command)}\n`;
+}
+
+/** @param present the options that the project has. */
+export function settingFor(
+  visits: readonly Visit[],
+  present: SetupOptions,
+  isFree: (port: number) => boolean,
+): SetupOptions {
+  const unmet = visits
+    .filter((visit) => !isMet(visit))
+    .sort((one, other) => one.address.port - other.address.port);
+  const addressesFor = (kind: Topology): Address[] =>
+    unmet.flatMap(({ topology, address }) => (topology === kind ? address : []));
+  const [seeds, sentinels] = [addressesFor('cluster'), addressesFor('sentinel')];
+  // The nodes of a local cluster have consecutive ports, and tests connect to those that are no seeds too.
+  const first = present.cluster === undefined && seeds[0]?.host === 'localhost' ? seeds[0].port : undefined;
+  const block =
+    first === undefined
+      ? []
+      : Array.from({ length: CLUSTER_NODES }, (_, index) => ({ host: 'localhost', port: first + index }));
+  const listens = first !== undefined && block.every(({ port }) => isFree(port));
+  const ofCluster = listens ? without(seeds, block) : [...block, ...seeds];
+  const taken = [...block, ...seeds, ...sentinels];
+  const plain = without(addressesFor('server'), taken);
+  const name = unmet.find((visit) => visit.name !== undefined)?.name;
+
+  // Another deployment replaces the default server. That is right only if its client was sent there, and no other one was.
+  const hasDefaultServer = !(present.server || present.servers || present.cluster || present.sentinel);
+  const others = without(
+    visits.flatMap(({ topology, address }) => (topology === 'server' ? address : [])),
+    taken,
+  );
+  const needsServer =
+    sentinels.length === 0 &&
+    seeds.length > 0 &&
+    (others.length > 0 || unmet.every(({ found }) => found === null));
+  const hasServer = hasDefaultServer && (needsServer || (sentinels.length > 0 && plain.length > 0));
+  const moved = taken.map(textOf);
+  const { addresses: listed, ...rest } = present;
+  return {
+    ...rest,
+    ...(hasServer && { server: {} }),
+    ...listing(
+      listed?.filter((one) => !moved.includes(one.replace('127.0.0.1', 'localhost'))),
+      plain,
+    ),
+    ...(seeds.length > 0 && {
+      cluster: {
+        ...present.cluster,
+        ...(listens && { port: first }),
+        ...listing(present.cluster?.addresses, ofCluster),
+      },
+    }),
+    ...(sentinels.length > 0 && {
+      sentinel: {
+        ...(name !== undefined && { name }),
+        ...present.sentinel,
+        ...listing(present.sentinel?.addresses, sentinels),
+      },
+    }),
+  };
+}
+
+function listing(listed: readonly string[] | undefined, added: readonly Address[]): { addresses?: string[] } {
+  const addresses = [...new Set([...(listed ?? []), ...added.map(textOf)])];
+  return addresses.length === 0 ? {} : { addresses };
+}
+
+function without(addresses: readonly Address[], others: readonly Address[]): Address[] {
+  const keys = new Set(others.map(keyOf));
+  return addresses.filter((address) => !keys.has(keyOf(address)));
+}

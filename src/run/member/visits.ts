@@ -1,0 +1,25 @@
+/** Tells the launcher what clients expect and which connections fail, for its advice at the end. */
+import { type EventEmitter, errorMonitor } from 'node:events';
+import { expectationAt } from '../../kit/guard/expectations.js';
+import { addressIn } from '../../kit/routing/connect.js';
+import { connectArguments } from '../../runtime/internals/sockets.js';
+import type { Patches } from '../../runtime/patches.js';
+import type { Journal } from './journal.js';
+
+export function noteVisits(patches: Patches, journal: Journal): void {
+  const ports = new WeakMap<object, number>();
+  function onError(this: object, { code }: NodeJS.ErrnoException): void {
+    const port = ports.get(this) ?? 0;
+    if (port > 0 && ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN'].includes(code ?? ''))
+      journal.appendOnce({ kind: 'refused', port });
+  }
+  patches.intercept('net.Socket.prototype.connect', (real, self, args) => {
+    const socket = self as EventEmitter;
+    const address = addressIn(connectArguments(args)[0]);
+    if (!ports.has(socket)) socket.on(errorMonitor, onError);
+    ports.set(socket, address.port);
+    const expectation = expectationAt(address);
+    if (expectation !== null) journal.appendOnce({ kind: 'expected', expectation });
+    return real.apply(self, args);
+  });
+}

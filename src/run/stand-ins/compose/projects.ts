@@ -1,0 +1,65 @@
+/** Finds the Compose files that have Redis services, for a suite that has been started without them. */
+import { type Dirent, existsSync, readdirSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { textOfFile } from '../images/mounted-files.js';
+import type { Seat } from './compose.js';
+
+export interface ComposeProject {
+  /** The main file, and its override. */
+  readonly files: readonly string[];
+  /** By port. */
+  readonly topologies: ReadonlyMap<number, Seat['topology']>;
+}
+
+/** How far the search goes below the working directory, and below the folders above it. */
+const [DEPTH, DEPTH_ABOVE] = [3, 1];
+const NOT_SEARCHED = /^(node_modules|dist|coverage|\.(?!docker|devcontainer|github|ci).*)$/;
+
+/** The nearest comes first. It looks from this folder up to the root of the repository. */
+export async function composeProjectsFrom(start: string): Promise<ComposeProject[]> {
+  const candidates = [...yamlFilesIn(start, DEPTH), ...filesAbove(start)];
+  const projects: ComposeProject[] = [];
+  for (const file of new Set(candidates)) {
+    if (
+      !/compose/.test(relative(start, file)) &&
+      !/^(\xef\xbb\xbf)?(services|include):/m.test(textOfFile(file) ?? '')
+    )
+      continue;
+    const { overridesOf, readCompose } = await import('./compose.js');
+    const files = [file, ...overridesOf(file)];
+    const { seats } = await readCompose(files).catch(() => ({ seats: [] }));
+    const ports = seats.flatMap(({ addresses, topology }) =>
+      addresses.map((one) => [Number(one.split(':').at(-1)), topology] as const),
+    );
+    projects.push({ files: files.map((one) => relative(start, one)), topologies: new Map(ports) });
+  }
+  return projects;
+}
+
+function filesAbove(folder: string): string[] {
+  const parent = dirname(folder);
+  if (existsSync(join(folder, '.git')) || parent === folder) return [];
+  // The other folders in a home or a temporary directory belong to other projects.
+  const isOfProject = ['.git', 'package.json'].some((name) => existsSync(join(parent, name)));
+  return [...yamlFilesIn(parent, isOfProject ? DEPTH_ABOVE : 0), ...filesAbove(parent)];
+}
+
+/** The shortest name comes first, which is that of the main file. */
+function yamlFilesIn(folder: string, depth: number): string[] {
+  const entries = entriesOf(folder).sort((one, other) => one.name.length - other.name.length);
+  const folders = entries.filter(
+    (entry) => depth > 0 && entry.isDirectory() && !NOT_SEARCHED.test(entry.name),
+  );
+  return [
+    ...entries.flatMap(({ name }) => (/\.ya?ml$/.test(name) ? join(folder, name) : [])),
+    ...folders.flatMap(({ name }) => yamlFilesIn(join(folder, name), depth - 1)),
+  ];
+}
+
+function entriesOf(folder: string): Dirent[] {
+  try {
+    return readdirSync(folder, { withFileTypes: true });
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,46 @@
+/** The published ports of Compose services, for the clients that are not redirected. Each gives way to a server of the suite. */
+import { createServer, type Server } from 'node:net';
+import { beforeBind, isLocalPortInUse } from '../../../kit/addresses/own-servers.js';
+import type { TestNode } from '../../../kit/testkit/nodes/test-node.js';
+import { onListening } from '../../../server/io/listening.js';
+import type { Journal } from '../../member/journal.js';
+
+export class PublishedPorts {
+  readonly #journal: Journal;
+  readonly #listeners = new Map<number, Server>();
+
+  constructor(journal: Journal) {
+    this.#journal = journal;
+    beforeBind.add(this.#vacate);
+    journal.onEntry((entry) => {
+      if (entry.kind === 'published' && entry.state === 'wanted') this.#vacate(entry.port);
+      // Its arguments do not show which ports it is going to publish.
+      if (entry.kind === 'uncovered' && /^(docker|podman)/.test(entry.name)) this.close();
+    });
+  }
+
+  /** It does nothing if another program has the port. */
+  async open(port: number, node: TestNode): Promise<void> {
+    if (isLocalPortInUse(port)) return;
+    const listener = createServer({ noDelay: true }, (socket) => node.ports.adopt(socket)).unref();
+    try {
+      await onListening(listener, { host: '127.0.0.1', port });
+    } catch {
+      // The port needs privileges, or has just been taken. Node.js clients are redirected all the same.
+      return;
+    }
+    this.#listeners.set(port, listener);
+    this.#journal.append({ kind: 'published', port, state: 'open' });
+  }
+
+  /** The nodes own the open connections, and close them. */
+  close(): void {
+    for (const port of this.#listeners.keys()) this.#vacate(port);
+    beforeBind.delete(this.#vacate);
+  }
+
+  readonly #vacate = (port: number): void => {
+    this.#listeners.get(port)?.close();
+    if (this.#listeners.delete(port)) this.#journal.append({ kind: 'published', port, state: 'closed' });
+  };
+}

@@ -1,0 +1,38 @@
+/** The setting that a failed run ends with. first-try.package.test.ts pastes it. */
+import { expect, it } from 'vitest';
+import { settingFor, type Visit } from '../../src/run/launcher/advice.js';
+
+const visit = (topology: Visit['topology'], port: number, found: Visit['found'] = null): Visit => ({
+  topology,
+  address: { host: 'localhost', port },
+  found,
+});
+const isFree = () => true;
+
+it('counts the ports after the first seed as nodes of the cluster', () => {
+  const visits = [
+    visit('server', 7002),
+    visit('cluster', 7001),
+    visit('cluster', 7000),
+    visit('server', 6380),
+  ];
+  expect(settingFor(visits, {}, isFree)).toEqual({
+    server: {},
+    addresses: ['localhost:6380'],
+    cluster: { port: 7000 },
+  });
+});
+
+it('redirects the ports of a cluster if a real one has them', () => {
+  expect(settingFor([visit('cluster', 7000)], {}, (port) => port !== 7001).cluster).toEqual({
+    addresses: [7000, 7001, 7002, 7003, 7004, 7005].map((port) => `localhost:${port}`),
+  });
+});
+
+it('keeps the present options, and moves an address to the topology that its client expects', () => {
+  const present = { strict: true, addresses: ['127.0.0.1:7000'] };
+  expect(settingFor([visit('cluster', 7000, 'server')], present, isFree)).toEqual({
+    strict: true,
+    cluster: { port: 7000 },
+  });
+});

@@ -1,0 +1,61 @@
+/** A run that fails for lack of the right nodes ends with one thing to paste, after which it passes. */
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { startServer } from '../../src/index.js';
+import { Project } from './project.js';
+
+const project = new Project();
+const suite = (clients: string[]): string[] => [process.execPath, project.path('first-try.cjs'), ...clients];
+
+/** The test keeps the port, so that no other test can take it. `run` refuses a connection to it. */
+async function unlistedPort(): Promise<number> {
+  const server = await startServer();
+  onTestFinished(() => server.stop());
+  return server.port;
+}
+
+describe('a failed first try', { timeout: 120_000 }, () => {
+  it.each([['cluster server:6379'], ['node-redis'], ['server sentinel'], ['sentinel:26379']])(
+    'of the clients %s ends with a setting that works',
+    async (kinds) => {
+      const clients = await Promise.all(
+        kinds.split(' ').map(async (kind) => (kind.includes(':') ? kind : `${kind}:${await unlistedPort()}`)),
+      );
+      const { code, stderr } = await project.start(suite(clients)).outcome;
+      expect(code).toBe(1);
+      const files = { 'package.json': `{${stderr.trim().split('\n').at(-1)}}` };
+      expect(await project.start(suite(clients), { files }).outcome).toMatchObject({ code: 0 });
+    },
+  );
+
+  it('ends with the command for the Compose file that has the right topology, whatever its name', async () => {
+    const port = await unlistedPort();
+    const files = {
+      'compose.yml': `services: { one: { image: redis, ports: ['${port}:6379'] } }`,
+      'integration.yaml': `services: { all: { image: grokzen/redis-cluster, ports: ['${port}:7000'] } }`,
+    };
+    const command = suite([`cluster:${port}`]);
+    const { stderr } = await project.start(command, { files }).outcome;
+    expect(stderr.trim().split('\n').at(-1)).toMatch(
+      /^ +npx redis-test-cluster run --compose integration\.yaml -- .+ cluster:\d+$/,
+    );
+    const flags = ['--compose', 'integration.yaml'];
+    expect(await project.start(command, { files, flags }).outcome).toMatchObject({ code: 0 });
+  });
+
+  it('gets no advice for an address that is meant to fail', async () => {
+    const options = { unreachable: ['localhost:6379'] };
+    const { code, stderr } = await project.start(suite(['cluster:6379']), { options }).outcome;
+    expect(code).toBe(1);
+    expect(stderr).not.toContain('put this setting');
+  });
+});
+
+it('warms the server up until the first client comes, and leaves no trace on it', async () => {
+  const script = `const redis = new (require('ioredis'))();
+    Promise.all([redis.dbsize(), redis.info('commandstats'), redis.blpop('none', 1)])
+      .then(([size, info]) => console.log(size, /evalsha/.test(info))).finally(() => redis.disconnect())`;
+  const settings = { flags: ['--real-time'], env: { NODE_DEBUG: 'redis-test-cluster' } };
+  const { stdout, stderr } = await project.start([process.execPath, '-e', script], settings).outcome;
+  expect(stdout).toBe('0 false\n');
+  expect(stderr).toContain('the warm-up has ended after');
+});
