@@ -6,7 +6,8 @@ const host = '127.0.0.1';
 const quiet = (client) => client.on('error', () => undefined);
 const CLIENTS = {
   server: (port) => quiet(new Redis({ host, port, retryStrategy: null })),
-  cluster: (port) => quiet(new Cluster([`redis://${host}:${port}`], { clusterRetryStrategy: null })),
+  cluster: (port) =>
+    quiet(new Cluster([`redis://${host}:${port}`], { clusterRetryStrategy: (tries) => tries < 3 && 100 })),
   sentinel: (port) =>
     quiet(new Redis({ sentinels: [{ host, port }], name: 'orders', sentinelRetryStrategy: null })),
   'node-redis': (port) =>
