@@ -219,7 +219,8 @@ export class TcpEnd {
     }
     const isUnwanted = this.queuedBytes > 0 || (this.isWaiting && peer.hasGivenUp);
     if (peer.state === 'closed' || (peer.state === 'orphan' && isUnwanted)) {
-      peer.reset();
+      // Linux would discard the orphan's data even if its reset is lost. Released seeds rely on their arrival.
+      if (!peer.isCut) peer.reset();
       return false;
     }
     const room = peer.#program.room();
