@@ -133,6 +133,8 @@ export class ClientTcp {
   };
 
   fromClient(segment: Segment): void {
+    // A relay may have learnt only since the accept that its peer is another server.
+    if (this.isDisturbed && this.#owner.isOurs) this.update();
     if (segment === null) this.#hasClientEnded = true;
     if (this.isDisturbed || (!this.#isOver && (segment?.length ?? 0) > this.#roomOfNode))
       this.#act(() => this.client.send(segment));
