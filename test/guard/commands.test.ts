@@ -89,6 +89,15 @@ describe('the command of a child', () => {
     expect(stepThatDropsPreload(inShell(script).steps)?.file).toBe(file);
   });
 
+  it.each([
+    ['./clears', undefined],
+    ['/opt/bin/node tool; ./clears', undefined],
+    ['. ./replaces.env; /opt/bin/node tool', './replaces.env'],
+    ['PATH=/usr/bin ./clears', './clears'],
+  ])('loses the guard despite the wrapper of node in %s through the file %s', (script, file) => {
+    expect(stepThatDropsPreload(inShell(script).steps, PATH)?.file).toBe(file);
+  });
+
   // Nothing listens at these ports, and nothing connects to them.
   it.each([
     ['redis-server --port 16 --save ""', 16],

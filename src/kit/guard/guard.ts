@@ -10,7 +10,7 @@ import { perThread } from '../../runtime/thread.js';
 import { noteListeners } from '../addresses/listeners.js';
 import type { Replacement } from '../addresses/urls.js';
 import { patchChildren } from '../processes/children.js';
-import { NODE, removeCliWrappers } from '../processes/cli-wrappers.js';
+import { NODE, removeWrappers } from '../processes/wrappers.js';
 import { warnOfIgnoredOptions } from '../processes/env-files.js';
 import {
   INHERITED,
@@ -124,7 +124,7 @@ function presentBoundary(): Boundary | undefined {
 function hideTraces({ nodeOptions = null, launcher }: Inheritance): void {
   const { env, execArgv } = process;
   if (isMainThread) delete env[INHERITED];
-  if (launcher === undefined) removeCliWrappers(env);
+  if (launcher === undefined) removeWrappers(env);
   delete env[NODE];
   for (const [name, value] of Object.entries(launcher?.variables ?? {}))
     if (env[name] === value) delete env[name];

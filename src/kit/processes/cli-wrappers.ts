@@ -1,1 +1,0 @@
-export { NODE, removeWrappers as removeCliWrappers } from './wrappers.js';
