@@ -356,6 +356,10 @@ describe('the common clock', LONG, () => {
     expect(stderr).not.toContain('outside the command');
   });
 
+  it.skipIf(isWindows)('does not mistake a new Unix socket of the command for a peer outside', async () => {
+    expect((await project.run('clock.cjs', 'earlyUnixClient')).result).toEqual([1]);
+  });
+
   it('keeps the order of timers, expiry and blocking commands', async () => {
     expect((await project.run('clock.cjs', 'order')).result).toEqual(['open', 'aborted', 'open', null]);
   });

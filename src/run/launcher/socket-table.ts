@@ -3,6 +3,7 @@
  * holds a small write back for tens of milliseconds. An end that has no counterpart leads out of the tree, to a peer in real time.
  */
 import type { OutsidePeers } from '../../api/types/time.js';
+import { UNIX } from '../../kit/routing/hosts.js';
 import {
   type Contact,
   causeOutside,
@@ -13,6 +14,7 @@ import {
   type SocketEnd,
 } from '../../kit/waiting/socket-end.js';
 import { SocketEnds } from '../../kit/waiting/socket-ends.js';
+import type { Journal } from '../member/journal.js';
 import { type Answer, machineMs } from '../member/protocol.js';
 import type { Hold } from './hold.js';
 import type { Member, MemberListener } from './members.js';
@@ -36,10 +38,17 @@ export class SocketTable implements MemberListener {
   readonly #ends = new Map<string, Known>();
   /** The keys of the ends that members have begun to connect since all were last idle. */
   readonly #begun = new Set<string>();
+  /** The Unix sockets at which members have listened. A client that polls can connect to one before it has heard of it. */
+  readonly #ownPaths = new Set<string>();
   #lastContact: (Contact & Hold) | null = null;
 
-  constructor(rule: OutsidePeers) {
+  constructor(rule: OutsidePeers, journal: Journal) {
     this.#rule = rule;
+    journal.onEntry((entry) => {
+      if (entry.kind !== 'change' || entry.change.kind !== 'own') return;
+      const { key, state } = entry.change;
+      if (state === 'open' && key.startsWith(UNIX)) this.#ownPaths.add(key.slice(UNIX.length, -':0'.length));
+    });
   }
 
   close(): void {
@@ -106,6 +115,7 @@ export class SocketTable implements MemberListener {
     }
     // Its member follows the conversation.
     if (end.peer === 'database') return null;
+    if (end.peer === 'unknown' && this.#ownPaths.has(end.name)) return null;
     const cause = causeOutside(end, this.#rule);
     const contact = known.contactMs === null ? null : contactOf(end, this.#rule, known.contactMs);
     // Only the command knows the launcher's ports. A client there that has gone was one of its programs, such as redis-cli.

@@ -171,7 +171,7 @@ export class Tree {
       this.standIns,
     );
     this.#cleanups.push(() => nodes.release());
-    const connections = new SocketTable(this.nodes.services.outsidePeers);
+    const connections = new SocketTable(this.nodes.services.outsidePeers, this.#journal);
     this.#cleanups.push(() => connections.close());
     return new TreeDriver({
       members: this.#members,

@@ -282,6 +282,14 @@ void main({
     return [await hoursDuring(() => once(spawn('exec ./job.sh', { shell: true }), 'exit'))];
   },
 
+  /** As Nx does with its plugins, the client connects before the server's event `listening`. */
+  async earlyUnixClient() {
+    const net = require('node:net');
+    net.createServer().listen('plugin.sock');
+    await once(net.connect('plugin.sock'), 'connect');
+    return [await hoursDuring(() => sleep(HOUR_MS))];
+  },
+
   async closedWatchers() {
     watch('.').close();
     require('node:assert').throws(() => watch('missing'));
