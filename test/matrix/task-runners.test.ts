@@ -1,0 +1,142 @@
+/** `run` behind the real package managers and task runners, with a terminal and with a pipe, and with both process tables. */
+import { readFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { Project, SYSTEMS, type System } from '../run/project.js';
+import { needs, program, redisServer, registry } from '../support/needs.js';
+import { startRealRedis } from '../support/real-redis.js';
+import { folderWith } from './folders.js';
+
+interface Tool {
+  readonly name: string;
+  readonly command: string;
+  readonly package?: string;
+  /** Added to package.json. */
+  readonly manifest?: object;
+  readonly files?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+const project = new Project();
+const NODE = `node-${process.platform}-${process.arch}`;
+const TEST = 'node suite.cjs';
+
+/** It writes a file, since each tool decorates the output in its own way. os.uptime() stays real. */
+const SUITE = `const { uptime } = require('node:os');
+const socket = require('node:net').connect(require('./port.json'), '127.0.0.1');
+socket.write('FLUSHALL\\r\\n');
+socket.once('data', (reply) => {
+  const start = uptime();
+  setTimeout(() => {
+    const result = { reply: String(reply), skippedSeconds: 30 - (uptime() - start) };
+    require('node:fs').writeFileSync('result.json', JSON.stringify(result));
+    socket.end();
+  }, 30_000);
+});`;
+
+const NX: Tool = {
+  name: 'Nx',
+  command: 'nx run-many -t test',
+  package: 'nx@24',
+  manifest: { nx: {} },
+  files: {
+    'nx.json': JSON.stringify({ analytics: false, neverConnectToCloud: true, tui: { autoExit: true } }),
+  },
+  // In a terminal, Nx uses its TUI for two or more tasks, and starts them through an addon. NX_TUI does that for one.
+  env: { NX_TUI: 'true', NX_DAEMON: 'false', NX_NO_CLOUD: 'true', NX_USE_LOCAL: 'true' },
+};
+
+const TOOLS: readonly Tool[] = [
+  { name: 'npm', command: 'npm test' },
+  ...[10, 11, 12].map((major) => ({ name: `pnpm ${major}`, command: 'pnpm test', package: `pnpm@${major}` })),
+  { name: 'Yarn 1', command: 'yarn test', package: 'yarn@1' },
+  {
+    name: 'Yarn 4',
+    command: 'sh install-and-test.sh',
+    package: '@yarnpkg/cli-dist@4',
+    files: { 'yarn.lock': '', 'install-and-test.sh': 'yarn install && exec yarn test' },
+    env: { YARN_ENABLE_TELEMETRY: '0' },
+  },
+  {
+    name: 'Turborepo',
+    command: 'turbo run test',
+    package: 'turbo@2',
+    manifest: { packageManager: 'npm@10.0.0' },
+    files: { 'turbo.json': JSON.stringify({ ui: 'tui', tasks: { test: { cache: false } } }) },
+    env: { TURBO_TELEMETRY_DISABLED: '1', TURBO_NO_UPDATE_NOTIFIER: '1', TURBO_DAEMON: 'false' },
+  },
+  NX,
+  { name: 'node --run', command: 'node --run test' },
+  { name: 'make', command: 'make -j2 test', files: { Makefile: `test:\n\t${TEST}\n` } },
+  {
+    name: 'a shell script',
+    command: 'bash test.sh',
+    files: { 'test.sh': `set -e\n${TEST} | tee log\necho done\n` },
+  },
+];
+
+/** Fails if the real server at the suite's address gets a connection. */
+async function runBehind(
+  tool: Tool,
+  system: System,
+  hasTerminal: boolean,
+): Promise<{ skippedSeconds: number; output: string }> {
+  // pnpm 11 and `node --run` need Node.js 22.
+  const node = join(await folderWith([`${NODE}@24`]), `node_modules/${NODE}/bin`);
+  const modules = tool.package && join(await folderWith([tool.package]), 'node_modules');
+  const real = await startRealRedis();
+  onTestFinished(() => real.stop());
+  await real.command('CONFIG', 'RESETSTAT');
+  const redisTestCluster = { addresses: [`localhost:${real.port}`] };
+  const { cwd, outcome } = project.start(tool.command.split(' '), {
+    system,
+    hasTerminal,
+    // Nx loads itself from the project.
+    ...(tool.package === NX.package && modules && { modules }),
+    // The tools behave differently if they find the variables of a CI service, or of another package manager.
+    inheritsEnv: false,
+    env: {
+      PATH: [node, ...(modules ? [join(modules, '.bin')] : []), process.env['PATH']].join(delimiter),
+      TERM: 'xterm-256color',
+      ...tool.env,
+    },
+    files: {
+      'package.json': JSON.stringify({
+        name: 'shop',
+        scripts: { test: TEST },
+        redisTestCluster,
+        ...tool.manifest,
+      }),
+      '.npmrc': 'update-notifier=false\n',
+      'port.json': String(real.port),
+      'suite.cjs': SUITE,
+      ...tool.files,
+    },
+  });
+  const { code, stdout, stderr } = await outcome;
+  const output = (stdout + stderr).slice(-2000);
+  expect(code, output).toBe(0);
+  expect(await real.command('INFO', 'stats')).toContain('total_connections_received:0\r');
+  const { reply, skippedSeconds } = JSON.parse(readFileSync(join(cwd, 'result.json'), 'utf8'));
+  expect(reply).toBe('+OK\r\n');
+  return { skippedSeconds, output };
+}
+
+describe('run spares a real server and skips a sleep behind a task runner', {
+  ...needs(registry(), redisServer(), program('make'), program('script'), program('ps')),
+  timeout: 600_000,
+}, () => {
+  for (const system of SYSTEMS)
+    for (const tool of TOOLS)
+      it.each(['pipe', 'terminal'])(`${tool.name} with a %s on ${system}`, async (stream) => {
+        const { skippedSeconds, output } = await runBehind(tool, system, stream === 'terminal');
+        expect(skippedSeconds, output).toBeGreaterThanOrEqual(27);
+      });
+
+  // The daemon has an interval of 20 ms, so the share that is skipped depends on the machine's speed.
+  it('Nx with its daemon', async () => {
+    const { output } = await runBehind({ ...NX, env: { ...NX.env, NX_DAEMON: 'true' } }, 'this system', true);
+    expect(output).toMatch(/skipped [\d.]+ s in [\d,]{3,} jumps/);
+    expect(output).not.toContain('outside the command');
+  });
+});

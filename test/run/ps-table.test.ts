@@ -1,0 +1,59 @@
+/** The output of ps is written here in the format that the manual page of macOS describes. */
+import { expect, it } from 'vitest';
+import { PsTable } from '../../src/run/launcher/process-table/ps-table.js';
+
+const own = process.pid;
+const known = { accounted: new Set([own + 2]), started: new Set([own + 1]) };
+const row = (offset: number, parent: number, group: number, rest: string): string =>
+  `  ${own + offset} ${parent} ${group} ${rest}   `;
+const ROWS = [
+  '    1     0     1 12-03:04:05 Ss   launchd',
+  row(0, own + 50, own, '01:00 S+   node'),
+  row(1, own, own, '00:59 I+   task runner'),
+  row(2, own + 1, own, '00:58 S+   node'),
+];
+
+/** Reads twice, since a list counts when it repeats. */
+async function statesIn(rows: readonly string[], environments = ''): Promise<unknown> {
+  const table = new PsTable('MARK', async ([option]) =>
+    option === '-E' ? environments : [...ROWS, ...rows].join('\n'),
+  );
+  expect(await table.read(known)).toBe('changing');
+  const reading = await table.read(known);
+  return typeof reading === 'string'
+    ? reading
+    : Object.fromEntries(reading.map(({ name, state }) => [name, state]));
+}
+
+it('reads the process states of macOS', async () => {
+  const rows = ['U    cc', 'SE+  zsh', 'Ss   bash', 'S    gtimeout', 'Z    git'].map((rest, index) =>
+    row(3 + index, own + 1, own, `00:01 ${rest}`),
+  );
+  expect(await statesIn(rows)).toEqual({
+    'task runner': 'asleep',
+    cc: 'running',
+    zsh: 'running',
+    bash: 'passive',
+    gtimeout: 'real-time',
+    git: 'running',
+  });
+});
+
+it('finds orphans by their process group or environment, unless they are older than the launcher', async () => {
+  const rows = [
+    row(3, 1, own, '00:02 S    sleep'),
+    row(4, 1, own + 4, '00:02 Ss   daemon'),
+    row(5, 1, own + 5, '00:02 R    mdworker'),
+    row(6, 1, own, '01:00:00 S    postgres'),
+  ];
+  const environments = `${own + 4} daemon NODE_OPTIONS=MARK\n${own + 5} mdworker PATH=/bin`;
+  expect(await statesIn(rows, environments)).toEqual({
+    'task runner': 'asleep',
+    sleep: 'asleep',
+    daemon: 'asleep',
+  });
+});
+
+it('reports that there is no table if ps fails', async () => {
+  expect(await new PsTable('MARK', async () => '').read(known)).toBe('unavailable');
+});
