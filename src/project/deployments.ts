@@ -14,7 +14,6 @@ import {
 import { addressesIn, type Variables } from '../kit/addresses/environment.js';
 import type { NamesData, Nodes, NodesData } from '../kit/addresses/nodes.js';
 import type { Boundary } from '../kit/guard/boundary.js';
-import { warnOnce } from '../kit/guard/warnings.js';
 import { warnOfWrongTopology } from '../kit/guard/wrong-topology.js';
 import { NOWHERE_ADDRESS } from '../kit/processes/inheritance.js';
 import { type Address, canonicalHost, isName, isSame } from '../kit/routing/hosts.js';
@@ -22,6 +21,7 @@ import type { Rule, TlsShortcut } from '../kit/routing/rule.js';
 import { ADDRESS_BLOCK } from '../kit/start/cluster-options.js';
 import type { Relocations } from '../kit/testkit/names/relocations.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import { warnOnce } from '../runtime/warn-once.js';
 import { BUS_PORT_OFFSET } from '../server/cluster/constants.js';
 import { CLOSED_PORT, SILENT_ADDRESS } from '../server/virtual-network/resolver.js';
 import type { Surroundings } from '../server/virtual-network/surroundings.js';

@@ -12,7 +12,7 @@ import type {
   SentinelOptions,
   ServerOptions,
 } from '../index.js';
-import { warnOnce } from '../kit/guard/warnings.js';
+import { warnOnce } from '../runtime/warn-once.js';
 import type { FileTimeOptions } from '../session/file-time.js';
 import { mergeOptions } from './option-checks.js';
 

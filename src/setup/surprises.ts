@@ -1,9 +1,9 @@
 /** Tells the user about redirects that a test may not have meant. */
 import { type AddressBook, keyOf, NOWHERE, type Place } from '../kit/addresses/address-book.js';
 import { isLocalPortInUse } from '../kit/addresses/own-servers.js';
-import { warnOnce } from '../kit/guard/warnings.js';
 import { type Address, isMalformed, textOf, UNIX } from '../kit/routing/hosts.js';
 import type { RunningTest } from '../runners/running-test.js';
+import { warnOnce } from '../runtime/warn-once.js';
 
 /** A note names this many addresses. */
 const MAX_NAMED = 3;

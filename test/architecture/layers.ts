@@ -63,8 +63,6 @@ const ALLOWED: Record<string, readonly string[]> = {
   api: ['base', 'fixtures', 'releases', 'resp', 'modules', 'node', 'runtime'],
   runners: ['base', 'runtime', 'api'],
   ...Object.fromEntries(kit.map((layer, index) => [layer, [...belowKit, ...kit.slice(0, index)]])),
-  addresses: [...belowKit, 'routing', 'processes'],
-  processes: [...belowKit, 'routing', 'addresses', 'guard'],
   // From the last two it takes only types: see forbiddenImports().
   remote: ['base', 'fixtures', 'releases', 'runtime', 'io', 'api', 'runners', 'testkit', 'topologies'],
   index: library,

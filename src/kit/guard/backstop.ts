@@ -2,10 +2,10 @@
 import type { Socket } from 'node:net';
 import { errnoOf, socketOf } from '../../runtime/internals/tcp-handles.js';
 import type { Patches } from '../../runtime/patches.js';
+import { USE_RUN, warnOnce } from '../../runtime/warn-once.js';
 import type { AddressBook } from '../addresses/address-book.js';
 import { canonicalHost, textOf } from '../routing/hosts.js';
 import { renewRouter } from '../routing/router.js';
-import { USE_RUN, warnOnce } from './warnings.js';
 
 /** @returns the set to which the router adds each socket that it lets through. */
 export function patchBackstop(patches: Patches, bookOf: () => AddressBook | undefined): WeakSet<Socket> {

@@ -5,6 +5,7 @@
 
 import type { Socket } from 'node:net';
 import { holdProcessFor, realMonotonicMs, startRealTimer } from '../../runtime/natives.js';
+import { warnOnce } from '../../runtime/warn-once.js';
 import { AddressBook, NOWHERE, SENTINELS } from '../addresses/address-book.js';
 import { addressesIn, sharesLogin, type Variables } from '../addresses/environment.js';
 import { NO_NODES, type Nodes, type NodesData } from '../addresses/nodes.js';
@@ -17,7 +18,6 @@ import type { Answer, Outcome, Rule, TlsShortcut } from '../routing/rule.js';
 import { isCalledByHttpClient, isCalledByRedisClient } from './clients.js';
 import { RedirectedSockets } from './redirected-sockets.js';
 import { refuseWithoutNodes } from './unlisted.js';
-import { warnOnce } from './warnings.js';
 import { warnOfMissingSentinels } from './wrong-topology.js';
 
 /** How often a child looks whether the nodes have started. */

@@ -10,7 +10,6 @@ import { perThread } from '../../runtime/thread.js';
 import { noteListeners } from '../addresses/listeners.js';
 import type { Replacement } from '../addresses/urls.js';
 import { patchChildren } from '../processes/children.js';
-import { NODE, removeWrappers } from '../processes/wrappers.js';
 import { warnOfIgnoredOptions } from '../processes/env-files.js';
 import {
   INHERITED,
@@ -18,11 +17,11 @@ import {
   inheritanceOf,
   type LauncherLink,
   type LinkSource,
-  parseInheritance,
 } from '../processes/inheritance.js';
 import { patchModuleHooks } from '../processes/module-hooks.js';
 import { PRELOAD, ticketIn, withoutPreload } from '../processes/preload.js';
 import { patchWorkers } from '../processes/workers.js';
+import { NODE, removeWrappers } from '../processes/wrappers.js';
 import { addressIn } from '../routing/connect.js';
 import type { Address } from '../routing/hosts.js';
 import { joinRouter } from '../routing/router.js';
@@ -82,7 +81,9 @@ export function followParent(join?: (link: LauncherLink) => void): boolean | 'mi
   const text = isMainThread ? process.env[INHERITED] : (getEnvironmentData(INHERITED) as string | undefined);
   const isPreloaded = isMainThread && join !== undefined;
   if (!text && !isPreloaded) return text === '' && !isMainThread ? 'missed' : false;
-  const inheritance = text ? parseInheritance(text) : inheritanceOf(ticketIn(process.env['NODE_OPTIONS']));
+  const inheritance = text
+    ? (JSON.parse(text) as Inheritance)
+    : inheritanceOf(ticketIn(process.env['NODE_OPTIONS']));
   hideTraces(inheritance);
   if (inheritance.launcher !== undefined) join?.(inheritance.launcher);
   const { files, patches } = installed();

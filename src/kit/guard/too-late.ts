@@ -1,8 +1,8 @@
 /** Warns of connections to Redis that were made before the guard was in place. */
 import { hostnameOf, openSockets } from '../../runtime/internals/sockets.js';
+import { USE_RUN, warnOnce } from '../../runtime/warn-once.js';
 import type { AddressBook } from '../addresses/address-book.js';
 import { canonicalHost, textOf } from '../routing/hosts.js';
-import { USE_RUN, warnOnce } from './warnings.js';
 
 /** A socket that is still connecting is looked at when it has connected. */
 export function warnOfOpenSockets(book: AddressBook): void {

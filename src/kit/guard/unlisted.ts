@@ -6,10 +6,10 @@ import { bytesOfWrite } from '../../runtime/internals/sockets.js';
 import { nodeSockets, portsOfHandles } from '../../runtime/natives.js';
 import { systemError } from '../../runtime/net/system-errors.js';
 import type { Patches } from '../../runtime/patches.js';
+import { warnOnce } from '../../runtime/warn-once.js';
 import { type Address, isMalformed, textOf } from '../routing/hosts.js';
 import { beginsCommand, isPartOfHeader } from './clients.js';
 import { type Expectation, expectationAt, noteClients } from './expectations.js';
-import { warnOnce } from './warnings.js';
 import { HOW_TO_KEEP_SERVER } from './wrong-topology.js';
 
 export const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${HOW_TO_KEEP_SERVER}`;

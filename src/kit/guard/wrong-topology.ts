@@ -1,6 +1,7 @@
 /** Leads the user to the options `cluster` and `sentinel`. Clients hide the node's error behind one of their own, or retry for good. */
+
+import { warnOnce } from '../../runtime/warn-once.js';
 import { type Address, textOf } from '../routing/hosts.js';
-import { warnOnce } from './warnings.js';
 
 /** The option `cluster` replaces the default server, so the suite's other clients would get MOVED at port 6379. */
 export const HOW_TO_KEEP_SERVER =

@@ -3,15 +3,15 @@
  * arguments and variables as they were given. Any other program gets the real addresses in place of those of Redis.
  */
 
-import { type Address, isSame } from '../routing/hosts.js';
 import type { ChildProcess } from 'node:child_process';
 import type { Patches } from '../../runtime/patches.js';
 import { withRealFiles } from '../../runtime/real-files.js';
+import { warnOnce } from '../../runtime/warn-once.js';
 import { withEdits } from '../../shell/edits.js';
 import { type Variables, withAddressesReplaced } from '../addresses/environment.js';
 import { isFree } from '../addresses/own-servers.js';
 import { type Replacement, withUrlsReplaced } from '../addresses/urls.js';
-import { warnOnce } from '../guard/warnings.js';
+import { type Address, isSame } from '../routing/hosts.js';
 import { addressEdits } from './assignments.js';
 import { envFileEdits, optionsInEnvFiles } from './env-files.js';
 import { INHERITED, type LinkSource, type Parent, replacementOf, ticketOf } from './inheritance.js';

@@ -2,9 +2,9 @@
 
 import { resolve } from 'node:path';
 import * as util from 'node:util';
+import { warnOnce } from '../../runtime/warn-once.js';
 import type { Edit } from '../../shell/edits.js';
 import type { Step } from '../../shell/step.js';
-import { warnOnce } from '../guard/warnings.js';
 import { type Ticket, withPreload } from './preload.js';
 import { NODE_NAME, startOf } from './program-paths.js';
 

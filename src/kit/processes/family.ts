@@ -3,7 +3,7 @@ import { constants, existsSync, fstatSync, mkdtempSync, openSync, rmSync } from 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { withRealFiles } from '../../runtime/real-files.js';
-import { warningListeners, warnOnce } from '../guard/warnings.js';
+import { warningListeners, warnOnce } from '../../runtime/warn-once.js';
 import { JournalFile } from './journal.js';
 import type { SharedEntry } from './journal-protocol.js';
 

@@ -1,6 +1,7 @@
 /** The redirects that a child process or a worker thread gets from its parent, and what they mean there. */
 import { existsSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
+import { warnOnce } from '../../runtime/warn-once.js';
 import {
   type AddressBook,
   type AddressBookData,
@@ -11,7 +12,6 @@ import {
 import type { Variables } from '../addresses/environment.js';
 import { NO_NODES, type Nodes, type NodesData } from '../addresses/nodes.js';
 import type { Replacement } from '../addresses/urls.js';
-import { warnOnce } from '../guard/warnings.js';
 import type { Address } from '../routing/hosts.js';
 import type { TlsShortcut } from '../routing/rule.js';
 import type { Ticket } from './preload.js';
@@ -133,9 +133,4 @@ export function inheritanceOf({ run, file, blocked }: Ticket): Inheritance {
     isCutOff: usesItsNodes ? !hasLauncher : !existsSync(file),
     launcher: hasLauncher ? { folder: run, token: '', usesItsNodes, variables: {} } : undefined,
   };
-}
-
-/** @param text JSON, or in a shell command its Base64, which needs no quotes. */
-export function parseInheritance(text: string): Inheritance {
-  return JSON.parse(text.startsWith('{') ? text : Buffer.from(text, 'base64url').toString()) as Inheritance;
 }

@@ -41,7 +41,9 @@ export function stepThatDropsPreload(steps: readonly Step[], wrappedPath?: strin
   const found = steps.find((step) => isFixed(step) && drops(step));
   const isExposed = (step: Step): boolean =>
     wrappedPath === undefined || losesPath(step, wrappedPath) || step.words[0]?.endsWith('/node') === true;
-  return found && steps.slice(steps.indexOf(found)).some((step) => startsNode(step) && isExposed(step)) ? found : undefined;
+  return found && steps.slice(steps.indexOf(found)).some((step) => startsNode(step) && isExposed(step))
+    ? found
+    : undefined;
 }
 
 /** Whether a step calls redis-cli or redis-benchmark in a way that passes its wrapper. @param path the child's PATH. */

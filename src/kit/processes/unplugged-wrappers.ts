@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { threadId } from 'node:worker_threads';
+import { warnOnce } from '../../runtime/warn-once.js';
 import { relocatedWrapper } from '../../shell/wrapper-scripts.js';
-import { warnOnce } from '../guard/warnings.js';
 
 /** @param entries the folder of the package's entry points. @returns the folder of the copy, or undefined after a warning. */
 export function unplugWrapper(entries: string, name: string): string | undefined {

@@ -5,8 +5,8 @@ import threads, { type WorkerOptions } from 'node:worker_threads';
 import { isLoaderThread } from '../../runtime/internals/handles.js';
 import { isThreadStart, withFirstModule } from '../../runtime/internals/workers.js';
 import type { Patches } from '../../runtime/patches.js';
+import { USE_RUN, warnOnce } from '../../runtime/warn-once.js';
 import type { Variables } from '../addresses/environment.js';
-import { USE_RUN, warnOnce } from '../guard/warnings.js';
 import { INHERITED, type LinkSource, type Parent, ticketOf } from './inheritance.js';
 import { hasPermissionModel, PRELOAD, type Ticket, withPreload } from './preload.js';
 

@@ -1,9 +1,9 @@
 /** The options of the setup entry, as the launcher applies them. */
 import { invalid, show } from '../../base/arguments.js';
 import { engineOf } from '../../kit/backends/process/engine.js';
-import { warnOnce } from '../../kit/guard/warnings.js';
 import type { ClusterOptions } from '../../kit/start/cluster-options.js';
 import { readOptions, type SetupOptions } from '../../project/options.js';
+import { warnOnce } from '../../runtime/warn-once.js';
 import { REDIS_VERSIONS, RELEASES } from '../../server/releases/releases.js';
 import type { Composition } from '../stand-ins/compose/compose.js';
 import type { RunArguments } from './arguments.js';

@@ -1,5 +1,5 @@
-import { perThread, threadGlobals } from '../../runtime/thread.js';
-import { warn } from '../../runtime/warning.js';
+import { perThread, threadGlobals } from './thread.js';
+import { warn } from './warning.js';
 
 /** What a user can do about code that the setup entry comes too late for. */
 export const USE_RUN =
