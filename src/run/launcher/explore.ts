@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { RedisTestClusterError } from '../../base/error.js';
+import { configOf } from '../../base/password-option.js';
 import { Endings } from '../../cli/ends.js';
 import { HAZARDS_FOUND } from '../../cli/start.js';
 import { signalTree } from '../../cli/starters.js';
@@ -56,7 +57,7 @@ export async function exploreRuns(
       'UNSUPPORTED',
       'run --explore: it has to see what the nodes execute, so it needs the built-in ones. Remove the option engine.',
     );
-  const secrets = new Secrets(...started.map(({ config }) => config ?? {}));
+  const secrets = new Secrets(...started.map(configOf));
   const accept = acceptedIn(options.explore);
   const progress = new Progress(!given.quiet, process.stderr);
   const notices = new Notices((text) => {

@@ -1,5 +1,6 @@
 /** The launcher's nodes: the deployments of the setup entry, offered to the whole tree through the journal. */
 
+import { configOf } from '../../base/password-option.js';
 import { environmentOf, writeCaFile } from '../../cli/exec.js';
 import { announceRunning } from '../../cli/running-clusters.js';
 import { type Announced, variablesOf } from '../../cli/variables.js';
@@ -69,7 +70,7 @@ export class TreeNodes {
       defer(announceRunning(control, index));
       shared.push([handle.parts.topology.kind, address]);
       this.boundary.book.own.listening(`localhost:${new URL(address).port}`);
-      const standard = environmentOf(handle, control, this.optionsOf(handle).config);
+      const standard = environmentOf(handle, control, configOf(this.optionsOf(handle)));
       announced.push({ standard: { ...standard, REDIS_CA_FILE: writeCaFile(handle, defer) }, own: [] });
       handle.parts.log.onEvent(() => queueMicrotask(() => this.publish()));
     }
