@@ -14,6 +14,7 @@ import { startServer } from '../../src/index.js';
 import { startPostgres } from '../support/databases.js';
 import { needs, postgres, program } from '../support/needs.js';
 import { Project, type Running, SYSTEMS } from './project.js';
+import { SKIPPING_TESTS } from './runner-timeouts.js';
 
 const project = new Project();
 const node = process.execPath;
@@ -480,6 +481,15 @@ describe('a test runner', LONG, () => {
     ).outcome;
     expect([code, stdout]).toEqual([1, expect.stringMatching(/1 passing.*1 failing.*Timeout of 600000ms/s)]);
   });
+
+  it.each(SKIPPING_TESTS)(
+    'does not count advance() against a timeout of $name',
+    async ({ args, code, output }) => {
+      const command = [node, ...args.map((arg) => (arg.includes('/') ? project.path(arg) : arg))];
+      const { stdout, stderr } = await project.start(command, { files: { 'a.test.js': code } }).outcome;
+      expect(stdout + stderr).toMatch(output);
+    },
+  );
 
   it("has the clock in Jest's sandbox and beside its fake timers, and the variables of that sandbox", async () => {
     const files = {

@@ -1,4 +1,5 @@
 /** Keeps the time that a test skips on purpose, as with advance(), from counting against the timeouts of its runner. */
+import { isProgressDisplay } from '../../runners/progress-displays.js';
 import { type CallSites, captureCallSites } from '../../runtime/call-sites.js';
 import type { Offset } from '../../runtime/clocks/offset.js';
 import type { RunnerFrames, TimeoutHolder } from '../../runtime/clocks/timeout-holders.js';
@@ -17,6 +18,8 @@ export class HeldTimeouts implements TimeoutHolder {
   readonly #creditsMs = new WeakMap<object, number>();
   /** The timeouts of each pending call. */
   readonly #holds = new Set<readonly object[]>();
+  /** The intervals of the runner's progress display. They are always held, or no jump would be longer than a second. */
+  #displays: readonly object[] = [];
 
   constructor(timers: TimerLists, offset: Offset) {
     this.#timers = timers;
@@ -27,7 +30,13 @@ export class HeldTimeouts implements TimeoutHolder {
   onTimer(timer: object, hook: (...args: never[]) => void): void {
     const { repeats, isOfAbortSignal } = new RunningTimeout(timer);
     // node-redis creates a signal for each command, which is too often to capture a stack.
-    if (!repeats && !isOfAbortSignal) this.#stacks.set(timer, captureCallSites(hook, FRAMES));
+    if (isOfAbortSignal) return;
+    const sites = captureCallSites(hook, FRAMES);
+    if (!repeats) this.#stacks.set(timer, sites);
+    else if (isProgressDisplay(sites)) {
+      this.#displays = [...this.#displays.filter((one) => new RunningTimeout(one).isPending), timer];
+      this.#update();
+    }
   }
 
   hold(frames: RunnerFrames): () => void {
@@ -46,7 +55,7 @@ export class HeldTimeouts implements TimeoutHolder {
   }
 
   #update(): void {
-    this.#timers.held = new Set([...this.#holds].flat());
+    this.#timers.held = new Set([this.#displays, ...this.#holds].flat());
   }
 
   #isTimeout(timer: object, frames: RunnerFrames): boolean {

@@ -129,7 +129,8 @@ export class TimerLists {
 
 /** A list is sorted by start, so the timer starts again in the list of its remaining time. */
 function postpone(timer: Timer, byMs: number): void {
-  if (timer._destroyed) return;
+  // A timer that is about to fire has left its list.
+  if (timer._destroyed || timer._idleNext === null) return;
   const dueMs = timer._idleStart + timer._idleTimeout + byMs;
   timer.refresh();
   timer._idleTimeout = Math.max(0, dueMs - timer._idleStart);
