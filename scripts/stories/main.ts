@@ -36,7 +36,9 @@ const { values } = parseArgs({
 
 if (values.worker !== undefined) await serveJobs(values.worker as Reference);
 
-const versions = (values.versions?.split(',') ?? REDIS_VERSIONS) as readonly RedisVersion[];
+/** Debian and conda-forge have no server of the last three, and the cluster bus of our 6.2 is that of 7.0. */
+const COMPARED = REDIS_VERSIONS.filter((version) => !['6.2', '8.2', '8.4', 'valkey-7.2'].includes(version));
+const versions = (values.versions?.split(',') ?? COMPARED) as readonly RedisVersion[];
 const servers = new Map(versions.map((version) => [version, pathOf(version)]));
 const first = numberOf('from', 1);
 const seeds = Array.from({ length: numberOf('seeds', 50) }, (_, at) => first + at);

@@ -110,7 +110,9 @@ export async function readKeys(handle, keys: Iterable<string>) {
 export async function readLibraries(handle) {
   const names: string[][] = [];
   for (const tag of TAGS) {
-    const list = await connected(handle, ownerOf(handle, tag), (run) => run('FUNCTION', 'LIST'));
+    const owner = ownerOf(handle, tag);
+    const list =
+      owner.version === '6.2' ? [] : await connected(handle, owner, (run) => run('FUNCTION', 'LIST'));
     names.push(list.map((entry) => entry[1]).sort());
   }
   return names;

@@ -5,6 +5,7 @@ import { methodOf } from '../../src/api/methods/index.js';
 import { slotForKey, startCluster, startSentinel, startServer } from '../../src/index.js';
 import { inValkey } from '../../src/server/releases/since.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
+import { configFor } from '../support/release-config.js';
 import { MARKER } from './commands.js';
 import { onKey, WRITES } from './data.js';
 
@@ -27,7 +28,7 @@ export function start(setup, more = {}, directives = {}) {
     ...(extra === 'appendonly' && { appendonly: 'yes' }),
     ...(topology === 'cluster' && hasDatabases(setup) && { 'cluster-databases': 4 }),
   };
-  const options = { version, clock, seed, replicas, config };
+  const options = { version, clock, seed, replicas, config: configFor(version, config) };
   if (topology === 'standalone') return startServer({ ...options, ...more });
   if (topology === 'sentinel')
     return startSentinel({

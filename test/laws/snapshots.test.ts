@@ -13,7 +13,9 @@ const start = (options = {}) => startStill({ replicas: 0, ...options });
 
 it('refuses a snapshot with functions on Redis 6.2', async () => {
   const cluster = await start({ version: '6.2', masters: 1 });
-  await expect(cluster.restore(FORMAT_1)).rejects.toMatchObject(failure('COMMAND_FAILED', 'need Redis 7.0'));
+  await expect(cluster.restore(FORMAT_1)).rejects.toMatchObject(
+    failure('COMMAND_FAILED', 'use 7.0 or later'),
+  );
 });
 
 it.each(REDIS_VERSIONS.filter(since('7.0')))('loads a file of format 1 on %s', async (version) => {

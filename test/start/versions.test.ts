@@ -42,6 +42,19 @@ it('a node of another release joins a cluster, as in the middle of an upgrade', 
   expect(newer.role).toBe('master');
 });
 
+it('rebalances and announces with the commands that Redis 6.2 has', async () => {
+  await using cluster = await startCluster({ version: '6.2', masters: 1, replicas: 0, clock: 'manual' });
+  const added = await cluster.addNode();
+  await cluster.rebalance();
+  await cluster.announce(added, { ip: added.host, port: 7000 });
+  expect(await added.command('CLUSTER', 'SLOTS')).toContainEqual([
+    expect.any(Number),
+    expect.any(Number),
+    [added.host, 7000, added.id],
+  ]);
+  await expect(cluster.announce(added, { hostname: 'redis' })).rejects.toThrow('need Redis 7.0 or later');
+});
+
 it('an unknown release is refused with the list of supported ones', async () => {
   const wrong = startCluster({ version: '6.0' as RedisVersion });
   await expect(wrong).rejects.toThrow(/version must be .*7\.0.*valkey-9\.1.*, got '6\.0'/);
@@ -57,8 +70,7 @@ it.each([
   [{ version: 'bitnami/redis:8.0' }, false],
 ])('%j loads the modules of its image: %s', async (options, hasModules) => {
   await using server = await startServer({ ...options, clock: 'manual' });
-  const reply = await server.primary.command('JSON.SET', 'cart', '$', '[]').catch(String);
-  expect(reply).toMatch(hasModules ? 'OK' : 'unknown command');
+  expect(String(await server.primary.command('MODULE', 'LIST')).includes('ReJSON')).toBe(hasModules);
 });
 
 it.each([

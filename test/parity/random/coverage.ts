@@ -78,7 +78,8 @@ function formsOf(command: ResolvedCommand): Form[] {
     for (const option of new Set(tokensOf(argument)))
       forms.push({ command, option }, ...others.map((without) => ({ command, option, without })));
   }
-  return forms;
+  // COMMAND DOCS does not say that ENTRIESREAD came with 7.0.
+  return forms.filter(({ option }) => command.version !== '6.2' || option !== 'ENTRIESREAD');
 }
 
 function tokensOf({ token, parts }: ArgumentDoc): string[] {

@@ -166,6 +166,9 @@ export class DeclaredCommands {
       call = command.fullName.toUpperCase().split('|');
       new Speaker(dice, command, keys).say(argumentsOf(command), call);
     } while (!hasForm(call, form) || (CRASHES_ON_REPEATED.has(command.fullName) && hasRepeated(call)));
+    // Redis 6.2 takes units only in lower case.
+    if (command.version === '6.2')
+      call = call.map((word) => (/^(M|KM|FT|MI)$/.test(word) ? word.toLowerCase() : word));
     return { call, comparison: comparisonOf(command), setup: preparation(group, keys), keys };
   }
 }

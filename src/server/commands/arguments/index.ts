@@ -63,10 +63,11 @@ export function argumentsOf({ fullName, version, module }: KnownCommand): readon
 }
 
 /**
- * An entry `name 7.0` holds for that version; `name 8.6` and `name valkey-8.1` from there on, in that family: where there is
+ * An entry `name 7.0` holds up to that version; `name 8.6` and `name valkey-8.1` from there on, in that family: where there is
  * more to say than that an argument came with a release.
  */
 function notationFor(fullName: string, version: RedisVersion): string {
+  if (version === '6.2') return notationFor(fullName, '7.0');
   const family = REDIS_VERSIONS.filter((each) => releaseOf(each).family === releaseOf(version).family);
   const until = family.slice(0, family.indexOf(version) + 1).reverse();
   const own = until.find(

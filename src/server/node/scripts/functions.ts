@@ -174,7 +174,7 @@ export class Functions implements FunctionsPort<CommandContext> {
   /** Test-loads the libraries without changing the node's. @returns the error, or null. */
   problemWith(codes: readonly ByteString[]): string | null {
     if (codes.length > 0 && !isSince(this.#host.version, '7.0'))
-      return 'function libraries need Redis 7.0 or later';
+      return 'Redis 6.2 does not support function libraries (use 7.0 or later)';
     const trial = new FunctionLibraries();
     try {
       for (const code of codes) this.#create(this.#liveEnvironment(), trial, code, false, LOAD_TIMEOUT_MS);

@@ -10,6 +10,7 @@ const REWORDINGS: readonly Rewording[] = [
   [/^(ERR wrong number of arguments for )'mset(nx)?' command/, '$1MSET'],
   [/^(ERR wrong number of arguments for )'xadd' command/, '$1XADD'],
   [/^ERR .*( is not compatible with .* WITHCOORD)/, 'ERR STORE option in GEORADIUS$1S'],
+  [/^(ERR RANK can't be zero: .* second) .*/, '$1, ...'],
   [/^(ERR unsupported unit provided. please use ).*/, '$1m, km, ft, mi'],
   [
     /^ERR (Unknown option .* for CONFIG SET .*|CONFIG SET failed .* immutable config)/s,

@@ -4,6 +4,7 @@ import { assertNotCancelled, isCancelled, uninterrupted } from '../../../../api/
 import { RedisTestClusterError } from '../../../../base/error.js';
 import { nextLoopTurn, realNowMs } from '../../../../runtime/natives.js';
 import { SlotBitmap, slotsIn } from '../../../../server/cluster/slots/slot-bitmap.js';
+import { isSince } from '../../../../server/releases/since.js';
 import type { Kit } from '../../../testkit/kit.js';
 import { pipelineOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
@@ -155,9 +156,12 @@ async function claim(kit: Kit, from: TestNode, to: TestNode, slots: readonly num
   const ranges = others.ranges.flat();
   await setSlots(kit.pump, to, last, 'IMPORTING', from.id);
   if (ranges.length > 0) {
+    const [form, numbers] = isSince(to.version, '7.0')
+      ? ['SLOTSRANGE', ranges]
+      : ['SLOTS', slots.slice(0, -1)];
     await pipelineOn(to, kit.pump, [
-      ['CLUSTER', 'DELSLOTSRANGE', ...ranges],
-      ['CLUSTER', 'ADDSLOTSRANGE', ...ranges],
+      ['CLUSTER', `DEL${form}`, ...numbers],
+      ['CLUSTER', `ADD${form}`, ...numbers],
     ]);
   }
   await setSlots(kit.pump, to, last, 'NODE', to.id);
