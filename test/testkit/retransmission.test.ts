@@ -1,7 +1,7 @@
 /** When the data that a partition has lost arrive. Linux retransmits after 0.2, 0.6, 1.4, 3, 6.2 and 12.6 s. */
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Server, startServer } from '../../src/index.js';
 import { sleep } from '../virtual-time/helpers.js';
 
@@ -48,6 +48,9 @@ describe('a command that was sent in an outage of 8 s', () => {
     ['a skipping clock', 'skipping', () => undefined, '1'],
     ['reset()', 'manual', (server: Server) => server.reset(), null],
   ] as const)('on a real socket is delivered by %s', async (_, clock, deliver, value) => {
+    // advance() warns that the client's own timers stay behind.
+    const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warning.mockRestore());
     await using server = await startServer({ strict: true, clock });
     const redis = await connect(server);
     server.primary.blackhole();

@@ -128,7 +128,8 @@ export class ClientTcp {
       node.isCut = isNodeCut;
       client.onWindowUpdate();
       for (const end of isHealed ? [client, node] : [])
-        if (end.isWaiting && (end.peer.hasGivenUp || !this.#lost.has(end))) network.clock.scheduleAfter(0, () => this.#onHealed(end));
+        if (end.isWaiting && (end.peer.hasGivenUp || !this.#lost.has(end)))
+          network.clock.scheduleAfter(0, () => this.#onHealed(end));
     });
   };
 
