@@ -1,11 +1,13 @@
 /** `run` behind the real package managers and task runners, with a terminal and with a pipe, and with both process tables. */
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Project, SYSTEMS, type System } from '../run/project.js';
 import { needs, program, redisServer, registry } from '../support/needs.js';
 import { startRealRedis } from '../support/real-redis.js';
 import { folderWith } from './folders.js';
+import { run } from './run.js';
 
 interface Tool {
   readonly name: string;
@@ -132,6 +134,35 @@ describe('run spares a real server and skips a sleep behind a task runner', {
         const { skippedSeconds, output } = await runBehind(tool, system, stream === 'terminal');
         expect(skippedSeconds, output).toBeGreaterThanOrEqual(27);
       });
+
+  it('pnpm 12 with a script that replaces NODE_OPTIONS', async () => {
+    const manifest = { scripts: { test: `NODE_OPTIONS=--no-deprecation ${TEST}` } };
+    const tool = { name: 'pnpm 12', command: 'pnpm test', package: 'pnpm@12', manifest };
+    const { skippedSeconds, output } = await runBehind(tool, 'this system', false);
+    expect(skippedSeconds, output).toBeGreaterThanOrEqual(27);
+  });
+
+  it("Yarn 4 with this package in an archive of Plug'n'Play", { timeout: 120_000 }, async () => {
+    const yarn = join(await folderWith(['@yarnpkg/cli-dist@4']), 'node_modules/.bin/yarn');
+    const cwd = mkdtempSync(join(tmpdir(), 'rtc-yarn-'));
+    onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+    const local = (...names: string[]) =>
+      Object.fromEntries(names.map((name) => [name, `file:${realpathSync(project.path(`${name}/`))}`]));
+    const manifest = {
+      dependencies: local('redis-test-cluster'),
+      resolutions: local('get-port', 'redis-parser', 'redis-errors'),
+      scripts: { test: `node -e "setTimeout(console.log, 3_600_000, 'slept')"` },
+    };
+    writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest));
+    writeFileSync(join(cwd, 'yarn.lock'), '');
+    const env = {
+      YARN_ENABLE_TELEMETRY: '0',
+      YARN_GLOBAL_FOLDER: join(cwd, 'global'),
+      YARN_ENABLE_HARDENED_MODE: '0',
+    };
+    await run(yarn, ['install', '--no-immutable'], cwd, env);
+    expect(await run(yarn, ['redis-test-cluster', 'run', '--', 'yarn', 'test'], cwd, env)).toBe('slept\n');
+  });
 
   // The daemon has an interval of 20 ms, so the share that is skipped depends on the machine's speed.
   it('Nx with its daemon', async () => {

@@ -6,6 +6,8 @@ import type { Patches } from '../patches.js';
 const NEVER_MS = 2 ** 31 - 1;
 /** Node.js has taken an empty list out of its heap by this long after the list's expiry. */
 const FORGET_MS = 1000;
+/** Yarn's Plug'n'Play starts a timer of this duration when it opens the archive of this package. */
+const YARN_ARCHIVE_MS = 5000;
 
 interface Timer extends NodeJS.Timeout {
   _idleNext: Timer | List;
@@ -58,7 +60,11 @@ export class TimerLists {
     this.#baseMs = nowMs() - kick._idleStart;
     const list = Object(kick._idleNext) as List;
     const isKnown = list.msecs === NEVER_MS && list.expiry === kick._idleStart + NEVER_MS;
-    this.doubt = isKnown ? (list.priorityQueuePosition === 1 ? null : 'earlier') : 'unknown';
+    // Our list expires last, so its position in the heap is the number of lists.
+    const count = list.priorityQueuePosition;
+    const earlier = isKnown && count > 1 ? existingList(YARN_ARCHIVE_MS) : null;
+    if (earlier !== null) lists.set(earlier.msecs, earlier);
+    this.doubt = isKnown ? (count === lists.size + 1 ? null : 'earlier') : 'unknown';
     if (this.doubt === null) {
       lists.set(NEVER_MS, list);
       // The constructor of a list assigns this field.
@@ -125,6 +131,14 @@ export class TimerLists {
     }
     return outlook;
   }
+}
+
+/** A list can only be reached through one of its timers. @returns null if no other timer has this duration. */
+function existingList(durationMs: number): List | null {
+  const probe = setTimeout(() => undefined, durationMs) as Timer;
+  const [list, older] = [probe._idlePrev as List, probe._idleNext];
+  clearTimeout(probe);
+  return older === list ? null : list;
 }
 
 /** A list is sorted by start, so the timer starts again in the list of its remaining time. */
