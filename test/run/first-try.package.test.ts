@@ -34,7 +34,8 @@ describe('a failed first try', { timeout: 120_000 }, () => {
       'integration.yaml': `services: { all: { image: grokzen/redis-cluster, ports: ['${port}:7000'] } }`,
     };
     const command = suite([`cluster:${port}`]);
-    const { stderr } = await project.start(command, { files }).outcome;
+    const meantToFail = `cluster:${await unlistedPort()}`;
+    const { stderr } = await project.start([...command, meantToFail], { files }).outcome;
     expect(stderr.trim().split('\n').at(-1)).toMatch(
       /^ +npx redis-test-cluster run --compose integration\.yaml -- .+ cluster:\d+$/,
     );

@@ -36,12 +36,12 @@ export function noteClients(patches: Patches): void {
 
 /** Call it within the call that connects. @returns null if the caller is no Redis client. */
 export function expectationAt(address: Address): Expectation | null {
-  const files = callingClientFiles();
-  if (files.length === 0) return null;
   for (const client of clients) {
     const found = expectationOf(client.deref() ?? {});
     if (found.addresses.some((one) => isSame(one, address))) return found;
   }
+  const files = callingClientFiles();
+  if (files.length === 0) return null;
   // node-redis has a folder for each topology.
   const isIn = (folder: string): boolean => files.some((file) => file.split(/[\\/]/).at(-2) === folder);
   return {

@@ -56,11 +56,13 @@ async function composeAdvice(
   const ports = [...new Set([...unmet.map(({ address }) => address.port), ...failedPorts])];
   if (ports.length === 0) return null;
   const servedBy = ({ topologies }: ComposeProject): number[] => ports.filter((port) => topologies.has(port));
-  // A test may expect the connection of a plain client to fail, so a file need not have that address.
-  const fits = ({ topologies }: ComposeProject): boolean =>
-    unmet.every(
-      ({ topology, address }) => topology === 'server' || topologies.get(address.port) === topology,
+  // Tests also connect to addresses that are meant to fail, so one address of each topology is enough.
+  const fits = ({ topologies }: ComposeProject): boolean => {
+    const served = unmet.filter(({ topology, address }) => topologies.get(address.port) === topology);
+    return unmet.every(
+      ({ topology }) => topology === 'server' || served.some((one) => one.topology === topology),
     );
+  };
   const [best] = (await composeProjectsFrom(folder))
     .filter(fits)
     .sort((one, other) => servedBy(other).length - servedBy(one).length);
