@@ -1,3 +1,4 @@
+import { clearTimeout, setTimeout } from 'node:timers';
 import { unlessCancelled } from '../../api/calls/cancellation.js';
 import type { Welcome } from '../../api/protocol.js';
 import type { AdvanceOptions, WhenOptions } from '../../api/types/time.js';
@@ -14,6 +15,8 @@ const DEFAULT_LIMIT_MS = 120_000;
 const DEFAULT_TIMEOUT_MS = 5000;
 /** A condition may depend on this process, whose changes the other one does not see. */
 const RECHECK_MS = 20;
+/** The longest delay that Node.js timers accept. */
+const LONGEST_DELAY_MS = 2 ** 31 - 1;
 /** The number of events in an error. */
 const SHOWN_EVENTS = 25;
 
@@ -108,7 +111,10 @@ export class RemoteTime {
       fastForward: null,
     });
     for (;;) {
-      const isMet = await unlessCancelled(Promise.resolve(asked.holds()));
+      const answer = unlessCancelled(Promise.resolve(asked.holds()));
+      // The launcher skips time only towards a timer that keeps its process alive, which our own timers do not.
+      const timer = setTimeout(() => undefined, Math.min(limitMs, LONGEST_DELAY_MS));
+      const isMet = await answer.finally(() => clearTimeout(timer));
       const tookMs = (await this.#owner.call<number>('now')) - startMs;
       if (isMet) return tookMs;
       if (tookMs >= limitMs) return null;
