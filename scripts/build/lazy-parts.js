@@ -31,8 +31,6 @@ export const LAZY_PARTS = {
   'with-nodes': within('kit/virtual-time', 'destinations unsent-commands'),
   'database-protocols': within('kit/waiting/databases', 'conversation statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
-  // Both kinds of handle use it, and a remote one must not load the nodes.
-  'user-condition': ['api/user-condition'],
   connector: within('kit/testkit/clients', 'connect-by-name ioredis-connector'),
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
   'undone-writes': ['kit/testkit/data/undone-writes'],

@@ -1,6 +1,5 @@
 /** What the handles of all topologies in another process have in common. */
 
-import { asked } from '../../api/asked.js';
 import type { PendingCalls } from '../../api/calls/pending-calls.js';
 import { checkCalls } from '../../api/check-calls.js';
 import type { HandoverMode, LeaseKind, Welcome } from '../../api/protocol.js';
@@ -9,6 +8,7 @@ import type { ClusterLogEntry, EventFilter } from '../../api/types/events.js';
 import type { MessageFilterOf } from '../../api/types/faults.js';
 import type { AdvanceOptions, NamedMomentOf, WaitCondition, WhenOptions } from '../../api/types/time.js';
 import type { FailoverResultOf } from '../../api/types/topology.js';
+import { asked } from '../../api/user-condition.js';
 import type { Duration } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import type { Deployment } from '../topologies/deployment.js';

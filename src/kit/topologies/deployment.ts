@@ -1,7 +1,6 @@
 /** The methods that all topologies share. Each is one line that hands over to a part. */
 
 import type { Duplex } from 'node:stream';
-import { asked } from '../../api/asked.js';
 import { checkCalls } from '../../api/check-calls.js';
 import { ShownCluster } from '../../api/shown.js';
 import type { ConnectionFilter } from '../../api/types/clients.js';
@@ -26,6 +25,7 @@ import type {
   WaitOptions,
   WhenOptions,
 } from '../../api/types/time.js';
+import { asked } from '../../api/user-condition.js';
 import type { Duration } from '../../base/duration.js';
 import { type TlsMaterial, tlsMaterialOf } from '../../server/io/tls-material.js';
 import type { Counters } from '../testkit/clients/counters.js';

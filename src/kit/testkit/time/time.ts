@@ -112,7 +112,7 @@ export class Time {
     call = 'runUntil()',
   ): Promise<boolean> {
     const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
-    const isUsers = typeof condition === 'object' && 'holds' in condition;
+    const isUsers = condition instanceof UserCondition;
     const advance = () =>
       withPredicate(this.#kit, isUsers ? condition.holds : condition, (holds) =>
         this.#control.advanceUntil(cancellable(holds), limitMs, inStep(options)),
