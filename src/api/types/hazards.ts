@@ -31,7 +31,7 @@ export interface ClusterHazard {
   readonly count: number;
   /** Up to 8 example keys or patterns, each cut to 128 bytes. */
   readonly keys: readonly string[];
-  /** What to change. */
+  /** What to change. If two hazards suggest different hash tags for one key, choose one tag for the keys of both. */
   readonly remedy: string;
   /** It may be harmless, so it fails neither `toBeClusterSafe()` nor `--hazards`. */
   readonly advice?: true;

@@ -43,7 +43,8 @@ export interface ClusterOptions {
    * - `follow`: it follows the test's Date and timers, so fake timers move it too.
    *
    * With `follow`, setting the Date back makes TTLs grow, and `startTime` and advance() put the nodes ahead of it. If the Date
-   * starts at 0, the nodes are one day ahead.
+   * starts at 0, the nodes are one day ahead. If it jumps while the nodes are busy, only the first two hours fire their timers
+   * one by one.
    */
   readonly clock?: ClockMode | 'skipping';
   /** Virtual time at which the cluster is ready, Unix milliseconds. Default: the real time. */
