@@ -1,6 +1,10 @@
 /** The setting that a failed run ends with. first-try.package.test.ts pastes it. */
-import { expect, it } from 'vitest';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
 import { settingFor, type Visit } from '../../src/run/launcher/advice.js';
+import { composeProjectsFrom } from '../../src/run/stand-ins/compose/projects.js';
 
 const visit = (topology: Visit['topology'], port: number, found: Visit['found'] = null): Visit => ({
   topology,
@@ -35,4 +39,20 @@ it('keeps the present options, and moves an address to the topology that its cli
     strict: true,
     cluster: { port: 7000 },
   });
+});
+
+it.each([
+  ['$CACHE_REDIS_IMAGE', { CACHE_REDIS_IMAGE: 'redis' }],
+  ['redis:$CACHE_TAG', { CACHE_TAG: 'latest' }],
+  ['redis', {}],
+])('finds a Compose file with the image %s in a subfolder, with its override', async (image, variables) => {
+  const root = mkdtempSync(join(tmpdir(), 'rtc-advice-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const files = [join('ops', 'compose.yml'), join('ops', 'compose.override.yml')] as const;
+  for (const folder of ['.git', 'ops']) mkdirSync(join(root, folder));
+  writeFileSync(join(root, files[0]), `services: { cache: { image: '${image}' } }`);
+  writeFileSync(join(root, files[1]), "services: { cache: { ports: ['6380:6379'] } }");
+  const [found] = await composeProjectsFrom(root);
+  expect(found).toMatchObject({ files });
+  expect([found?.variables, found?.topologies.get(6380)]).toEqual([variables, 'server']);
 });

@@ -69,7 +69,10 @@ async function composeAdvice(
   const [port] = best === undefined ? [] : servedBy(best);
   if (best === undefined || port === undefined) return null;
   const flags = best.files.flatMap((file) => ['--compose', file]);
-  const command = ['npx', 'redis-test-cluster', 'run', ...flags, ...args].map(quoteForTerminal).join(' ');
+  const variables = Object.entries(best.variables).map((pair) => pair.join('='));
+  const command = [...variables, 'npx', 'redis-test-cluster', 'run', ...flags, ...args]
+    .map(quoteForTerminal)
+    .join(' ');
   const cause = `A connection to port ${port} has failed, and ${best.files[0]} has a Redis service there. To start its services, use run ${flags.join(' ')}.`;
   return `${escaped(cause)}\n\n  ${escaped(command)}\n`;
 }

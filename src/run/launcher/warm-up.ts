@@ -73,7 +73,7 @@ export class Rehearsal {
   /** @param hasClient whether the command has begun to use its nodes. */
   begin(hasClient: () => boolean): void {
     for (const handle of this.#handles) warmUp(handle);
-    this.#play(hasClient)
+    void this.#play(hasClient)
       .finally(() => this.close())
       .then(
         (rounds) => debug('the warm-up has ended after %d rounds', rounds),

@@ -7,6 +7,8 @@ import type { Seat } from './compose.js';
 export interface ComposeProject {
   /** The main file, and its override. */
   readonly files: readonly string[];
+  /** Values for the images that the file leaves to a script or a Makefile. */
+  readonly variables: Readonly<Record<string, string>>;
   /** By port. */
   readonly topologies: ReadonlyMap<number, Seat['topology']>;
 }
@@ -20,20 +22,33 @@ export async function composeProjectsFrom(start: string): Promise<ComposeProject
   const candidates = [...yamlFilesIn(start, DEPTH), ...filesAbove(start)];
   const projects: ComposeProject[] = [];
   for (const file of new Set(candidates)) {
-    if (
-      !/compose/.test(relative(start, file)) &&
-      !/^(\xef\xbb\xbf)?(services|include):/m.test(textOfFile(file) ?? '')
-    )
+    const text = textOfFile(file) ?? '';
+    if (!/compose/.test(relative(start, file)) && !/^(\xef\xbb\xbf)?(services|include):/m.test(text))
       continue;
     const { overridesOf, readCompose } = await import('./compose.js');
     const files = [file, ...overridesOf(file)];
-    const { seats } = await readCompose(files).catch(() => ({ seats: [] }));
+    const seatsWith = (variables: object): Promise<readonly Seat[]> =>
+      readCompose(files, { ...variables, ...process.env }).then(
+        ({ seats }) => seats,
+        () => [],
+      );
+    const variables = (await seatsWith({})).length > 0 ? {} : imageVariablesIn(text);
+    const seats = await seatsWith(variables);
     const ports = seats.flatMap(({ addresses, topology }) =>
       addresses.map((one) => [Number(one.split(':').at(-1)), topology] as const),
     );
-    projects.push({ files: files.map((one) => relative(start, one)), topologies: new Map(ports) });
+    projects.push({ files: files.map((one) => relative(start, one)), variables, topologies: new Map(ports) });
   }
   return projects;
+}
+
+/** For `image: $REDIS_IMAGE` and `image: redis:$TAG`. */
+function imageVariablesIn(text: string): Record<string, string> {
+  const found = [...text.matchAll(/\bimage: *["']?(\S+:)?\$\{?(\w+)/g)].filter(([all]) =>
+    /redis|valkey/i.test(all),
+  );
+  const imageFor = (name = ''): string => (/valkey/i.test(name) ? 'valkey/valkey' : 'redis');
+  return Object.fromEntries(found.map(([, image, name]) => [name, image ? 'latest' : imageFor(name)]));
 }
 
 function filesAbove(folder: string): string[] {
