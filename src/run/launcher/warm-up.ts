@@ -73,8 +73,7 @@ export class Rehearsal {
   /** @param hasClient whether the command has begun to use its nodes. */
   begin(hasClient: () => boolean): void {
     for (const handle of this.#handles) warmUp(handle);
-    void this.#play(hasClient)
-      .finally(() => this.close())
+    this.#play(hasClient)
       .then(
         (rounds) => debug('the warm-up has ended after %d rounds', rounds),
         (error: Error) => debug('the warm-up has failed: %s', error.message),
@@ -100,6 +99,7 @@ export class Rehearsal {
       if (round % 10 === 0) for (const command of rare) await producer.send(command);
       await Promise.all([worker.send(['BZPOPMIN', 'marker', '5']), producer.send(['EVALSHA', hash, ...job])]);
     }
+    await this.close();
     return round;
   }
 }
