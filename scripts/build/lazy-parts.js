@@ -31,7 +31,20 @@ export const LAZY_PARTS = {
   'with-nodes': within('kit/virtual-time', 'destinations unsent-commands'),
   'database-protocols': within('kit/waiting/databases', 'conversation statements'),
   remote: within('kit/remote', 'remote-nodes remote-time'),
-  connector: within('kit/testkit/clients', 'connect-by-name ioredis-connector'),
+  connector: within('kit/testkit/clients', 'connect-by-name ioredis-connector memory-socket'),
+  'other-starts': ['kit/simulation/simulation-options', 'kit/start/attach-options'],
+  filters: within(
+    'kit/testkit/faults',
+    'call-filter command-names held-calls message message-filter triggers',
+  ),
+  // Only a test that fails, or asks for a text, needs these.
+  explanations: [
+    'kit/start/repeat-line',
+    'kit/testkit/events/timeline',
+    'kit/testkit/lifecycle/waiting-report',
+    'kit/topologies/cluster/majority',
+  ],
+  'maintenance-notices': ['kit/testkit/clients/maintenance-notices'],
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
   'undone-writes': ['kit/testkit/data/undone-writes'],
   'volatile-keys': ['kit/testkit/data/volatile-keys'],
@@ -44,6 +57,11 @@ export const LAZY_PARTS = {
   ),
   ...Object.fromEntries(MODULES.map((name) => [name, [`server/modules/${name}/index`]])),
   everyday: ['server/commands/server/everyday'],
+  'older-releases': within('server', 'releases/log-before-72 resp/errors/before-70'),
+  administration: within(
+    'server',
+    'cluster/membership/reset commands/acl/acl-file commands/acl/describe config/rewrite',
+  ),
   'nodes-conf-reader': ['server/cluster/nodes-conf/nodes-conf-reader'],
   'blocking-connections': [
     'server/io/blocking-sockets',
@@ -67,6 +85,7 @@ export const LAZY_PARTS = {
     ...within('server/cluster/wire', 'decode-message encode-message packet-reader'),
   ],
   tls: within('server/io', 'certificate tls-server tls-settings'),
+  'node-tls': ['kit/backends/built-in/node-tls'],
   aof: within('server/persistence', 'aof-loader rewrite-commands'),
   scripts: [
     'server/lua/engine',

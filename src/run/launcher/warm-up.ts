@@ -73,11 +73,10 @@ export class Rehearsal {
   /** @param hasClient whether the command has begun to use its nodes. */
   begin(hasClient: () => boolean): void {
     for (const handle of this.#handles) warmUp(handle);
-    this.#play(hasClient)
-      .then(
-        (rounds) => debug('the warm-up has ended after %d rounds', rounds),
-        (error: Error) => debug('the warm-up has failed: %s', error.message),
-      );
+    this.#play(hasClient).then(
+      (rounds) => debug('the warm-up has ended after %d rounds', rounds),
+      (error: Error) => debug('the warm-up has failed: %s', error.message),
+    );
   }
 
   async close(): Promise<void> {
