@@ -113,3 +113,8 @@ describe('simulate()', () => {
     });
   });
 });
+
+it('keeps the invariants on Redis 6.2, which has no shard channels', async () => {
+  const run = { ...EVERYTHING, seeds: [1], masters: 3, replicas: 1, steps: 4, cluster: { version: '6.2' } };
+  await expect(simulate(run)).resolves.toMatchObject([{ seed: 1, faults: 4 }]);
+});

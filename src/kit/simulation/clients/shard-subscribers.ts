@@ -1,10 +1,12 @@
 /** Subscribers of shard channels. S22: a node unsubscribes them when the slot gets another owner. */
 import { slotForKey } from '../../../../fixtures/keys.js';
+import { since } from '../../../server/releases/since.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { type Invariant, stateOf } from '../invariants/invariant.js';
 import type { Run } from '../run.js';
 import type { WireConnection } from './wire-connection.js';
 
+const hasShardChannels = since('7.0');
 const MAX_SUBSCRIBERS = 4;
 
 export class ShardSubscribers implements Invariant {
@@ -23,6 +25,7 @@ export class ShardSubscribers implements Invariant {
       commands: [['SSUBSCRIBE', channel]],
       keys: [channel],
       onResponse: ({ node, connection }) => {
+        if (!hasShardChannels(node.version)) return;
         router.reserve(connection);
         this.#subscribers.set(channel, { connection, ownerId: ownerOf(node, channel) });
         connection.onPush = ([kind, name]) => {

@@ -7,6 +7,7 @@ import {
   PFDEBUG_NO_KEY,
   PFSELFTEST_FAILED,
   unknownPfdebug,
+  wrongPfdebugArity,
 } from '../../resp/errors/index.js';
 import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.js';
 import { HyperLogLog, REGISTERS } from '../../structures/hyperloglog.js';
@@ -28,6 +29,9 @@ function runPfdebug(context: CommandContext, argv: readonly ByteString[]): Reply
   if (found === null) return PFDEBUG_NO_KEY;
   if (found instanceof ErrorReply) return found;
   const { log } = found;
+  // Only the arity of Redis 6.2 lets further arguments through.
+  if (argv.length > 3 && /^(getreg|decode|encoding|todense)$/i.test(argv[1]!))
+    return wrongPfdebugArity(argv[1]!);
   switch (toLowerAscii(asCString(argv[1]!))) {
     case 'getreg': {
       const made = makeDense(context, found);

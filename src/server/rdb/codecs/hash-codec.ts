@@ -48,7 +48,8 @@ export const hashCodec: RdbValueCodec = {
         return fromPairs(
           decodeZiplist(reader.blob(), 'Hash'),
           'Hash ziplist integrity check failed.',
-          limits.hash,
+          // Only the number of fields decides the encoding.
+          { ...limits.hash, maxListpackValue: Number.POSITIVE_INFINITY },
         );
       default:
         return fromPairs(

@@ -97,7 +97,7 @@ function textScore(reader: RdbReader): number {
 function fromPairs(
   pairs: readonly ByteString[],
   broken: string,
-  { maxListpackEntries }: SortedSetLimits,
+  { maxListpackEntries, keepsNegativeZero }: SortedSetLimits,
 ): SortedSetValue | null {
   if (pairs.length === 0) return null;
   if (pairs.length % 2 === 1) throw new RdbFormatError(broken);
@@ -106,7 +106,7 @@ function fromPairs(
     const member = pairs[index]!;
     if (set.has(member)) throw new RdbFormatError(broken);
     // What does not begin as a number counts as 0, as strtod has it.
-    set.add(member, parseLooseDouble(pairs[index + 1]!) ?? 0);
+    set.add(member, parseLooseDouble(pairs[index + 1]!) ?? 0, keepsNegativeZero);
   }
   if (set.size > maxListpackEntries) set.convertToSkiplist();
   return set;

@@ -8,6 +8,10 @@ export const HYPERLOGLOG_NOT_SPARSE = new ErrorReply('ERR HLL encoding is not sp
 export const PFDEBUG_NO_KEY = new ErrorReply('ERR The specified key does not exist');
 export const PFSELFTEST_FAILED = new ErrorReply('ERR TESTFAILED dense/sparse disagree');
 
+export function wrongPfdebugArity(subcommand: ByteString): ErrorReply {
+  return new ErrorReply(`ERR Wrong number of arguments for the '${asCString(subcommand)}' subcommand`);
+}
+
 export function unknownPfdebug(subcommand: ByteString): ErrorReply {
   return new ErrorReply(`ERR Unknown PFDEBUG subcommand '${asCString(subcommand)}'`);
 }
