@@ -109,7 +109,7 @@ describe('startCluster()', () => {
     ['bus', { bus: 'udp' }, "bus must be 'memory' or 'tcp', got 'udp'"],
     ['formed', { formed: 'no' }, "formed must be true or false, got 'no'"],
     ['version', { version: '6.0' }, "got '6.0'. The nearest release is '6.2'"],
-    ['version', { version: 6.2 }, 'got 6.2'],
+    ['version', { version: 3.2 }, 'got 3.2'],
     [
       'config',
       { config: 'appendonly yes' },
