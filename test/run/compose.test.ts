@@ -104,7 +104,9 @@ describe('a service', () => {
     ['network_mode: host\n    command: --port 7000', ['localhost:7000', 'cache:7000']],
     ['container_name: One\n    networks: { n: { aliases: [two] } }', ['cache:6379', 'one:6379', 'two:6379']],
   ])('has its addresses from %j', async (fields, addresses) => {
-    expect((await read(service(fields))).seats).toEqual([{ deployment: 0, member: 0, addresses }]);
+    expect((await read(service(fields))).seats).toEqual([
+      { deployment: 0, member: 0, topology: 'server', addresses },
+    ]);
   });
 
   it.each([
@@ -449,7 +451,12 @@ describe('a file', () => {
       downAfter: 5000,
     });
     expect(options.sentinel?.config).toMatchObject({ requirepass: 'p', masterauth: 'p' });
-    expect(seats.at(-1)).toEqual({ deployment: 0, member: 4, addresses: ['localhost:26381'] });
+    expect(seats.at(-1)).toEqual({
+      deployment: 0,
+      member: 4,
+      topology: 'sentinel',
+      addresses: ['localhost:26381'],
+    });
     expect(report).toContain('their own are not applied: appendonly.');
   });
 
