@@ -37,6 +37,11 @@ export const OPERATIONS = {
 export const CLIENTS = {
   ioredis: ({ seeds }) => {
     const redis = new IoRedis(seeds).on('error', ignore);
+    // ioredis does not handle the rejection of its own ASKING, as when a new slot map makes it disconnect from a master without slots.
+    redis.on('+node', (node) => {
+      const asking = node.asking.bind(node);
+      Object.assign(node, { asking: () => asking().catch(ignore) });
+    });
     return {
       set: (key) => redis.set(key, 'v'),
       get: (keys) => redis.mget(keys),
