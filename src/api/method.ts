@@ -40,6 +40,8 @@ export interface Method extends Requirements {
   readonly canBeHook?: true;
   /** It ends a fault and returns nothing, so it is often in a `finally` block: see PendingCalls.skipsCleanup(). */
   readonly isCleanup?: true;
+  /** It can fast-forward the clock. Under `run`, that time does not count against the timeout of the test. */
+  readonly skipsTime?: true;
   /** It can be called after stop(). */
   readonly worksStopped?: true;
   /** It never waits for client sockets, so a faked process.nextTick is no reason to refuse it. */

@@ -483,13 +483,31 @@ describe('a test runner', LONG, () => {
   });
 
   it.each(SKIPPING_TESTS)(
-    'does not count advance() against a timeout of $name',
+    'does not count advance() or waitFor() against a timeout of $name',
     async ({ args, code, output }) => {
       const command = [node, ...args.map((arg) => (arg.includes('/') ? project.path(arg) : arg))];
       const { stdout, stderr } = await project.start(command, { files: { 'a.test.js': code } }).outcome;
       expect(stdout + stderr).toMatch(output);
     },
   );
+
+  it('does not count a failover or a topology change against a timeout', async () => {
+    const files = {
+      'a.cjs': `it('replaces nodes', async () => {
+        const cluster = await require('redis-test-cluster').connectCluster();
+        const outlastTimeout = async (change) => {
+          for (const endMs = Date.now() + 31_000; Date.now() < endMs; ) await change();
+        };
+        await outlastTimeout(() => cluster.rollingReplace());
+        await outlastTimeout(() => cluster.failover(cluster.masters[0], { mode: 'crash', oldMaster: 'replica' }));
+        await cluster.close();
+      }).timeout(30_000);`,
+    };
+    const command = [node, project.path('mocha/bin/mocha.js'), '--exit', 'a.cjs'];
+    const options = { cluster: { masters: 3, replicas: 1, seed: 1 } };
+    const { code, stdout } = await project.start(command, { files, options }).outcome;
+    expect([code, stdout]).toEqual([0, expect.stringContaining('1 passing')]);
+  });
 
   it("has the clock in Jest's sandbox and beside its fake timers, and the variables of that sandbox", async () => {
     const files = {

@@ -10,6 +10,7 @@ const tests = (declare: string): string => `
     setTimeout(() => fired++, 60_000);
     await server.advance('31m');
     await server.advance('2d');
+    await server.waitFor(() => new Promise((done) => setTimeout(done, 90_000, true)));
     await server.close();
     assert.ok(fired === 1 && Date.now() - startMs > 2 * 86_400_000);
   }

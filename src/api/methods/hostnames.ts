@@ -65,5 +65,6 @@ export const HOSTNAME_METHODS = {
       return { data, loadingFor, delay: delay() };
     },
     needs,
+    skipsTime: true,
   },
 } as const satisfies Methods;

@@ -143,6 +143,7 @@ export const NODE_METHODS = {
     }),
     needs: ['start-nodes'],
     worksWithFakeTicks: true,
+    skipsTime: true,
   },
   'node.pause': {
     summary: 'Suspends a node, like SIGSTOP. Its sockets stay open.',
@@ -188,6 +189,7 @@ export const NODE_METHODS = {
       ),
     }),
     allow: ['flush'],
+    skipsTime: true,
   },
   stop: { summary: 'Stops all nodes and the HTTP API.', only: 'http' },
   info: {

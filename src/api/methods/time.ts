@@ -93,16 +93,19 @@ export const TIME_METHODS = {
     summary: 'Moves virtual time forward, firing every timer on the way in order.',
     params: () => ({ duration: duration() }),
     options: advanceOptions,
+    skipsTime: true,
   },
   advanceTo: {
     summary: 'Moves virtual time forward to a timestamp.',
     params: () => ({ time: time() }),
     options: advanceOptions,
+    skipsTime: true,
   },
   next: {
     summary: 'Advances to the next timer or message. Returns the virtual milliseconds that passed.',
     result: () => v.number(),
     needs: ['virtual-time'],
+    skipsTime: true,
   },
   pause: {
     summary: 'Stops the clock, so that only advance and waits move it.',
@@ -123,11 +126,13 @@ export const TIME_METHODS = {
       'Fast-forwards until a condition holds. Returns the virtual milliseconds that passed, or fails with TIMEOUT.',
     ...wait,
     result: () => v.number(),
+    skipsTime: true,
   },
   runUntil: {
     summary: 'Fast-forwards until a condition holds or the timeout expires. Returns whether it held.',
     ...wait,
     result: flag,
+    skipsTime: true,
   },
   when: {
     summary: 'Waits in real time until a function returns true.',
@@ -146,6 +151,7 @@ export const TIME_METHODS = {
     options: () => ({ until: optional(text()), limit: optional(duration()) }),
     result: () => v.number(),
     only: 'rpc',
+    skipsTime: true,
   },
   whenNews: {
     summary: 'Waits in real time for a change that the caller could notice.',

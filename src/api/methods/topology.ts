@@ -55,7 +55,11 @@ const moved = () => named('SlotsMoved', v.object({ moved: count() }));
 const addressMap = () => v.record(v.string(), hostAndPort());
 const oneNode = () => ({ node: node() });
 const topology = 'cluster';
-const moveStep = { result: () => named('MoveProgress', v.object(progressFields())), topology } as const;
+const moveStep = {
+  result: () => named('MoveProgress', v.object(progressFields())),
+  topology,
+  skipsTime: true,
+} as const;
 
 export const TOPOLOGY_METHODS = {
   failover: {
@@ -92,6 +96,7 @@ export const TOPOLOGY_METHODS = {
       },
       { label: 'a partition', when: ({ oldMaster }) => oldMaster === 'partitioned', needs: ['node-links'] },
     ],
+    skipsTime: true,
   },
   migrateSlot: {
     summary: 'Migrates a hash slot to another master. Give either slot or key.',
@@ -114,6 +119,7 @@ export const TOPOLOGY_METHODS = {
         needs: ['node-state'],
       },
     ],
+    skipsTime: true,
   },
   'move.step': { summary: 'Runs the next step of a paused slot migration.', ...moveStep },
   'move.continue': { summary: 'Runs a paused slot migration to its end.', ...moveStep },
@@ -133,18 +139,21 @@ export const TOPOLOGY_METHODS = {
     result: node,
     topology,
     needs: ['start-nodes'],
+    skipsTime: true,
   },
   addSentinel: {
     summary: 'Starts a Sentinel and waits until it and the others have discovered each other.',
     result: node,
     topology: 'sentinel',
     needs: ['start-nodes'],
+    skipsTime: true,
   },
   removeNode: {
     summary: 'Removes a node, after migrating its slots to the other masters.',
     params: oneNode,
     topology,
     allow: ['move', 'members', 'kill'],
+    skipsTime: true,
   },
   reshard: {
     summary: 'Migrates a number of slots to a master.',
@@ -156,6 +165,7 @@ export const TOPOLOGY_METHODS = {
     result: moved,
     topology,
     allow: ['move'],
+    skipsTime: true,
   },
   rebalance: {
     summary: 'Distributes the slots over all masters by weight.',
@@ -166,6 +176,7 @@ export const TOPOLOGY_METHODS = {
     result: moved,
     topology,
     allow: ['move'],
+    skipsTime: true,
   },
   rollingReplace: {
     summary: 'Replaces every node with a new one, one at a time.',
@@ -173,12 +184,14 @@ export const TOPOLOGY_METHODS = {
     result: () => list(named('Replacement', v.object({ replaced: node(), by: node() }))),
     topology,
     needs: ['start-nodes'],
+    skipsTime: true,
   },
   changeAddress: {
     summary: 'Restarts a node on new ports, with its data.',
     params: oneNode,
     topology,
     needs: ['start-nodes'],
+    skipsTime: true,
   },
   announce: {
     summary: 'Changes the address that nodes announce.',
@@ -201,6 +214,7 @@ export const TOPOLOGY_METHODS = {
     }),
     topology,
     allow: ['config'],
+    skipsTime: true,
   },
   mapAddresses: {
     summary:
@@ -238,6 +252,7 @@ export const TOPOLOGY_METHODS = {
     topology,
     needs: ['node-links'],
     cases: [{ label: 'epochs', when: ({ epochs }) => epochs !== undefined, needs: ['node-state'] }],
+    skipsTime: true,
   },
 } as const satisfies Methods;
 

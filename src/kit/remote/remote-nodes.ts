@@ -8,6 +8,7 @@ import type { TopologyKind } from '../../api/capabilities.js';
 import { checkFields } from '../../api/check-value.js';
 import { launchers } from '../../api/launcher.js';
 import { shortName } from '../../api/method.js';
+import { methodOf } from '../../api/methods/index.js';
 import { NodeDirectory } from '../../api/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage, Welcome } from '../../api/protocol.js';
 import { optional, type Schema } from '../../api/schema.js';
@@ -66,9 +67,6 @@ export async function connectNodes(
   );
 }
 
-/** Under `run`, the time that these calls skip does not count against the timeout of the test. */
-const SKIPS_TIME = /^(advance|advanceTo|waitFor|runUntil|next|step)$/;
-
 /** Mirrors the nodes of the other process, and translates the nodes and handles in calls and their results. */
 export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNodeOwner {
   readonly welcome: Welcome & { readonly hasVirtualTime: boolean };
@@ -112,8 +110,7 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
       // The other process cannot cancel a wait that takes its steps from this one.
       if (method === 'reset' && Reflect.get(params, 'cancel') === true) this.calls.cancelAll(BY_RESET);
       const json = toJson(call, params, (value) => this.#encode(value)) as object;
-      const skipsTime = this.welcome.hasCommonClock === true && SKIPS_TIME.test(method);
-      const release = skipsTime ? timeoutHolders[0]?.hold(RUNNER_FRAMES) : undefined;
+      const release = methodOf(method)?.skipsTime ? this.holdTimeouts() : undefined;
       const reply = await this.#connection.call(method, json).finally(release);
       const result = fromJson(reply, (tag, value) => this.#decode(tag, value));
       if (method !== 'inFlight' && method !== 'fault.held') return result as T;
@@ -123,6 +120,11 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
       // The code of a failed test may still end its faults.
       method === 'dispose' ? exchange() : this.calls.run(call, site, exchange),
     );
+  }
+
+  /** Under `run`, the timeouts of the test runner count only real time until the returned function is called. */
+  holdTimeouts(): (() => void) | undefined {
+    return this.welcome.hasCommonClock ? timeoutHolders[0]?.hold(RUNNER_FRAMES) : undefined;
   }
 
   close(): Promise<void> {

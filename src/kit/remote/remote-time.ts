@@ -23,6 +23,7 @@ const SHOWN_EVENTS = 25;
 interface RemoteTimeOwner {
   readonly welcome: Welcome & { readonly hasVirtualTime: boolean };
   readonly call: Call;
+  holdTimeouts(): (() => void) | undefined;
 }
 
 /** A condition whose function is already bound to its cluster. */
@@ -80,7 +81,11 @@ export class RemoteTime {
 
   async #stepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
     await this.refresh();
-    if (this.#owner.welcome.hasCommonClock) return await this.#sleepUntil(condition, limitMs);
+    if (this.#owner.welcome.hasCommonClock) {
+      // Time is also skipped between the steps, while the condition waits for a client.
+      const release = this.#owner.holdTimeouts();
+      return await this.#sleepUntil(condition, limitMs).finally(release);
+    }
     const { call, welcome } = this.#owner;
     const startMs = realNowMs();
     let tookMs = 0;
