@@ -5,6 +5,7 @@ import { holdProcessFor, realNowMs } from '../../runtime/natives.js';
 import { isAccepted } from './accept.js';
 import { Diagnoser, type Diagnosis } from './diagnosis/diagnose.js';
 import { Failures, type Group } from './failures.js';
+import { needsSerial } from './faults.js';
 import { commandCountOf, targetsOf } from './generate.js';
 import type { Plan } from './plan.js';
 import { type CallSites, callSitesOf, mayPoll } from './polling.js';
@@ -153,8 +154,14 @@ class Exploration {
     while (baseline.isAmbiguous && baselines.length < MAX_ATTEMPTS && hasSpareRuns())
       baselines.push(await this.#runWithoutFaults(baseline.schedule));
     const needsSites = mayPoll(targetsOf(baseline)) && hasSpareRuns();
+    const sites = needsSites ? await this.#findCallSites(baseline.schedule) : new Map();
+    const hasTwoOrders = this.#plan.triesArrivalOrder && baselines.some((run) => run.leftArrivalOrder);
+    const arrivals =
+      hasTwoOrders && usedRuns() < maxRuns ? await this.#recordArrivalOrder(baseline, hasSpareRuns) : [];
+    const race = arrivals.find(hasFailed);
+    if (race === undefined) baselines.push(...arrivals);
     await search(baselines, this.#plan, this.#tally, {
-      sites: needsSites ? await this.#findCallSites(baseline.schedule) : new Map(),
+      sites,
       run: (schedule) =>
         this.#runner.runUntil(
           schedule,
@@ -168,7 +175,22 @@ class Exploration {
         return this.#stoppedBy === null;
       },
     });
+    // A finding explains such a race better than a failure without faults does.
+    if (race !== undefined && this.#failures.size + this.#accepted.size === 0) await this.#onFailure(race);
     return await this.#confirm(baseline.schedule);
+  }
+
+  /** The runs without faults from which a search without `reorder` and `stall` would start. The last one may have failed. */
+  async #recordArrivalOrder(serial: Run, hasSpareRuns: () => boolean): Promise<Run[]> {
+    let run = await this.#runner.run({ ...serial.schedule, isSerial: false, order: [] });
+    const runs = [run];
+    const { schedule } = run;
+    if (!hasFailed(run)) this.#runner.addBaseline(run);
+    while (!hasFailed(run) && run.isAmbiguous && runs.length < MAX_ATTEMPTS && hasSpareRuns()) {
+      run = await this.#runner.run(schedule);
+      runs.push(run);
+    }
+    return runs;
   }
 
   /** The second run shows which keys are random, and whether the scenario can be repeated at all. */
@@ -177,7 +199,7 @@ class Exploration {
     const first = await this.#runWithoutFaults({
       seed,
       faults: [],
-      isSerial: kinds.includes('reorder') || kinds.includes('stall'),
+      isSerial: kinds.some(needsSerial),
       hasMarkers: false,
       order: [],
       known: null,
@@ -199,7 +221,7 @@ class Exploration {
     this.#tally.hasUnseenCommands = baseline.hasUnseenCommands;
     if (this.#commands === 0) throw this.#reporter.noCommands(baseline);
     this.#hasConflicts = new Traffic(targetsOf(baseline)).hasConflicts;
-    this.#runner.setBaseline(baseline);
+    this.#runner.addBaseline(baseline);
     return baseline;
   }
 

@@ -115,6 +115,7 @@ function bySimplicity(one: Run, other: Run): number {
     Math.min(...triggered.map(({ exchange }) => entries.indexOf(exchange)));
   return (
     one.triggered.length - other.triggered.length ||
+    Number(other.schedule.isSerial) - Number(one.schedule.isSerial) ||
     weight(one) - weight(other) ||
     position(one) - position(other)
   );

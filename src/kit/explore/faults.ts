@@ -30,10 +30,12 @@ interface FaultFacts {
   readonly isOutage?: true;
   /** Its command still reaches the node, so it can overtake one that is held back. */
   readonly mayOvertake?: true;
+  /** It lets other clients pass a command, so it starts from a run in which they go one after the other. */
+  readonly needsSerial?: true;
 }
 
 export const FAULTS: Readonly<Record<ExploreFaultKind, FaultFacts>> = {
-  reorder: { set: 'default', when: 'before', needsRequest: true, mayOvertake: true },
+  reorder: { set: 'default', needsSerial: true, when: 'before', needsRequest: true, mayOvertake: true },
   'slow-task': { set: 'latest', needs: ['virtual time'], when: 'command', mayOvertake: true },
   'lost-request': { set: 'default', when: 'command', atSentinel: true },
   'lost-reply': { set: 'default', when: 'reply', atSentinel: true, mayOvertake: true },
@@ -57,7 +59,7 @@ export const FAULTS: Readonly<Record<ExploreFaultKind, FaultFacts>> = {
     mayOvertake: true,
   },
   'key-expiry': { set: 'latest', when: 'command', needsRequest: true, mayOvertake: true },
-  stall: { set: 'all', when: 'before', needsRequest: true, mayOvertake: true },
+  stall: { set: 'all', needsSerial: true, when: 'before', needsRequest: true, mayOvertake: true },
   'cluster-down': { set: 'all', needs: ['shards'], when: 'before' },
   'cut-reply': { set: 'all', when: 'reply', atSentinel: true, mayOvertake: true },
   'late-reply': { set: 'all', when: 'reply', atSentinel: true, mayOvertake: true },
@@ -97,6 +99,10 @@ type FaultName = (typeof FAULT_NAMES)[number];
 
 export function kindOf(name: FaultName): ExploreFaultKind {
   return name === 'migrate' ? 'migration' : name;
+}
+
+export function needsSerial(kind: ExploreFaultKind): boolean {
+  return FAULTS[kind].needsSerial === true;
 }
 
 export function kindsIn(set: (typeof SETS)[number]): ExploreFaultKind[] {

@@ -1,7 +1,7 @@
 /** Derives schedules from a run that passed: its own faults, plus one more at a later command. */
 import { groupedBy, hasRun, historyOf } from './diagnosis/history.js';
 import { hasEffect } from './diagnosis/repeat-rules.js';
-import { FAULTS } from './faults.js';
+import { FAULTS, needsSerial } from './faults.js';
 import { type CallSites, latePolls } from './polling.js';
 import {
   ALL_COMMANDS,
@@ -43,6 +43,8 @@ export interface FaultChoice {
   readonly lagsOneReplica: boolean;
   /** A `stall` also ends before and after each command that overtakes it, and waits for a rival that comes late. */
   readonly variesStalls: boolean;
+  /** A serial search also tries its other faults with commands in order of arrival, as a search of only those faults does. */
+  readonly triesArrivalOrder: boolean;
   readonly topology: Pick<ExploredTopology, 'failoverStages' | 'restartStages'>;
 }
 
@@ -69,7 +71,7 @@ export function commandCountOf(run: Run): number {
 }
 
 export function extensionsOf(run: Run, choice: FaultChoice, sites: CallSites): Extensions {
-  const { kinds } = choice;
+  const kinds = choice.kinds.filter((kind) => run.schedule.isSerial || !needsSerial(kind));
   // Nothing of the application runs after its crash.
   if (run.triggered.some(({ fault }) => fault.kind === 'app-crash'))
     return { extensions: [], equivalent: 0, dropped: 0 };

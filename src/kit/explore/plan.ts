@@ -25,7 +25,7 @@ import type { Loan } from '../start/current-deployment.js';
 import type { SentinelOptions } from '../start/launch-sentinel.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { acceptedFinding } from './accept.js';
-import { FAULT_NAMES, kindsIn, selectedKinds } from './faults.js';
+import { FAULT_NAMES, kindsIn, needsSerial, selectedKinds } from './faults.js';
 import { failoverStageOf, fromReplay, type Schedule } from './schedule.js';
 import type { SearchLimits } from './search.js';
 import { Secrets } from './secrets.js';
@@ -166,6 +166,7 @@ export function planOf(options: unknown, isProgram = false): Plan {
     silencesWaits: faults !== 'all',
     lagsOneReplica: faults !== undefined && faults !== 'all',
     variesStalls: faults !== undefined && faults !== 'all',
+    triesArrivalOrder: faults !== undefined && faults !== 'all' && !kinds.every(needsSerial),
     depth: given.depth ?? 1,
     maxRuns: given.maxRuns ?? 1000,
     concurrency,

@@ -8,7 +8,7 @@ const MAX_REVEALING: readonly ExploreFaultKind[] = ['lost-reply', 'crash', 'lost
 
 /** Most races need few commands to overtake, or all of them. */
 const FEW_COMMANDS = 3;
-const LAST_RANK = 7;
+export const LAST_RANK = 7;
 
 export interface Ranked extends Extension {
   /** Lower ranks run first. */

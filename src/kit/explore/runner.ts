@@ -27,7 +27,8 @@ export class Runner {
   readonly #onStart: () => void;
   /** With shared clients and virtual time: it has the timers and connections of the clients that live across runs. */
   readonly #application: Application | undefined;
-  #baseline: Run | null = null;
+  /** At most one that is serial, and one that is not. */
+  readonly #baselines: Run[] = [];
   #timeoutMs: number;
 
   constructor(plan: Plan, subject: Subject, onStart: () => void) {
@@ -55,9 +56,9 @@ export class Runner {
   }
 
   /** Later runs are compared with this one, and get their timeout from its duration. */
-  setBaseline(baseline: Run): void {
+  addBaseline(baseline: Run): void {
     const { virtualTime, concurrency } = this.#plan;
-    this.#baseline = baseline;
+    if (this.#baselines.push(baseline) > 1) return;
     this.#timeoutMs = Math.max(
       virtualTime ? ENDLESS_MS : LATER_RUN_MS,
       Math.ceil(SLOWDOWN * concurrency * baseline.durationMs),
@@ -93,7 +94,8 @@ export class Runner {
       else if (this.runs > 1) run = await this.#runOnce(schedule, options);
     }
     this.stuckCleanup ??= run.stuckCleanup;
-    return { ...run, baseline: this.#baseline };
+    const alike = this.#baselines.find((one) => one.schedule.isSerial === schedule.isSerial);
+    return { ...run, baseline: alike ?? this.#baselines[0] ?? null };
   }
 
   /** Repeats in virtual time a run that ran out of real time, to tell a slow recovery from a hang. */

@@ -1,5 +1,6 @@
 /** Runs schedules breadth first, the most promising first, and counts what was covered. */
 import { Random } from '../../server/time/random.js';
+import { needsSerial } from './faults.js';
 import {
   type Extensions,
   extensionsOf,
@@ -10,7 +11,7 @@ import {
   withMovingDate,
 } from './generate.js';
 import type { CallSites } from './polling.js';
-import { ranked } from './priority.js';
+import { LAST_RANK, ranked } from './priority.js';
 import { type ExploreFaultKind, idText, type PlannedFault, type Schedule } from './schedule.js';
 import type { Run } from './trace.js';
 import type { ExploreCoverage } from './types.js';
@@ -84,6 +85,8 @@ interface Candidate {
   readonly rank: number;
   readonly lot: number;
   readonly schedule: Schedule;
+  /** A run that led to it has left the order of arrival, so that order is searched from there. */
+  readonly hasForked: boolean;
 }
 
 /** Keeps the schedules with the lowest ranks and lots, so that memory is bounded. */
@@ -121,35 +124,63 @@ export async function search(
     parent: Schedule,
     seed: number,
     { extensions, equivalent, dropped }: Extensions,
+    hasForked: boolean,
   ): void => {
     const random = new Random(seed);
     tally.schedules += extensions.length + dropped;
     tally.equivalent += equivalent;
     tally.dropped += dropped;
+    // Serial schedules come first, because only they have every kind of fault.
+    const firstRank = parent.isSerial ? 0 : LAST_RANK + 1;
     for (const { fault, rank, lot } of ranked(extensions, () => random.nextUint32()))
-      to.add({ rank, lot, schedule: { ...parent, faults: [...parent.faults, fault] } });
+      to.add({
+        rank: firstRank + rank,
+        lot,
+        hasForked,
+        schedule: { ...parent, faults: [...parent.faults, fault] },
+      });
   };
   const seen = new Set<string>();
-  const keyOf = ({ kind, at, stage, nthKey, earliest, replica, wait }: PlannedFault): string =>
-    `${kind} ${idText(at)} ${stage ?? nthKey ?? replica} ${earliest} ${wait?.commands} ${wait?.signature} ${wait?.companions}`;
+  const keyOf = (
+    { kind, at, stage, nthKey, earliest, replica, wait }: PlannedFault,
+    { schedule }: Run,
+  ): string =>
+    `${schedule.isSerial} ${kind} ${idText(at)} ${stage ?? nthKey ?? replica} ${earliest} ${wait?.commands} ${wait?.signature} ${wait?.companions}`;
   for (const [index, run] of baselines.entries()) {
     const all = extensionsOf(run, limits, host.sites);
-    const extensions = all.extensions.filter(({ fault }) => !seen.has(keyOf(fault)));
+    const extensions = all.extensions.filter(({ fault }) => !seen.has(keyOf(fault, run)));
     add(
       sample,
       run.schedule,
       run.schedule.seed + index,
-      index === 0 ? all : { extensions, equivalent: 0, dropped: 0 },
+      baselines[index - 1]?.schedule.isSerial === run.schedule.isSerial
+        ? { extensions, equivalent: 0, dropped: 0 }
+        : all,
+      run.leftArrivalOrder,
     );
-    for (const { fault } of extensions) seen.add(keyOf(fault));
+    for (const { fault } of extensions) seen.add(keyOf(fault, run));
   }
   for (let depth = 1; depth <= limits.depth; depth++) {
     const deeper = new Sample(limits.maxRuns);
-    const tryOne = async ({ lot, schedule }: Candidate): Promise<void> => {
+    const tryOne = async ({ rank, lot, schedule, hasForked }: Candidate): Promise<void> => {
       const first = await host.run(schedule);
       const corrected = withMovingDate(first);
       const run = corrected === null ? first : await host.run(corrected);
       if (run.failure !== null) await host.onFailure(run);
+      const forks =
+        limits.triesArrivalOrder &&
+        run.leftArrivalOrder &&
+        !hasForked &&
+        !schedule.faults.some(({ kind }) => needsSerial(kind));
+      if (forks) {
+        tally.schedules++;
+        sample.add({
+          rank: LAST_RANK + 1 + rank,
+          lot,
+          hasForked: true,
+          schedule: { ...schedule, isSerial: false },
+        });
+      }
       if (hadNoRival(schedule, run)) {
         tally.schedules--;
         tally.equivalent++;
@@ -161,9 +192,10 @@ export async function search(
           schedule.faults.at(-1)?.kind === 'reorder'
             ? longerWaitOf(run)
             : shorterWaitsOf(run, limits, host.sites),
+          hasForked || forks,
         );
         if (run.failure === null && depth < limits.depth)
-          add(deeper, run.schedule, lot, extensionsOf(run, limits, host.sites));
+          add(deeper, run.schedule, lot, extensionsOf(run, limits, host.sites), hasForked || forks);
       }
     };
     for (let batch = sample.take(); batch.length > 0; batch = sample.take()) {

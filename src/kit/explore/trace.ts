@@ -200,6 +200,8 @@ export interface Run {
   readonly hasRemoved: boolean;
   /** Commands that look alike arrived together, so the same schedule can run their clients in another order. */
   readonly isAmbiguous: boolean;
+  /** Because the run was serial, a command ran before an older one. */
+  readonly leftArrivalOrder: boolean;
   /** A client used CLIENT REPLY, so no fault could hit its later commands. */
   readonly hasUnseenCommands: boolean;
   /** It ran out of real time, but passed in this much virtual time. */

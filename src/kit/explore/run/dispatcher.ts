@@ -35,6 +35,7 @@ export class Dispatcher {
   /** The choices among commands that arrived together. */
   readonly order: string[] = [];
   isAmbiguous = false;
+  leftArrivalOrder = false;
   hasUnseenCommands = false;
   /** Those that are open, oldest first. */
   readonly connections = new Set<InterceptedConnection>();
@@ -285,6 +286,7 @@ export class Dispatcher {
     const epochs = ready.map(({ request }) => request.epoch);
     const oldest = Math.min(...epochs);
     const wanted = this.#isSerial && this.#epoch - oldest < MAX_PASSED ? Math.max(...epochs) : oldest;
+    this.leftArrivalOrder ||= wanted > oldest;
     const tied = ready.filter(({ request }) => request.epoch === wanted);
     return (
       tied[tied.length > 1 ? this.#breakTie(tied.map(({ request }) => request.facts)) : 0]?.connection ?? null

@@ -264,6 +264,7 @@ class ScenarioRun {
       failure: this.#obstacle === null ? this.#failure : null,
       lacksClients,
       stuckCleanup,
+      leftArrivalOrder: this.#dispatcher.leftArrivalOrder,
       baseline: null,
       obstacle: this.#obstacle ?? (this.#failure === null ? gap : null),
       hasRemoved: this.#injector.remover.hasRemoved,
