@@ -4,6 +4,9 @@ import { readSwitch, variable } from './environment.js';
 
 export const STRICT_VARIABLE = 'REDIS_TEST_CLUSTER_STRICT';
 
+/** Commands in a row can share a millisecond, as on a local server. */
+export const STRICT_ROUND_TRIP_MS = 0.5;
+
 /** Everything that `strict` changes, in Markdown. The table in the manual is generated from this one. */
 export const STRICT_EFFECTS: readonly { subject: string; byDefault: string; withStrict: string }[] = [
   {
@@ -14,8 +17,7 @@ export const STRICT_EFFECTS: readonly { subject: string; byDefault: string; with
   {
     subject: 'Short durations in virtual time',
     byDefault: 'A round trip takes 0 or 1 ms, and a measured duration can be 0',
-    withStrict:
-      'A round trip takes a fraction of 1 ms, and `hrtime()` and `performance.now()` always advance',
+    withStrict: `A round trip takes ${STRICT_ROUND_TRIP_MS} ms, and each call of \`hrtime()\` or \`performance.now()\` takes 1 µs`,
   },
   {
     subject: 'A real Redis at an unlisted address, under the setup entry',

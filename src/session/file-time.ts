@@ -16,7 +16,7 @@ export interface FileTimeOptions {
    * passes after more virtual time than its timeout gets a warning.
    */
   readonly timeouts?: 'real' | 'both';
-  /** Virtual time from a command to its reply. Default 1 ms. */
+  /** Virtual time from a command to its reply. Default 1 ms, or 0.5 ms with `strict`. */
   readonly roundTrip?: Duration;
   /** Virtual time in one test after which the clock stops jumping. Default: one hour, plus the longest timer and all advances. */
   readonly timeout?: Duration;

@@ -1,5 +1,5 @@
 /** What the setup entry puts in place for a file: the guard, the deployments behind it, and the session. */
-import { suiteOptions } from '../base/strict.js';
+import { isStrict, suiteOptions } from '../base/strict.js';
 import { within } from '../kit/backends/process/real-time.js';
 import type { Boundary } from '../kit/guard/boundary.js';
 import { guardFile } from '../kit/guard/guard.js';
@@ -46,6 +46,7 @@ export class Installation {
     this.options = options;
     suiteOptions.strict = options.strict;
     this.boundary = guardFile(globalThis);
+    this.boundary.book.data.isStrict = isStrict();
     this.#time = new FileTime(options);
     this.#deployments = new Deployments(this.boundary, options);
     this.#lender = new AddressLender(this.#deployments, this.#time);
@@ -75,7 +76,7 @@ export class Installation {
       const { virtualTime = handles.every(({ hasVirtualTime }) => hasVirtualTime) } = this.options;
       const coming =
         reservation !== null && virtualTime
-          ? { clock: new VirtualClock(realNowMs()), seed: reservation.seed }
+          ? { clock: new VirtualClock(realNowMs()), seed: reservation.seed, strict: reservation.strict }
           : undefined;
       this.#session = await Session.open(handles, {
         call: ENTRY,

@@ -522,11 +522,23 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     expect(typeErrors('--skipLibCheck', 'known.d.mts', ...files)).toBe('');
   });
 
-  it('has a manual whose vitest examples pass as they stand', { timeout: 120_000 }, () => {
+  it.each([
+    { what: 'vitest examples pass as they stand', page: '', moreThan: 35, env: {} },
+    {
+      what: 'cookbook also passes with strict',
+      page: 'cookbook',
+      moreThan: 25,
+      env: { REDIS_TEST_CLUSTER_STRICT: '1' },
+    },
+  ])('has a manual whose $what', { timeout: 120_000 }, ({ page, moreThan, env }) => {
     const tests = examplesIn(root, 'ts').filter(
-      (example) => isCompleteTest(example) && !failsOnPurpose(example) && !needsGlobalSetup(example),
+      (example) =>
+        example.name.startsWith(page) &&
+        isCompleteTest(example) &&
+        !failsOnPurpose(example) &&
+        !needsGlobalSetup(example),
     );
-    expect(tests.length).toBeGreaterThan(35);
+    expect(tests.length).toBeGreaterThan(moreThan);
     const success = new RegExp(`Test Files +${tests.length} passed`);
     const files = Object.fromEntries(tests.map(({ name, code }) => [`${name}.test.ts`, code]));
     const command = [
@@ -537,7 +549,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       '--reporter=default',
     ];
     const { status, stdout, stderr } = runProject(
-      { name: 'manual', needs: USED_BY_EXAMPLES, files, command, success },
+      { name: 'manual', needs: USED_BY_EXAMPLES, files, command, success, env },
       project,
       root,
     );

@@ -1,8 +1,10 @@
-/** A client's TCP connection under faults, in each way of using the built package. */
+/** A client's TCP connection under faults, and the option strict, in each way of using the built package. */
 import { execFile } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
+import { startServer } from '../../src/index.js';
+import { freePort } from '../support/real-redis.js';
 import { Project } from './project.js';
 
 const project = new Project();
@@ -69,5 +71,27 @@ describe('an outage of nodes in another process', LONG, () => {
     const variables = { REDIS_TEST_CLUSTER_SETUP: '{"virtualTime":false}' };
     const printed = await node([...ENTRY, project.path('outages.cjs'), 'parent'], variables);
     expect(printed).toContain('["read ETIMEDOUT",true]');
+  });
+});
+
+describe('the other effects of strict', LONG, () => {
+  it.each([
+    ['refuses an unlisted server', false, ['refused', 'refused'], null],
+    ['reaches a server in passThrough', true, [1, 2], '2'],
+  ])('the setup entry %s, also in a child', async (_, isListed, writes, stored) => {
+    await using other = await startServer();
+    const options = { strict: true, passThrough: isListed ? [`127.0.0.1:${other.port}`] : [] };
+    const variables = { OTHER: String(other.port), REDIS_TEST_CLUSTER_SETUP: JSON.stringify(options) };
+    const printed = await node([...ENTRY, project.path('strict.cjs'), 'entry'], variables);
+    expect(printed).toContain(JSON.stringify({ writes, advances: true }));
+    expect(await other.primary.command('GET', 'writes')).toBe(stored);
+  });
+
+  it("scrambles KEYS on the launcher's nodes and on a stand-in", async () => {
+    // An installed redis-server must not be found.
+    const env = { OTHER: String(await freePort()), PATH: '/nonexistent' };
+    const { result } = await project.run('strict.cjs', 'standIn', { flags: ['--strict'], env });
+    const scrambled = expect.stringMatching(/^(?!abcdefghijkl)[a-l]{12}$/);
+    expect(result).toEqual([scrambled, scrambled]);
   });
 });

@@ -53,7 +53,8 @@ export interface VirtualTimeOptions {
   readonly outsidePeers?: OutsidePeers;
   /**
    * Virtual time from sending a command to its reply, half of it in each direction. Fractions of a millisecond add up. Set it if
-   * the code expects two timestamps around a command to differ. It also passes while `hold()` stops the clock. Default 0.
+   * the code expects two timestamps around a command to differ. It also passes while `hold()` stops the clock. Default 0,
+   * or 0.5 ms with `strict`.
    */
   readonly roundTrip?: Duration;
   /**

@@ -41,6 +41,8 @@ export interface AddressBookData {
   /** The IP addresses that lookups have given to redirected names. */
   readonly aliases: Record<string, string>;
   hasSentinels: boolean;
+  /** The option `strict` of the setup entry: a Redis at any other address is refused. */
+  isStrict?: boolean;
 }
 
 export function keyOf({ host, port }: Address): string {

@@ -30,7 +30,7 @@ import { Boundary } from './boundary.js';
 import { nativeReplacement, patchGlide } from './native-clients.js';
 import { RemoteTcp } from './remote-tcp.js';
 import { warnOfOpenSockets } from './too-late.js';
-import { type RefusalSource, refuseWithoutNodes, UnlistedConnections } from './unlisted.js';
+import { type RefusalSource, refuseUnlisted, refuseWithoutNodes, UnlistedConnections } from './unlisted.js';
 
 interface Guard {
   readonly files: TestFiles<Boundary>;
@@ -109,9 +109,11 @@ export async function presentReplacement(): Promise<Replacement> {
 }
 
 function refusalOf(address: Address): ReturnType<RefusalSource> {
-  return presentBoundary()?.isCutOff === true
-    ? refuseWithoutNodes(address)
-    : state.membership?.refusalOf(address);
+  const boundary = presentBoundary();
+  if (boundary?.isCutOff === true) return refuseWithoutNodes(address);
+  if (state.membership !== null) return state.membership.refusalOf(address);
+  if (boundary?.book.data.isStrict !== true) return undefined;
+  return boundary.book.isMeantAsReal(address) ? null : refuseUnlisted(address);
 }
 
 function presentBoundary(): Boundary | undefined {

@@ -12,7 +12,7 @@ import { beginsCommand, isPartOfHeader } from './clients.js';
 import { type Expectation, expectationAt, noteClients } from './expectations.js';
 import { HOW_TO_KEEP_SERVER } from './wrong-topology.js';
 
-export const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${HOW_TO_KEEP_SERVER}`;
+const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${HOW_TO_KEEP_SERVER}`;
 
 /** @returns the error for a connection that begins to speak RESP, if it is to be refused, and null if its server is known. Otherwise there is a warning. */
 export type RefusalSource = (address: Address) => Error | null | undefined;
@@ -91,6 +91,13 @@ export function refuseOrWarn(address: Address, refusal: ReturnType<RefusalSource
   return refusal ?? undefined;
 }
 
+/** @param report gets the explanation too, because clients often swallow the errors of their sockets. */
+export function refuseUnlisted(address: Address, report: (text: string) => void = warnOnce): Error {
+  const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address)} If the real server is meant, list the address in the option passThrough. ${OTHER_TOPOLOGIES}`;
+  report(text);
+  return systemError('write', 'ECONNREFUSED', `: ${text}`);
+}
+
 /** For a process that has the preload, but cannot find the nodes. */
 export function refuseWithoutNodes(address: Address): Error {
   const text = `A connection to ${textOf(address)} was refused, because this process cannot reach the launcher of redis-test-cluster run, or the test file, that has started it. If that has ended, restart this process, for example the daemon of a task runner. Otherwise pass NODE_OPTIONS on unchanged, and let the process read the temporary folder.`;
@@ -98,7 +105,7 @@ export function refuseWithoutNodes(address: Address): Error {
   return systemError('write', 'ECONNREFUSED', `: ${text}`);
 }
 
-export function howToList(address: Address, expected?: Expectation): string {
+function howToList(address: Address, expected?: Expectation): string {
   const { topology = 'server', addresses = [address], name } = expected ?? {};
   const listing = { name, addresses: addresses.map(textOf) };
   return `To redirect it, add ${settingText(topology === 'server' ? listing : { [topology]: listing })} to package.json.`;

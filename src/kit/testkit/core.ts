@@ -55,7 +55,7 @@ export abstract class Core {
     this.backend = foundation.backend;
     this.pump = this.backend.pump;
     this.network = this.backend.network;
-    this.network.healsAtOnce = foundation.strict !== true;
+    this.network.isStrict = foundation.strict === true;
     this.log = foundation.log;
   }
 

@@ -41,6 +41,8 @@ let latestMonotonicMs = 0;
 export class ApplicationClock {
   /** Its monotonic time is the same in every run. */
   isFixed = false;
+  /** The option `strict`: each read of the monotonic time takes a microsecond. */
+  isStrict = false;
   /** The sum of its jumps. */
   skippedMs = 0;
   /** How far it has moved in each turn of the event loop that a synchronous wait or a busy loop has blocked. */
@@ -63,6 +65,10 @@ export class ApplicationClock {
   #freezes = 0;
   #reads = 0;
   #wasRead = false;
+  /** What those reads have added since their last whole millisecond. A jump keeps it, or a sleep would measure less than its delay. */
+  #fractionUs = 0;
+  /** The real time at which they last completed a millisecond. */
+  #carriedAtMs = 0;
   /** The monotonic time from which this turn of the event loop has been blocked. */
   #blockedSinceMs: number | null = null;
   /** The monotonic time that a busy loop or real time has reached. The nodes have yet to follow. */
@@ -103,7 +109,8 @@ export class ApplicationClock {
 
   readMonotonicMs(): number {
     this.#countRead();
-    return this.monotonicMs;
+    if (this.isStrict && ++this.#fractionUs === 1000) this.#carryFraction();
+    return this.monotonicMs + this.#fractionUs / 1000;
   }
 
   readDateMs(): number {
@@ -223,6 +230,7 @@ export class ApplicationClock {
     let startMs = this.monotonicMs;
     if (!continues) {
       this.isFixed = fixedStartMs !== null;
+      this.#fractionUs = 0;
       startMs =
         fixedStartMs === null
           ? Math.max(Math.ceil(realMonotonicMs()), latestMonotonicMs)
@@ -245,7 +253,7 @@ export class ApplicationClock {
     this.leaveRealTime();
     this.#holdStill();
     this.#nodes = null;
-    latestMonotonicMs = Math.max(latestMonotonicMs, this.monotonicMs);
+    latestMonotonicMs = Math.max(latestMonotonicMs, this.monotonicMs + Math.ceil(this.#fractionUs / 1000));
   }
 
   /** Stops this clock while the nodes' clock goes on. @returns a function that restarts it. */
@@ -277,6 +285,17 @@ export class ApplicationClock {
   #noteBlock(): void {
     this.#blockedSinceMs ??= this.monotonicMs;
     this.onBlocked?.(this.monotonicMs);
+  }
+
+  /** The date, the timers and the nodes get that millisecond too, so that the clocks never drift apart. */
+  #carryFraction(): void {
+    this.#fractionUs = 0;
+    if (this.isRunning) this.#noteBlock();
+    this.#reachedMs = this.monotonicMs + 1;
+    // At real speed, a loop of quicker reads must not overtake the clocks of other processes.
+    const earliestMs = this.followsRealTime ? this.#carriedAtMs + 1 : 0;
+    do this.#carriedAtMs = realMonotonicMs();
+    while (this.#carriedAtMs < earliestMs);
   }
 
   #countRead(): void {

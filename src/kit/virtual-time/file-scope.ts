@@ -2,6 +2,7 @@
 import type { VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { STRICT_ROUND_TRIP_MS } from '../../base/strict.js';
 import type { RunnerTimer } from '../../runners/adapter.js';
 import { assertCalledByRunner } from '../../runners/runners.js';
 import { RunningTimeout } from '../../runtime/internals/timers.js';
@@ -57,7 +58,7 @@ export interface LentClock extends ScopeOptions {
   end(): Promise<void>;
 }
 
-type Seeding = Pick<Kit['foundation'], 'seed' | 'isSeedGiven'>;
+type Seeding = Pick<Kit['foundation'], 'seed' | 'isSeedGiven' | 'strict'>;
 
 const files = new WeakMap<object, FileScope>();
 
@@ -133,7 +134,7 @@ export class FileScope implements FileClockPolicy {
 
   private constructor(kits: readonly Kit[], seeding: Seeding, options: FileScopeOptions) {
     const others = kits.slice(1);
-    const { timeout, timeouts, roundTrip = ROUND_TRIP_MS } = options;
+    const { timeout, timeouts, roundTrip = seeding.strict ? STRICT_ROUND_TRIP_MS : ROUND_TRIP_MS } = options;
     this.#scopeOptions = { ...options, roundTrip, application: this.application, others, background: this };
     this.#kits = [...kits];
     this.#seeding = seeding;
@@ -204,6 +205,7 @@ export class FileScope implements FileClockPolicy {
     this.#runningTests++;
     this.application.sockets.remoteClients.beginTest();
     this.application.sockets.contacts.beginTest();
+    this.application.connections.transit.restart();
     this.#transit = { tookMs: 0, fakedMs: 0, hasExpiredKey: false };
     this.#restartBudget();
   }

@@ -3,6 +3,7 @@ import { assertNotCancelled, onCancel, refuseCallsOf } from '../../api/calls/can
 import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
 import { isCancellation, RedisTestClusterError } from '../../base/error.js';
+import { STRICT_ROUND_TRIP_MS } from '../../base/strict.js';
 import { assertKnownRuntime } from '../../runtime/internals/check.js';
 import { areTimersFaked, holdProcessFor } from '../../runtime/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
@@ -52,6 +53,7 @@ export interface ScopeOptions extends Omit<VirtualTimeOptions, 'timeout'> {
 export interface ComingNodes {
   readonly clock: VirtualClock;
   readonly seed: number;
+  readonly strict?: boolean;
 }
 
 interface Action {
@@ -172,7 +174,10 @@ export class Scope implements DriverHost {
     this.#background = background;
     const isWholeFile = background !== undefined;
     const isExploration = !isWholeFile && application !== undefined;
-    this.#ownOptions = withOptions({ ...DEFAULTS, isWholeFile, isExploration }, options);
+    const { strict = false } = isStarted ? first.foundation : first;
+    // An exploration decides by itself when each command runs.
+    const roundTripMs = strict && !isExploration ? STRICT_ROUND_TRIP_MS : DEFAULTS.roundTripMs;
+    this.#ownOptions = withOptions({ ...DEFAULTS, roundTripMs, isWholeFile, isExploration }, options);
     this.options = this.#ownOptions;
     this.application = application ?? applicationOf(this.#kit);
     if (application === undefined) {
@@ -186,6 +191,8 @@ export class Scope implements DriverHost {
       const random = isStarted ? first.faults.random : faultRandomOf(first.seed);
       const seed = application === undefined ? nextSeedOf(this.#kit) : random.nextUint32();
       this.application.enter(this.#host(seed, isFixed ? (first.foundation.startTimeMs ?? null) : null));
+      this.application.clock.isStrict = strict;
+      this.application.connections.transit.restart();
     } catch (error) {
       this.#returnClocks();
       throw error;

@@ -22,6 +22,11 @@ export class Transit {
     return this.#clock.keepsRealTime;
   }
 
+  /** With `strict`, a scope or a test does not inherit the fraction of the one before, so that it repeats when it runs alone. */
+  restart(): void {
+    if (this.#clock.isStrict) this.#arrivedUs = 0;
+  }
+
   /** At real speed, bytes that follow a computation must not get the time from before it. */
   beforeSend(): void {
     this.#clock.syncWithRealTime();

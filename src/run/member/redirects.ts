@@ -3,10 +3,9 @@
 import type { Variables } from '../../kit/addresses/environment.js';
 import { NO_NODES } from '../../kit/addresses/nodes.js';
 import { Boundary } from '../../kit/guard/boundary.js';
-import { howToList, OTHER_TOPOLOGIES } from '../../kit/guard/unlisted.js';
+import { refuseUnlisted } from '../../kit/guard/unlisted.js';
 import type { JournalMember } from '../../kit/processes/journal-protocol.js';
 import { type Address, textOf, UNIX } from '../../kit/routing/hosts.js';
-import { systemError } from '../../runtime/net/system-errors.js';
 import type { Journal } from './journal.js';
 import type { Services } from './protocol.js';
 
@@ -77,9 +76,7 @@ export class Redirects {
     if (this.leavesRefusals) return null;
     // A test file with the setup entry has a book of its own, which lacks the servers of other processes.
     if (this.boundary.book.isMeantAsReal(address)) return null;
-    const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address)} If the real server is meant, list the address in the option passThrough. ${OTHER_TOPOLOGIES}`;
-    this.#journal.appendOnce({ kind: 'notice', text });
-    return systemError('write', 'ECONNREFUSED', `: ${text}`);
+    return refuseUnlisted(address, (text) => this.#journal.appendOnce({ kind: 'notice', text }));
   }
 
   /** For the summary. */

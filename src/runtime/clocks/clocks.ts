@@ -56,15 +56,15 @@ export function patchClocks(patches: Patches, clockOf: Source<Clock>): () => voi
 
   // process.hrtime() counts from another origin than performance.now().
   const originMs = Math.ceil(Number(process.hrtime.bigint?.() ?? 0) / 1e6 - realMonotonicMs());
-  const hrtimeMs = (clock: Clock): number =>
-    (clock.isFixed ? FIXED_HRTIME_ORIGIN_MS : originMs) + clock.readMonotonicMs();
-  wrap('process.hrtime.bigint', (clock) => BigInt(hrtimeMs(clock)) * 1_000_000n);
+  const hrtimeUs = (clock: Clock): number =>
+    (clock.isFixed ? FIXED_HRTIME_ORIGIN_MS : originMs) * 1000 + Math.round(clock.readMonotonicMs() * 1000);
+  wrap('process.hrtime.bigint', (clock) => BigInt(hrtimeUs(clock)) * 1000n);
   wrap('process.hrtime', (clock, [since], real) => {
     // It throws Node.js's error for an invalid argument.
     if (since !== undefined) real(since);
     const [sinceSeconds, sinceNs] = (since ?? [0, 0]) as [number, number];
-    const ms = hrtimeMs(clock);
-    const [seconds, ns] = [Math.floor(ms / 1000) - sinceSeconds, (ms % 1000) * 1e6 - sinceNs];
+    const us = hrtimeUs(clock);
+    const [seconds, ns] = [Math.floor(us / 1e6) - sinceSeconds, (us % 1e6) * 1000 - sinceNs];
     return ns < 0 ? [seconds - 1, ns + 1e9] : [seconds, ns];
   });
   patchTimeStamps(patches, clockOf);

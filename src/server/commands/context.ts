@@ -186,6 +186,8 @@ export interface NodeContext {
   readonly runId: string;
   readonly clock: Clock;
   readonly random: Random;
+  /** Scrambles the order of hash tables. Null: they keep insertion order. */
+  readonly hashSeed: number | null;
   readonly config: Config;
   readonly commands: KnownCommands;
   /** Users and their rights. */

@@ -348,6 +348,10 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     return this.#host.clock;
   }
 
+  get hashSeed(): number | null {
+    return this.#host.hashSeed ?? null;
+  }
+
   get random(): Random {
     return this.#host.random;
   }

@@ -82,7 +82,7 @@ export class ScanIndex {
 }
 
 /** 32-bit FNV-1a with a final mix: stable, so that a cursor means the same in every run. */
-function scanHash(member: string): number {
+export function scanHash(member: string): number {
   let hash = 0x811c9dc5;
   for (let index = 0; index < member.length; index++) {
     hash = Math.imul(hash ^ member.charCodeAt(index), 0x01000193);

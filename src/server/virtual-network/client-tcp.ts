@@ -288,7 +288,7 @@ export class ClientTcp {
   }
 
   #onHealed(end: TcpEnd): void {
-    if (!this.#host.network.healsAtOnce) return;
+    if (this.#host.network.isStrict) return;
     if (end.state === 'open' && end.peer.state === 'open') this.#act(() => end.retransmitNow());
     else this.retransmitNow();
   }

@@ -66,8 +66,8 @@ export class Network implements ConnectionNetwork {
   readonly unansweredClients = new Set<{ destroy(): void }>();
   /** Client connections on which a fault is active, or has left something behind. */
   readonly disturbedClients = new Set<DisturbedClient>();
-  /** False with `strict`: after a heal, the lost data of a client's connection wait for their next retransmission. */
-  healsAtOnce = true;
+  /** The option `strict`: a client's lost data wait for their retransmission after a heal, and nodes scramble their hash tables. */
+  isStrict = false;
   /** Null: nodes know only real addresses. */
   resolver: Resolver | null = null;
   /** Null unless addresses are redirected to these nodes. */

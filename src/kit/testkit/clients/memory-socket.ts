@@ -161,7 +161,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
       else void Promise.resolve().then(() => this.#connect());
     };
     this.#pump.input(() => {
-      const retries = network.healsAtOnce ? undefined : network.retransmissions;
+      const retries = network.isStrict ? network.retransmissions : undefined;
       this.#giveUpHandshake = shakeHands(network, name, done, hasMoved, retries);
     });
   }

@@ -7,6 +7,7 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 import { globMatches } from '../../structures/glob.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
+import { inTableOrder } from '../table-order.js';
 import { matchesPattern, parseCursor, parseScanOptions, type ScanOptions } from './scan-arguments.js';
 
 const howToLook = perRelease<'inspect' | 'inspect-quietly'>('inspect-quietly', [until('7.2'), 'inspect']);
@@ -24,7 +25,7 @@ function runKeys(context: CommandContext, argv: readonly ByteString[]): Reply {
     )
       found.push(key);
   }
-  return found;
+  return inTableOrder(context, found);
 }
 
 function runScan(context: CommandContext, argv: readonly ByteString[]): Reply {

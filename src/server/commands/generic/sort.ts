@@ -14,6 +14,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { listLimits } from '../list/list-lookup.js';
+import { membersOf } from '../table-order.js';
 import { keyPositionsOfSort, parseSortOptions, type SortOptions } from './sort-arguments.js';
 import { lookUpByPattern } from './sort-pattern.js';
 
@@ -29,7 +30,7 @@ function runSort(context: CommandContext, argv: readonly ByteString[]): Reply {
   const needsOrder = given.store !== null || context.session.kind === 'script';
   const isForced = given.isUnsorted && value instanceof SetValue && needsOrder;
   const options = isForced ? { ...given, isUnsorted: false, isAlphabetic: true, by: null } : given;
-  const elements = elementsOf(value);
+  const elements = elementsOf(context, value);
   if (elements instanceof ErrorReply) return elements;
   let sorted: readonly ByteString[] | null = elements;
   if (!options.isUnsorted) sorted = sortElements(context, elements, options);
@@ -40,10 +41,10 @@ function runSort(context: CommandContext, argv: readonly ByteString[]): Reply {
   return answersOf(context, chosen, options);
 }
 
-function elementsOf(value: StoredValue | undefined): ByteString[] | ErrorReply {
+function elementsOf(context: CommandContext, value: StoredValue | undefined): ByteString[] | ErrorReply {
   if (value === undefined) return [];
   if (value instanceof ListValue) return value.slice(0, value.size);
-  if (value instanceof SetValue) return value.toArray();
+  if (value instanceof SetValue) return membersOf(context, value);
   if (!(value instanceof SortedSetValue)) return WRONG_TYPE;
   // As in Redis a small sorted set is no listpack any more when it was sorted.
   value.convertToSkiplist();

@@ -9,6 +9,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { distinctIndexes, parseRandomOptions } from '../random-choice.js';
+import { inOrderOf } from '../table-order.js';
 import { liveFields, mayReclaim } from './expired-fields.js';
 import { hashForRead } from './hash-lookup.js';
 
@@ -26,7 +27,9 @@ function runHrandfield(context: CommandContext, argv: readonly ByteString[]): Re
   if (hash instanceof ErrorReply) return hash;
   if (options.count < 0 && context.overflowsOutput(-Number(options.count) * SHORTEST_BULK)) return NO_REPLY;
   const fields =
-    options.count < 0 ? drawn(hash, -Number(options.count), random) : chosen(hash, options.count, random);
+    options.count < 0
+      ? drawn(hash, -Number(options.count), random)
+      : inOrderOf(context, hash, chosen(hash, options.count, random));
   if (!options.withValues) return fields;
   const pairs = fields.map((field): Reply[] => [field, hash.get(field)!]);
   return context.session.protocol === 2 ? pairs.flat(1) : pairs;

@@ -5,6 +5,7 @@ import { ErrorReply, MapReply, type Reply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
+import { inOrderOf } from '../table-order.js';
 import { liveFields, liveValue, reclaimOnRead } from './expired-fields.js';
 import { hashForRead } from './hash-lookup.js';
 
@@ -37,10 +38,14 @@ function runHmget(context: CommandContext, argv: readonly ByteString[]): Reply {
   return fields.map((field) => liveValue(context, hash, field));
 }
 
+function fieldsOf(context: CommandContext, hash: HashValue): ByteString[] {
+  return inOrderOf(context, hash, [...liveFields(context, hash).fields()]);
+}
+
 function runHgetall(context: CommandContext, argv: readonly ByteString[]): Reply {
   return readHash(context, argv, new MapReply([]), (hash) => {
     const flat: Reply[] = [];
-    for (const [field, value] of liveFields(context, hash).entries()) flat.push(field, value);
+    for (const field of fieldsOf(context, hash)) flat.push(field, hash.get(field)!);
     return new MapReply(flat);
   });
 }
@@ -89,14 +94,15 @@ export const hkeys = {
   ...hgetall,
   name: 'hkeys',
   summary: 'Lists the names of the fields of a hash.',
-  run: (context, argv) => readHash(context, argv, [], (hash) => [...liveFields(context, hash).fields()]),
+  run: (context, argv) => readHash(context, argv, [], (hash) => fieldsOf(context, hash)),
 } as const satisfies Command;
 
 export const hvals = {
   ...hgetall,
   name: 'hvals',
   summary: 'Lists the values of the fields of a hash.',
-  run: (context, argv) => readHash(context, argv, [], (hash) => [...liveFields(context, hash).values()]),
+  run: (context, argv) =>
+    readHash(context, argv, [], (hash) => fieldsOf(context, hash).map((field) => hash.get(field)!)),
 } as const satisfies Command;
 
 export const hlen = {

@@ -4,12 +4,16 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { parseInteger } from '../../resp/integer.js';
 import { ErrorReply, type Reply, SetReply } from '../../resp/reply.js';
 import type { CommandContext } from '../context.js';
+import { membersOf } from '../table-order.js';
 import { setForRead, setLimits } from './set-lookup.js';
 
 /** Null stands for a missing key. */
 type Operands = readonly (SetValue | null)[];
 
-type Combine = (sets: Operands, limits: SetLimits) => SetValue;
+/** The members of an operand, in the order in which they enter the result. */
+type Walk = (set: SetValue) => Iterable<ByteString>;
+
+type Combine = (sets: Operands, limits: SetLimits, walk: Walk) => SetValue;
 
 /** The sets in the order of the keys, or the error for a key of another type. */
 export function operandsOf(
@@ -32,7 +36,8 @@ export function answerCombined(
 ): Reply {
   const sets = operandsOf(context, keys);
   if (sets instanceof ErrorReply) return sets;
-  return new SetReply(combine(sets, setLimits(context)).toArray());
+  const result = combine(sets, setLimits(context), (set) => membersOf(context, set));
+  return new SetReply(membersOf(context, result));
 }
 
 /** An empty result deletes the target. @param event its keyspace event. */
@@ -46,7 +51,7 @@ export function storeCombined(
   const target = argv[1]!;
   const sets = operandsOf(context, argv.slice(2));
   if (sets instanceof ErrorReply) return sets;
-  const result = combine(sets, setLimits(context));
+  const result = combine(sets, setLimits(context), (set) => membersOf(context, set));
   if (result.size > 0) {
     db.set(target, result);
     db.signalModified(target);
@@ -61,16 +66,20 @@ export function storeCombined(
 }
 
 /** Calls for each common member until `visit` returns false, in the order of the smallest set. */
-export function eachCommon(sets: Operands, visit: (member: ByteString) => boolean): void {
+export function eachCommon(
+  sets: Operands,
+  visit: (member: ByteString) => boolean,
+  walk: Walk = (set) => set.members(),
+): void {
   if (sets.includes(null)) return;
   const [smallest, ...others] = (sets as SetValue[]).toSorted((a, b) => a.size - b.size);
-  for (const member of smallest!.members()) {
+  for (const member of walk(smallest!)) {
     if (others.every((set) => set.has(member)) && !visit(member)) return;
   }
 }
 
 /** The encoding comes from the smallest set in 7.2; integers alone make an intset in the end. */
-export function intersection(sets: Operands, limits: SetLimits): SetValue {
+export function intersection(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
   const smallest = (sets as SetValue[]).reduce(
     (least, set) => (set?.size < least?.size ? set : least),
     sets[0]!,
@@ -78,25 +87,29 @@ export function intersection(sets: Operands, limits: SetLimits): SetValue {
   const startsAsIntset = !limits.hasListpacks || smallest?.encoding === 'intset';
   const result = SetValue.withEncoding(startsAsIntset ? 'intset' : 'listpack');
   let onlyIntegers = true;
-  eachCommon(sets, (member) => {
-    onlyIntegers &&= parseInteger(member) !== null;
-    result.add(member, limits);
-    return true;
-  });
+  eachCommon(
+    sets,
+    (member) => {
+      onlyIntegers &&= parseInteger(member) !== null;
+      result.add(member, limits);
+      return true;
+    },
+    walk,
+  );
   if (onlyIntegers && limits.hasListpacks && result.size > 0) result.tryIntset(limits);
   return result;
 }
 
-export function union(sets: Operands, limits: SetLimits): SetValue {
+export function union(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
   const result = SetValue.withEncoding('intset');
   for (const set of sets) {
-    for (const member of set?.members() ?? []) result.add(member, limits);
+    for (const member of set === null ? [] : walk(set)) result.add(member, limits);
   }
   return result;
 }
 
 /** Members of the first set that none of the others has; like Redis, the way with less work. */
-export function difference(sets: Operands, limits: SetLimits): SetValue {
+export function difference(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
   const result = SetValue.withEncoding('intset');
   const [first, ...others] = sets;
   if (first === null || first === undefined || others.includes(first)) return result;
@@ -105,12 +118,12 @@ export function difference(sets: Operands, limits: SetLimits): SetValue {
   const removingWork = present.reduce((work, set) => work + set.size, first.size);
   if (Math.floor(askingWork) <= removingWork) {
     const bySize = present.toSorted((a, b) => b.size - a.size);
-    for (const member of first.members()) {
+    for (const member of walk(first)) {
       if (!bySize.some((set) => set.has(member))) result.add(member, limits);
     }
     return result;
   }
-  for (const member of first.members()) result.add(member, limits);
+  for (const member of walk(first)) result.add(member, limits);
   for (const set of present) {
     for (const member of set.members()) result.delete(member);
     if (result.size === 0) break;

@@ -8,6 +8,7 @@ import { ErrorReply, type Reply, SetReply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
+import { inOrderOf, membersOf } from '../table-order.js';
 import { anyOf, chosenFrom } from './random-member.js';
 import { setForWrite, setLimits } from './set-lookup.js';
 
@@ -57,7 +58,7 @@ function popMany(context: CommandContext, key: ByteString, countText: ByteString
   }
   context.preventPropagation();
   context.db.signalModified(key, count);
-  return new SetReply(popped);
+  return new SetReply(inOrderOf(context, set, popped));
 }
 
 function popAll(context: CommandContext, key: ByteString, set: SetValue): Reply {
@@ -67,7 +68,7 @@ function popAll(context: CommandContext, key: ByteString, set: SetValue): Reply 
   const lazily = deletesLazily(node.version) && node.config.values['lazyfree-lazy-server-del'];
   context.propagateAs([lazily ? 'UNLINK' : 'DEL', key]);
   db.signalModified(key, set.size);
-  return new SetReply(set.toArray());
+  return new SetReply(membersOf(context, set));
 }
 
 function takeFrom({ node }: CommandContext, set: SetValue, count: number): ByteString[] {

@@ -10,6 +10,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { distinctIndexes } from '../random-choice.js';
+import { inOrderOf } from '../table-order.js';
 import { setForRead } from './set-lookup.js';
 
 function runSrandmember(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -29,7 +30,7 @@ function runSrandmember(context: CommandContext, argv: readonly ByteString[]): R
   const members = set.numbered();
   if (count < 0 && context.overflowsOutput(-Number(count) * SHORTEST_BULK)) return NO_REPLY;
   if (count < 0) return Array.from({ length: -Number(count) }, () => anyOf(members, random));
-  return chosenFrom(members, Number(count), random);
+  return inOrderOf(context, set, chosenFrom(members, Number(count), random));
 }
 
 /** Up to `count` distinct random members. */

@@ -4,6 +4,7 @@ import { ErrorReply, type Reply, SetReply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
+import { membersOf } from '../table-order.js';
 import { setForRead } from './set-lookup.js';
 
 function runScard(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -28,7 +29,7 @@ function runSmismember(context: CommandContext, argv: readonly ByteString[]): Re
 function runSmembers(context: CommandContext, argv: readonly ByteString[]): Reply {
   const set = setForRead(context, argv[1]!);
   if (set instanceof ErrorReply) return set;
-  return new SetReply(set === null ? [] : set.toArray());
+  return new SetReply(set === null ? [] : membersOf(context, set));
 }
 
 export const scard = {

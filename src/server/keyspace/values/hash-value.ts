@@ -19,8 +19,7 @@ export type HashEncoding = 'listpack' | 'listpackex' | 'hashtable';
 
 export class HashValue {
   readonly type = 'hash';
-  // Redis walks a listpack in order of insertion and a hash table in an order that depends on a random seed, so the
-  // order of insertion is right for both. Only a listpackex puts fields elsewhere.
+  // In order of insertion, except in a listpackex. commands/table-order.ts has the order in which a hash table is read.
   #fields: Map<ByteString, ByteString>;
   #encoding: HashEncoding;
   /** Total length of all fields and values. */

@@ -42,6 +42,7 @@ type Unaffected =
       | 'processId'
       | 'clock'
       | 'random'
+      | 'hashSeed'
       | 'shutdown'
       | 'slotMigrations'
       | 'migrationLinks'
