@@ -25,5 +25,5 @@ export function switchingWrapper(file: string, program: string, other: string): 
 
 /** A copy of a packaged wrapper for another place. @param entries the folder of the package's entry points. */
 export function relocatedWrapper(script: string, entries: string): string {
-  return script.replace('"$folder/../..', () => `${quote(entries)}"`);
+  return script.replaceAll('"$folder/../..', () => `${quote(entries)}"`);
 }

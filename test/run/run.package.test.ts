@@ -173,6 +173,21 @@ describe('behind a task runner', LONG, () => {
     expect([await visit(all), await visit({ NODE_OPTIONS: all.NODE_OPTIONS })]).toEqual(['[1]\n', '[2]\n']);
   });
 
+  it(
+    'redis-cli is redirected in a Makefile that replaces NODE_OPTIONS',
+    needs(program('make'), program('redis-cli')),
+    async () => {
+      await using other = await startServer();
+      const cli = `redis-cli -p ${other.port}`;
+      const { stdout, stderr } = await project.start(['make', '-s'], {
+        options: { addresses: [`localhost:${other.port}`] },
+        files: { Makefile: `export NODE_OPTIONS=--no-deprecation\ntest:\n\t${cli} incr visits\n` },
+      }).outcome;
+      expect([stdout, await other.primary.command('DBSIZE')]).toEqual(['1\n', 0]);
+      expect(stderr).not.toContain('not covered');
+    },
+  );
+
   it('a process that cannot reach its launcher runs, and sends no command to Redis', async () => {
     await using other = await startServer();
     const { stdout } = await project.start([node, '-p', 'process.env.NODE_OPTIONS']).outcome;

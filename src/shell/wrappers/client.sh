@@ -1,7 +1,8 @@
 #!/bin/sh
 # Runs redis-cli or redis-benchmark with the address of the nodes.
+# It names the preload itself, because a script or a Makefile may have replaced NODE_OPTIONS.
 folder=${0%/*}
-words=$("${REDIS_TEST_CLUSTER_NODE:-node}" "$folder/../../thread/cli-address.cjs" "${0##*/}" "$@" </dev/null) || exit
+words=$("${REDIS_TEST_CLUSTER_NODE:-node}" --require "$folder/../../setup-child.cjs" "$folder/../../thread/cli-address.cjs" "${0##*/}" "$@" </dev/null) || exit
 rest=$PATH:
 while [ -n "$rest" ]; do
   place=${rest%%:*} rest=${rest#*:}
