@@ -42,22 +42,3 @@ export function splitCmd(text: string): { readonly commands: string[][]; readonl
     else commands.at(-1)?.push(token.replace(/^@|"|\^(.)/g, '$1'));
   return { commands: commands.filter(({ length }) => length > 0), hasPipe: tokens.includes('|') };
 }
-
-/** The variables and recipes of a Makefile as a script of sh. */
-export function scriptOfMakefile(text: string): string {
-  const lines = text
-    .replaceAll('\\\n', ' ')
-    .replace(/\$\((\w+)\)/g, '$${$1}')
-    .replaceAll('$$', '$')
-    .split('\n');
-  return lines
-    .flatMap((line) => {
-      if (line.startsWith('\t')) return `(${line.replace(/^\s*[@+-]*/, '')}\n:)`;
-      if (line.startsWith('unexport ')) return line.replace('unexport', 'unset');
-      const [, name, isDefault, value = ''] =
-        /^(?:[\w.-]+: *)?(?:(?:export|override) +)*(\w+) *(?::*|(\?))= *(.*)/.exec(line) ?? [];
-      const word = `"${value.replaceAll('"', '')}"`;
-      return name === undefined ? [] : `${name}=${isDefault ? `\${${name}-${word}}` : word}`;
-    })
-    .join('\n');
-}

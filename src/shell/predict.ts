@@ -219,11 +219,12 @@ class Prediction {
       folder: state.folder,
       path: variables['PATH'],
       hasInner: false,
+      descendants: [],
       assignBefore: (added) => (node ? insert(node.pos, `${assignmentsOf(added)} `) : []),
       exportAfter: (added) =>
         node ? [...insert(node.pos, '{ '), ...insert(node.end, `; export${assignmentsOf(added)}; }`)] : [],
     };
-    this.#steps.push(step);
+    const next = this.#steps.push(step);
     if (program === '' || DECLARATION.test(program)) state.variables = variables;
     else if (program === 'unset' || program === 'read')
       for (const one of args) state.variables[one] = program === 'read' ? UNKNOWN : undefined;
@@ -244,6 +245,7 @@ class Prediction {
         ...context,
         state: /^(\.|source|eval)$/.test(program) ? state : { variables, folder: state.folder, args },
       });
+      step.descendants = this.#steps.slice(next);
       return outputOf(step);
     }
     return '';

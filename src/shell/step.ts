@@ -49,6 +49,8 @@ export interface Step extends Call, Setting {
   readonly path: string | undefined;
   /** The steps of its inner script follow it. */
   hasInner: boolean;
+  /** The steps of all scripts that it runs, as far as they have been read. */
+  descendants: readonly Step[];
   /** Gives the program further variables. */
   assignBefore(variables: Readonly<Record<string, string>>): Edit[];
   /** Exports variables when it has run. */

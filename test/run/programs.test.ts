@@ -10,10 +10,38 @@ writeFileSync(
   JSON.stringify({ scripts: { test: 'node a.js', seed: 'ruby seed.rb && node a.js' } }),
 );
 writeFileSync(join(cwd, 'ruby'), '');
+writeFileSync(
+  join(cwd, 'Makefile'),
+  `.PHONY: test seed
+RUNNER := node
+test: build ## runs the tests
+\t@$(RUNNER) a.js
+build:
+\trm -rf dist && npx tsc
+seed: ; ruby seed.rb
+integration: seed test
+again:
+\t$(MAKE) test
+reseed:
+\t$(MAKE) seed
+computed: $(STEPS)
+\tnode a.js
+`,
+);
+writeFileSync(join(cwd, 'including.mk'), 'include other.mk\ntest: seed\n\tnode a.js\n');
 afterAll(() => rmSync(cwd, { recursive: true }));
 
 describe('the programs that run names as not covered', () => {
   it.each([
+    [['turbo', 'run', 'test'], []],
+    [['make'], []],
+    [['make', '-j', '2', 'test', 'CI=1'], []],
+    [['make', 'again'], []],
+    [['make', 'integration'], ['make']],
+    [['make', 'reseed'], ['make']],
+    [['make', 'computed'], ['make']],
+    [['make', '-f', 'including.mk', 'test'], ['make']],
+    [['make', '-f', 'absent.mk'], ['make']],
     [['node', '--run', 'test'], []],
     [['node', '--run', 'seed'], ['ruby']],
     [['sh', '-c', 'node --run=seed'], ['ruby']],

@@ -1,7 +1,7 @@
 /** Reads the scripts that a step runs: files, scripts of package.json and Makefiles. */
 import { isAbsolute, relative, resolve } from 'node:path';
 import type { Field } from '../../shell/edits.js';
-import { scriptOfMakefile } from '../../shell/parse.js';
+import { scriptOfMakefile } from '../../shell/makefile.js';
 import type { Script } from '../../shell/predict.js';
 import { quote } from '../../shell/quote.js';
 import type { Step } from '../../shell/step.js';
@@ -40,14 +40,17 @@ export function scriptsOf(step: Step, given: Field | undefined, root: string): S
     const after = (flag: RegExp): string[] =>
       step.words.filter((_, at) => flag.test(step.words[at - 1] ?? ''));
     const named = after(/^(-f|--file)$/);
+    const folders = after(/^(-C|--directory)$/);
+    const goals = step.words
+      .slice(1)
+      .filter((word) => !/^-|=|^\d+$/.test(word) && ![...named, ...folders].includes(word));
     return (named.length > 0 ? named : MAKEFILES)
-      .map((value) =>
-        read({ value, isLiteral: true }, 'guess', resolve(folder, ...after(/^(-C|--directory)$/))),
-      )
-      .map((one) => ({ ...one, text: scriptOfMakefile(one.text) }));
+      .map((value) => read({ value, isLiteral: true }, 'guess', resolve(folder, ...folders)))
+      .map((one) => ({ ...one, text: scriptOfMakefile(one.text, goals) }));
   };
   return find().filter(
-    ({ text, origin }) => text !== '' && (READS_ALL || origin === 'inner' || OF_INTEREST.test(text)),
+    ({ text, origin }) =>
+      text !== '' && (READS_ALL || name === 'make' || origin === 'inner' || OF_INTEREST.test(text)),
   );
 }
 

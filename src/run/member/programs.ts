@@ -11,7 +11,7 @@ import type { Child } from './protocol.js';
 
 /** Programs that never connect to Redis. */
 const HARMLESS =
-  /^(\[|:|awk|basename|cat|cd|chmod|cp|cut|date|dirname|echo|esbuild|exit|export|false|find|fuser|getconf|git|grep|head|kill|killall|ldd|ln|ls|lsof|mkdir|mktemp|mv|netstat|npm|npx|pgrep|pidof|pkill|pnpm|printf|ps|pwd|rm|sed|seq|set|sleep|sort|ss|stat|tail|tar|taskkill|tee|test|touch|tr|true|uname|uniq|unset|wait|watchman|wc|which|yarn|yes|(redis|valkey)-(server|sentinel).*)$/;
+  /^(\[|:|awk|basename|cat|cd|chmod|cp|cut|date|dirname|echo|esbuild|exit|export|false|find|fuser|getconf|git|grep|head|kill|killall|ldd|ln|ls|lsof|mkdir|mktemp|mv|netstat|npm|npx|pgrep|pidof|pkill|pnpm|printf|ps|pwd|rm|sed|seq|set|sleep|sort|ss|stat|tail|tar|taskkill|tee|test|touch|tr|true|turbo|uname|uniq|unset|wait|watchman|wc|which|yarn|yes|(redis|valkey)-(server|sentinel).*)$/;
 /** Further commands that are built into shells, and start no program. */
 const BUILT_IN =
   /^(break|continue|declare|disown|getopts|hash|jobs|let|local|popd|pushd|read|readonly|return|shift|shopt|trap|type|ulimit|umask)$/;
@@ -78,13 +78,28 @@ export function programOf(options: SpawnOptions): Program {
         path !== plan.steps[0]?.path || assignments.some(({ name }) => name === 'PATH'),
     ) &&
     near.every((step) => PLAIN_NAME.test(step.words[0] ?? '') && pathOf(step) === null);
+  const isCovered = (step: Step): boolean => {
+    const { name, words, descendants } = step;
+    if (name !== 'make')
+      return (
+        IN_BIN_FOLDER.test(words[0] ?? '') ||
+        isTool(step) ||
+        HARMLESS.test(name) ||
+        BUILT_IN.test(name) ||
+        isWrappedClient(name)
+      );
+    const recipes = descendants.filter((one) => one.words.length > 0 && !one.hasInner);
+    return (
+      recipes.length > 0 &&
+      recipes.every(
+        (one) => isCovered(one) || isNode(one) || existsSync(join(one.folder, 'node_modules/.bin', one.name)),
+      )
+    );
+  };
   return {
     name: (others[0] ?? steps[0])?.name ?? nameOfProgram(options.file),
     waitsFor: isSequential && isOnlyNode ? 'any' : isSequential && staysShell ? 'child' : 'none',
-    uncovered: (areMissing ? [] : others)
-      .filter((step) => !IN_BIN_FOLDER.test(step.words[0] ?? '') && !isTool(step))
-      .map(({ name }) => name)
-      .filter((name) => !HARMLESS.test(name) && !BUILT_IN.test(name) && !isWrappedClient(name)),
+    uncovered: (areMissing ? [] : others).filter((step) => !isCovered(step)).map(({ name }) => name),
     isNode: isOnlyNode,
     // The script of a package manager is inspected when it is spawned.
     mayDetach:
