@@ -1,8 +1,10 @@
 /** Passes the signals that this process gets on to the command that it has started, unless they have reached that too. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
+import { REPORT_SIGNALS } from '../shell/helper-scripts.js';
 import type { Endings } from './ends.js';
 import { signalTree } from './starters.js';
 
@@ -12,10 +14,6 @@ const OTHERS = process.platform === 'win32' ? [] : (['SIGQUIT', 'SIGUSR1', 'SIGU
 const SAME_MS = 50;
 /** The starter often ends by the same signal as the command, which gets this long before it is told again. */
 const REPEAT_MS = 10_000;
-
-/** This script prints the name of each signal, and echoes each question. It must survive a signal, or it would miss one that follows at once. */
-const WITNESS = `for name in INT TERM HUP QUIT USR1 USR2; do trap "echo SIG$name; got=1" $name; done
-while got=; line=; read line || [ -n "$got" ]; do [ -z "$line" ] || echo "$line"; done`;
 
 /** @returns a function that ends this. */
 export function passSignals(child: ChildProcess, endings: Endings): () => void {
@@ -80,7 +78,7 @@ class Witness {
 
   #start(): void {
     // SIGQUIT may leave a core file.
-    const shell = spawn('/bin/sh', ['-c', WITNESS], {
+    const shell = spawn('/bin/sh', ['-c', REPORT_SIGNALS], {
       cwd: tmpdir(),
       env: {},
       stdio: ['pipe', 'pipe', 'ignore'],

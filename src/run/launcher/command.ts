@@ -12,6 +12,7 @@ import type { SpawnOptions } from '../../kit/processes/spawn-plan.js';
 import { writeNodeWrapper } from '../../kit/processes/wrappers.js';
 import { noteCodeUse } from '../../loading/code-cache.js';
 import { Patches } from '../../runtime/patches.js';
+import { EXEC_AFTER_INPUT } from '../../shell/helper-scripts.js';
 import { type Program, programOf } from '../member/programs.js';
 import { CONTROL, missingVariables } from '../member/protocol.js';
 import type { RunArguments } from './arguments.js';
@@ -89,7 +90,7 @@ export function startWatchdog(pid: number, paths: readonly string[]): () => void
   const args = [program, String(pid), ...paths];
   // A shell can wait in its place, which saves the start of a Node.js process in every run that ends normally.
   const hasShell = process.platform !== 'win32' && existsSync(SHELL);
-  if (hasShell) args.unshift('-c', 'read line; exec "$0" "$@"', process.execPath);
+  if (hasShell) args.unshift('-c', EXEC_AFTER_INPUT, process.execPath);
   // In a process group of its own, it survives a signal to that of the launcher.
   const watchdog = spawn(hasShell ? SHELL : process.execPath, args, {
     detached: true,
