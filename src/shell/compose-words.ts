@@ -1,6 +1,6 @@
 /** Splits a `command` or `entrypoint` that is one text, as `docker compose config` does. No shell reads it. */
 import { show } from '../base/arguments.js';
-import { Unsupported } from './unsupported.js';
+import { UnsupportedContainer } from './unsupported.js';
 
 const WORD = /\s*(?!\d+>)((?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|`[^`]*`|\$\([^()]*\)|[^\s'"\\`;&|<>()])+)/gsy;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t' };
@@ -11,7 +11,7 @@ export interface Split {
   readonly endsAt?: string;
 }
 
-/** @throws Unsupported */
+/** @throws UnsupportedContainer */
 export function splitCommand(text: string, field: string): Split {
   const matches = [...text.matchAll(WORD)];
   const rest = text.slice(matches.reduce((length, [match]) => length + match.length, 0));
@@ -20,7 +20,7 @@ export function splitCommand(text: string, field: string): Split {
   if (next === undefined) return { words };
   if (/[;&|<>]/.test(next)) return { words, endsAt: next };
   const problem = /['"`]/.test(next) ? 'an unclosed quote' : `${show(next)} outside of quotes`;
-  throw new Unsupported(`its ${field} has ${problem}`);
+  throw new UnsupportedContainer(`its ${field} has ${problem}`);
 }
 
 function unquoted(word: string): string {

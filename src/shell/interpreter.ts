@@ -20,7 +20,7 @@ import { documentOf, type Expansion, fieldsOf, partsOf, patternOf, type Scope, t
 import { invocationOf, parseScript } from './parse.js';
 import { checked, isNegated, lacksSyntax, operatorOf, wordsOf } from './supported-syntax.js';
 import { type Files, type Program, type Streams, TOOLS, write } from './tools.js';
-import { Unsupported } from './unsupported.js';
+import { UnsupportedContainer } from './unsupported.js';
 
 const SHELLS = /^(sh|bash|ash|dash)$/;
 /** They run the words that follow. */
@@ -99,7 +99,7 @@ export class Shell {
     return posix.resolve(this.folder, path);
   }
 
-  /** Checks a script without running it. @throws Unsupported */
+  /** Checks a script without running it. @throws UnsupportedContainer */
   assertCanRun(script: string): void {
     const nodes = checked(parse(script));
     const functions = nodes.flatMap((node) => (node.type === 'Function' ? node.name.value : []));
@@ -116,7 +116,7 @@ export class Shell {
     }
   }
 
-  /** @returns the exit code. @throws Unsupported */
+  /** @returns the exit code. @throws UnsupportedContainer */
   async run([program = ':', ...args]: readonly string[], streams: Streams): Promise<number> {
     const name = posix.basename(program);
     const own = this.files.read(this.pathOf(program));
@@ -145,7 +145,8 @@ export class Shell {
   }
 
   #deeper(): number {
-    if (this.#depth >= MAX_DEPTH) throw new Unsupported('its shell scripts start each other without end');
+    if (this.#depth >= MAX_DEPTH)
+      throw new UnsupportedContainer('its shell scripts start each other without end');
     return this.#depth + 1;
   }
 
@@ -278,7 +279,8 @@ export class Shell {
   async #runLoop(node: For | While, context: Context): Promise<number> {
     let status = 0;
     const runRound = async (): Promise<void> => {
-      if (++this.#rounds > MAX_ROUNDS) throw new Unsupported('its shell script has a loop that does not end');
+      if (++this.#rounds > MAX_ROUNDS)
+        throw new UnsupportedContainer('its shell script has a loop that does not end');
       status = await until('continue', () => this.#runNode(node.body, context));
     };
     if (node.type === 'While')
@@ -437,7 +439,7 @@ export class Shell {
       get: (name) => (name === '?' ? String(this.#status) : this.#variables.get(name)),
       set: (name, value) => this.#variables.set(name, value),
       missing: (name, isRequired) => {
-        if (isRequired) throw new Unsupported(`its shell script needs the variable ${name}`);
+        if (isRequired) throw new UnsupportedContainer(`its shell script needs the variable ${name}`);
         if (!this.#options.has('nounset') || ALWAYS_SET.test(name)) return '';
         streams.printError(`sh: ${name}: parameter not set\n`);
         throw new Jump('exit', this.#isBash ? 1 : 2);
@@ -481,6 +483,6 @@ function parse(script: string): SyntaxNode {
   return parseScript(script.replaceAll('\r\n', '\n'));
 }
 
-function lacksProgram(program: string): Unsupported {
-  return new Unsupported(`it runs ${show(program)}`);
+function lacksProgram(program: string): UnsupportedContainer {
+  return new UnsupportedContainer(`it runs ${show(program)}`);
 }

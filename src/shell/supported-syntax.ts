@@ -3,12 +3,13 @@
 import type { Command, Pipeline, Redirection, SyntaxNode, Word } from 'unbash';
 import { show } from '../base/arguments.js';
 import { childrenOf } from './bash-parser.js';
-import { Unsupported } from './unsupported.js';
+import { UnsupportedContainer } from './unsupported.js';
 
 /** Refuses a script before its first command, which may be the server. @returns its nodes, without the parts of words. */
 export function checked(node: SyntaxNode): SyntaxNode[] {
   const [error] = (node.type === 'Script' && node.errors) || [];
-  if (error !== undefined) throw new Unsupported(`its shell script has a syntax error (${error.message})`);
+  if (error !== undefined)
+    throw new UnsupportedContainer(`its shell script has a syntax error (${error.message})`);
   if (node.type === 'Statement' && node.background) throw lacksSyntax('&');
   if (node.type === 'Pipeline' && node.operators.includes('|&')) throw lacksSyntax('|&');
   if (node.type === 'CaseItem' && node.terminator?.endsWith('&')) throw lacksSyntax(node.terminator);
@@ -32,6 +33,6 @@ export function isNegated({ prefixes }: Pipeline): boolean {
   return prefixes.filter(({ type }) => type === 'Negation').length % 2 === 1;
 }
 
-export function lacksSyntax(text: string): Unsupported {
-  return new Unsupported(`its shell script uses ${show(text)}`);
+export function lacksSyntax(text: string): UnsupportedContainer {
+  return new UnsupportedContainer(`its shell script uses ${show(text)}`);
 }

@@ -1,7 +1,7 @@
 /** The programs of a container that its scripts commonly use, as far as they use them. */
 import { posix } from 'node:path';
 import { show } from '../base/arguments.js';
-import { Unsupported } from './unsupported.js';
+import { UnsupportedContainer } from './unsupported.js';
 
 /** By absolute paths in the container. */
 export interface Files {
@@ -265,6 +265,6 @@ function unescaped(text: string): string {
   return text.replace(/\\(.)/g, (all, letter: string) => ESCAPES[letter] ?? all);
 }
 
-function lacksForm(program: string, word: string): Unsupported {
-  return new Unsupported(`it runs ${program} with ${show(word)}`);
+function lacksForm(program: string, word: string): UnsupportedContainer {
+  return new UnsupportedContainer(`it runs ${program} with ${show(word)}`);
 }

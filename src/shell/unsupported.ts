@@ -1,2 +1,2 @@
 /** A container or its script needs something that no stand-in has. The message completes "because". */
-export class Unsupported extends Error {}
+export class UnsupportedContainer extends Error {}

@@ -19,9 +19,9 @@ import {
   isOfHttp,
   isOwnVariable,
   isPassword,
-  type Meaning,
   mayBePassword,
   meaningOf,
+  type VariableRole,
 } from './variable-names.js';
 
 export type Variables = Record<string, string | undefined>;
@@ -32,7 +32,7 @@ export interface NamedAddress extends WrittenAddress {
   readonly isCertain: boolean;
 }
 
-interface Variable extends Meaning {
+interface Variable extends VariableRole {
   readonly name: string;
   readonly value: string;
 }

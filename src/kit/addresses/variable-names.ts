@@ -3,7 +3,7 @@
 /** `location` may be a URL, a host, `host:port` or a list. `other` may still hold `host:port`. */
 export type Role = 'host' | 'location' | 'port' | 'username' | 'password' | 'other';
 
-export interface Meaning {
+export interface VariableRole {
   readonly role: Role;
   /** The other words of the name, which a host shares with its port and a password with its user. */
   readonly group: string;
@@ -32,7 +32,7 @@ const ROLES: readonly (readonly [Role, RegExp, ending?: RegExp])[] = [
 ];
 
 /** Another program gets such a variable unchanged. In Node.js its address is redirected unless an HTTP client connects. */
-export function isOfHttp({ group }: Meaning): boolean {
+export function isOfHttp({ group }: VariableRole): boolean {
   return OF_HTTP.test(group);
 }
 
@@ -51,7 +51,7 @@ export function isOwnVariable(name: string): boolean {
 }
 
 /** @returns undefined unless the name has REDIS or VALKEY, in any case. */
-export function meaningOf(name: string): Meaning | undefined {
+export function meaningOf(name: string): VariableRole | undefined {
   if (!PRODUCT.test(name.toUpperCase()) || isOwnVariable(name)) return undefined;
   const words = name
     .replace(/([a-z])([A-Z])/g, '$1_$2')

@@ -62,7 +62,7 @@ function valueOfFlag(words: readonly string[], flag: RegExp): string | undefined
   return words.find((_, index) => flag.test(words[index - 1] ?? ''));
 }
 
-/** @returns null if it creates none. @throws Lacking */
+/** @returns null if it creates none. @throws UnsupportedContainer */
 export function creationIn(service: Service, image: Image | null): Creation | null {
   const { steps, text } = commandOf(service);
   const variables = new Map(service.variables);

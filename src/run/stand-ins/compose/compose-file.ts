@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { escaped, isPlainObject, show } from '../../../base/arguments.js';
 import { systemWords } from '../../../server/io/system-words.js';
-import { Lacking } from '../images/lacking.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { assertSpelling, TOP_KEYS } from './keys.js';
 import { type Fields, type Layer, type Path, takeMergeTags, withoutReplaced } from './merge.js';
 import { respellScalars } from './scalars.js';
@@ -26,7 +26,7 @@ export interface Declared {
   readonly lookUp: Lookup;
   /** Whether its files define this name. A file that includes others, or is included, may have any. */
   defines(kind: string, name: string): boolean;
-  /** Those that it extends or overrides come first. @throws Lacking */
+  /** Those that it extends or overrides come first. @throws UnsupportedContainer */
   layers(): Layer[];
 }
 
@@ -36,9 +36,9 @@ const MAX_DEPTH = 20;
 /** The named things of a project, which a service may take from any of its files. */
 const NAMED = ['networks', 'volumes', 'configs', 'secrets'];
 
-/** @param paths each file overrides those before it. @param folder their relative paths begin here. @throws Lacking */
+/** @param paths each file overrides those before it. @param folder their relative paths begin here. @throws UnsupportedContainer */
 export function declaredIn(paths: readonly string[], lookUp: Lookup, folder: string, depth = 0): Declared[] {
-  if (depth > MAX_DEPTH) throw new Lacking('its files include each other without end');
+  if (depth > MAX_DEPTH) throw new UnsupportedContainer('its files include each other without end');
   const files = paths.map((path) => readFile(path, folder));
   const all = (kind: string): Fields => Object.assign({}, ...files.map(({ document }) => document[kind]));
   const named = Object.fromEntries(NAMED.map((kind) => [kind, all(kind)]));
@@ -78,7 +78,7 @@ function includedBy(entry: Fields, outer: Lookup, base: string, depth: number): 
   return declaredIn(files, withEnvFiles(outer, folder, envFiles), folder, depth);
 }
 
-/** The outer variables, and then those of the given files, or else of the .env file in the folder. @throws Lacking */
+/** The outer variables, and then those of the given files, or else of the .env file in the folder. @throws UnsupportedContainer */
 export function withEnvFiles(outer: Lookup, folder: string, given: readonly string[] = []): Lookup {
   // Python projects have a folder of that name.
   const usual = [join(folder, '.env')].filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
@@ -90,22 +90,22 @@ export function listOf(value: unknown): unknown[] {
   return value === undefined || value === null ? [] : [value].flat();
 }
 
-/** Editors on Windows write a byte-order mark, and some write UTF-16. @throws Lacking */
+/** Editors on Windows write a byte-order mark, and some write UTF-16. @throws UnsupportedContainer */
 export function readText(file: string): string {
   try {
     const bytes = readFileSync(file);
     if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16();
     return bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8').replace(/^\uFEFF/, '');
   } catch (cause) {
-    throw new Lacking(`${escaped(file)} cannot be read: ${systemWords(cause)}`, { cause });
+    throw new UnsupportedContainer(`${escaped(file)} cannot be read: ${systemWords(cause)}`, { cause });
   }
 }
 
 function layersOf(name: string, file: ComposeFile, lookUp: Lookup, depth: number): Layer[] {
   const { document, folder, tagged } = file;
   const fields = servicesOf(document)[name];
-  if (!isPlainObject(fields)) throw new Lacking(`the service ${show(name)} has no definition`);
-  if (depth > MAX_DEPTH) throw new Lacking('it extends itself');
+  if (!isPlainObject(fields)) throw new UnsupportedContainer(`the service ${show(name)} has no definition`);
+  if (depth > MAX_DEPTH) throw new UnsupportedContainer('it extends itself');
   const replaces = tagged.flatMap(([top, service, ...path]) =>
     top === 'services' && service === name && path.length > 0 ? [path] : [],
   );
@@ -146,16 +146,19 @@ function readFile(path: string, folder: string): ComposeFile {
   const [error] = document.errors;
   // The rest of its message quotes the line, which may have a password.
   const problem = error?.message.split('\n')[0]?.replace(/:$/, '');
-  if (error?.code === 'MULTIPLE_DOCS') throw new Lacking('it has several YAML documents');
-  if (problem !== undefined) throw new Lacking(`it is not valid YAML: ${escaped(problem)}${invisible}`);
+  if (error?.code === 'MULTIPLE_DOCS') throw new UnsupportedContainer('it has several YAML documents');
+  if (problem !== undefined)
+    throw new UnsupportedContainer(`it is not valid YAML: ${escaped(problem)}${invisible}`);
   const tagged = takeMergeTags(document);
   respellScalars(document);
   let content: unknown;
   try {
     content = document.toJS({ maxAliasCount: 10_000 });
   } catch (cause) {
-    throw new Lacking(`it is not valid YAML: ${escaped((cause as Error).message)}${invisible}`, { cause });
+    throw new UnsupportedContainer(`it is not valid YAML: ${escaped((cause as Error).message)}${invisible}`, {
+      cause,
+    });
   }
-  if (!isPlainObject(content)) throw new Lacking('it has no services');
+  if (!isPlainObject(content)) throw new UnsupportedContainer('it has no services');
   return { path, folder, document: content, tagged };
 }

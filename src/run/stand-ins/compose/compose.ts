@@ -6,8 +6,8 @@ import { escaped, invalid, show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { SENTINEL_PORT } from '../../../kit/addresses/urls.js';
 import type { SetupOptions } from '../../../project/options.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { imageOf, titleOf } from '../images/image.js';
-import { Lacking } from '../images/lacking.js';
 import { type Creation, creationIn } from './cluster-creation.js';
 import { type Declared, declaredIn, withEnvFiles } from './compose-file.js';
 import { Dockerfile } from './dockerfile.js';
@@ -55,7 +55,7 @@ export async function readCompose(files: readonly string[], environment = proces
     const lookUp = withEnvFiles(own, folder);
     for (const declared of declaredIn(paths, lookUp, folder)) await reading.add(declared, lookUp);
   } catch (error) {
-    if (!(error instanceof Lacking)) throw error;
+    if (!(error instanceof UnsupportedContainer)) throw error;
     invalid(call, `${error.message}. Give the path of a Compose file that "docker compose config" accepts`);
   }
   const rank = ({ kind, nodes }: Group): number =>
@@ -138,7 +138,7 @@ class Reading {
       const active = lookUp('COMPOSE_PROFILES')?.split(',') ?? [];
       const { profiles } = service;
       if (profiles.length > 0 && !active.some((one) => one === '*' || profiles.includes(one.trim())))
-        throw new Lacking(`its profile ${show(profiles[0])} is not in COMPOSE_PROFILES`);
+        throw new UnsupportedContainer(`its profile ${show(profiles[0])} is not in COMPOSE_PROFILES`);
       assertSpelling(service.keys, SERVICE_KEYS);
       service.assertForms();
       const creation = creationIn(service, image);
@@ -146,20 +146,21 @@ class Reading {
       const joinsOwnNodes = image?.kind === 'grokzen' && creation?.by === null;
       if (creation !== null && !joinsOwnNodes) this.creations.push(creation);
       if (creation?.isAllItDoes) return void this.#causes.set(service.name, 'it only creates a cluster');
-      if (service.has('build') && dockerfile === null) throw new Lacking('it is built from a Dockerfile');
-      if (reference === '') throw new Lacking('it names no image');
+      if (service.has('build') && dockerfile === null)
+        throw new UnsupportedContainer('it is built from a Dockerfile');
+      if (reference === '') throw new UnsupportedContainer('it names no image');
       if (image === null)
-        throw new Lacking(`its image ${show(reference)} is none of those that have a stand-in`);
+        throw new UnsupportedContainer(`its image ${show(reference)} is none of those that have a stand-in`);
       const servers = await serversOf(service, image, dockerfile);
       for (const port of servers.flatMap(({ published }) => published)) {
         const other = this.servers.find(({ published }) => published.includes(port));
         if (other !== undefined)
-          throw new Lacking(`${escaped(other.service.name)} has published port ${port} already`);
+          throw new UnsupportedContainer(`${escaped(other.service.name)} has published port ${port} already`);
       }
       this.servers.push(...servers);
       if (joinsOwnNodes) this.creations.push(creation);
     } catch (error) {
-      if (!(error instanceof Lacking)) throw error;
+      if (!(error instanceof UnsupportedContainer)) throw error;
       this.skip(service ?? declared, error.message);
     }
   }
@@ -177,7 +178,7 @@ class Reading {
       for (const port of [USUAL_PORT, SENTINEL_PORT])
         this.unreachable.push(...service.hosts.map((host) => `${host}:${port}`));
     } catch (error) {
-      if (!(error instanceof Lacking)) throw error;
+      if (!(error instanceof UnsupportedContainer)) throw error;
     }
   }
 }
@@ -190,7 +191,7 @@ function dockerfileOf(service: Service): Dockerfile | null {
     return imageOf(dockerfile?.base ?? '') === null ? null : dockerfile;
   } catch (error) {
     // Most of them build the application, and their variables need not be set.
-    if (error instanceof Lacking) return null;
+    if (error instanceof UnsupportedContainer) return null;
     throw error;
   }
 }
@@ -209,7 +210,7 @@ function publishesRedisPort(service: Service): boolean {
   try {
     return service.ports.some(({ container }) => container % 10_000 === USUAL_PORT);
   } catch (error) {
-    if (error instanceof Lacking) return false;
+    if (error instanceof UnsupportedContainer) return false;
     throw error;
   }
 }

@@ -3,7 +3,7 @@ import { existsSync, statSync } from 'node:fs';
 import { basename, posix, resolve } from 'node:path';
 import { show } from '../../../base/arguments.js';
 import { splitCommand } from '../../../shell/compose-words.js';
-import { Lacking } from '../images/lacking.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { Mount, MountedFiles } from '../images/mounted-files.js';
 import { readText } from './compose-file.js';
 import { interpolate } from './variables.js';
@@ -36,7 +36,7 @@ export class Dockerfile {
   readonly #stage: readonly Instruction[];
   readonly #args = new Map<string, string>();
 
-  /** @throws Lacking */
+  /** @throws UnsupportedContainer */
   constructor(build: Build) {
     this.#build = build;
     const file = resolve(build.context, build.dockerfile);
@@ -49,7 +49,7 @@ export class Dockerfile {
     this.#stage = rest;
   }
 
-  /** @param run carries out a RUN instruction. @throws Lacking */
+  /** @param run carries out a RUN instruction. @throws UnsupportedContainer */
   async apply(
     files: MountedFiles,
     run: (argv: string[], image: BuiltImage) => Promise<number>,
@@ -70,15 +70,17 @@ export class Dockerfile {
         files.add(this.#copies(words(), image.folder ?? '/data', files));
       else if (name === 'RUN') {
         const code = await run(argv, { ...image, variables: new Map([...this.#args, ...image.variables]) });
-        if (code !== 0) throw new Lacking(`a RUN instruction of its Dockerfile exits with ${code}`);
-      } else if (!UNNOTICED.test(name)) throw new Lacking(`its Dockerfile has the instruction ${show(name)}`);
+        if (code !== 0)
+          throw new UnsupportedContainer(`a RUN instruction of its Dockerfile exits with ${code}`);
+      } else if (!UNNOTICED.test(name))
+        throw new UnsupportedContainer(`its Dockerfile has the instruction ${show(name)}`);
     }
     return image;
   }
 
   #copies(words: readonly string[], folder: string, files: MountedFiles): Mount[] {
     if (words.some((word) => word.startsWith('--from')))
-      throw new Lacking('its Dockerfile copies from another image');
+      throw new UnsupportedContainer('its Dockerfile copies from another image');
     const paths = words.filter((word) => !word.startsWith('--'));
     const destination = paths.pop() ?? '';
     const target = posix.resolve(folder, destination);
@@ -88,7 +90,7 @@ export class Dockerfile {
       const source = resolve(this.#build.context, `./${path}`);
       const found = statSync(source, { throwIfNoEntry: false });
       if (found === undefined)
-        throw new Lacking(`its Dockerfile copies ${show(path)}, which is no file or folder`);
+        throw new UnsupportedContainer(`its Dockerfile copies ${show(path)}, which is no file or folder`);
       // The container's chmod changes nothing, so each copy counts as executable.
       return {
         source,

@@ -1,6 +1,6 @@
 /** The keys of a Compose file, by what becomes of them. https://docs.docker.com/reference/compose-file/services/ */
 import { didYouMean, show } from '../../../base/arguments.js';
-import { Lacking } from '../images/lacking.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 
 const words = (text: string): string[] => text.trim().split(/\s+/);
 
@@ -23,11 +23,11 @@ const WITHOUT_EFFECT =
 
 export const SERVICE_KEYS = [...APPLIED, ...UNNOTICED, ...WITHOUT_EFFECT];
 
-/** A key that resembles no known one may be newer than these lists. @throws Lacking */
+/** A key that resembles no known one may be newer than these lists. @throws UnsupportedContainer */
 export function assertSpelling(keys: readonly string[], known: readonly string[]): void {
   for (const key of keys.filter((one) => !known.includes(one) && !one.startsWith('x-'))) {
     const hint = didYouMean(key, known);
-    if (hint !== '') throw new Lacking(`Compose has no key ${show(key)} (${hint.slice(2)})`);
+    if (hint !== '') throw new UnsupportedContainer(`Compose has no key ${show(key)} (${hint.slice(2)})`);
   }
 }
 

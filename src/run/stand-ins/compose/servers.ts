@@ -6,8 +6,8 @@ import { Config, type ConfigLine, type ConfigValues } from '../../../server/conf
 import { ConfigError } from '../../../server/config/config-error.js';
 import { type ModuleName, modulesOf } from '../../../server/modules/index.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { Image } from '../images/image.js';
-import { Lacking } from '../images/lacking.js';
 import { moduleLoadedBy } from '../images/loaded-modules.js';
 import { ignoredModuleArguments, moduleDirectivesOf } from '../images/module-arguments.js';
 import { MountedFiles, sourceOf } from '../images/mounted-files.js';
@@ -43,7 +43,7 @@ export interface ComposedServer {
 
 const MAX_CLUSTER_NODES = 100;
 
-/** @throws Lacking */
+/** @throws UnsupportedContainer */
 export async function serversOf(
   service: Service,
   image: Image,
@@ -51,7 +51,7 @@ export async function serversOf(
 ): Promise<ComposedServer[]> {
   const { scale } = service;
   const hook = ['pre_start', 'post_start'].find((key) => service.has(key));
-  if (hook !== undefined) throw new Lacking(`its ${hook} commands cannot be run`);
+  if (hook !== undefined) throw new UnsupportedContainer(`its ${hook} commands cannot be run`);
   const ofImage = new MountedFiles([], []);
   const built = await dockerfile?.apply(ofImage, (argv, state) => runInBuild(argv, state, image, ofImage));
   const files = service.newFiles(ofImage);
@@ -101,7 +101,7 @@ function serverOf(
   const missing = (path: string): never => {
     const source = sourceOf(posix.resolve(command.folder, path), service.mounts);
     const place = source === null ? '' : ` (it would be ${escaped(source)})`;
-    throw new Lacking(`it reads ${show(path)}, which is not a file in its volumes${place}`);
+    throw new UnsupportedContainer(`it reads ${show(path)}, which is not a file in its volumes${place}`);
   };
   try {
     const all = configurationOf(command, image, files, missing, isOnHost);
@@ -120,7 +120,7 @@ function serverOf(
     );
     const ports = [values.port, values['tls-port']].filter((port) => port !== 0);
     if (values.daemonize && !way.isFollowed)
-      throw new Lacking("with 'daemonize yes' its container exits at once");
+      throw new UnsupportedContainer("with 'daemonize yes' its container exits at once");
     const [, , ...monitored] = lines.find((line) => isSentinelLine(line, 'monitor'))?.args ?? [];
     const primary = lines.findLast(({ name }) => /^(replica|slave)of$/.test(name))?.args ?? [];
     const [host, port] = isSentinel ? monitored : primary;
@@ -130,7 +130,7 @@ function serverOf(
         const given = fromByteString(settingIn(lines, name));
         const path = posix.resolve(folder, given);
         if (given === '' && name !== 'tls-ca-cert-file')
-          throw new Lacking(`it has a tls-port but no ${name}`);
+          throw new UnsupportedContainer(`it has a tls-port but no ${name}`);
         // Another service may create them in a volume.
         if (given !== '' && !files.isInVolume(path) && files.read(path) === null) missing(path);
       }
@@ -152,7 +152,7 @@ function serverOf(
     };
   } catch (cause) {
     if (!(cause instanceof ConfigError)) throw cause;
-    throw new Lacking(`its server would not start: ${fromByteString(cause.message)}`, { cause });
+    throw new UnsupportedContainer(`its server would not start: ${fromByteString(cause.message)}`, { cause });
   }
 }
 
@@ -170,14 +170,15 @@ export function isSentinelLine({ name, args }: ConfigLine, option: string): bool
 
 /** The image grokzen/redis-cluster runs all nodes in one container. https://github.com/Grokzen/docker-redis-cluster */
 function grokzenCommands(variables: ReadonlyMap<string, string>): ServerCommand[] {
-  if (variables.get('SENTINEL') === 'true') throw new Lacking('it runs Sentinels beside its cluster');
+  if (variables.get('SENTINEL') === 'true')
+    throw new UnsupportedContainer('it runs Sentinels beside its cluster');
   const number = (name: string, usual: number): number => Number(variables.get(name) || usual);
   const length = number('MASTERS', 3) * (1 + number('SLAVES_PER_MASTER', 1));
   if (!(length >= 1 && length <= MAX_CLUSTER_NODES))
-    throw new Lacking(`its cluster would have ${length} nodes`);
+    throw new UnsupportedContainer(`its cluster would have ${length} nodes`);
   const standalone = variables.get('STANDALONE') === 'true' ? 2 : number('STANDALONE', 0) || 0;
   if (!(standalone >= 0 && standalone <= MAX_CLUSTER_NODES))
-    throw new Lacking(`it would have ${standalone} standalone servers`);
+    throw new UnsupportedContainer(`it would have ${standalone} standalone servers`);
   return Array.from({ length: length + standalone }, (_, index) => {
     const ofCluster = index < length ? ['--cluster-enabled', 'yes', '--cluster-node-timeout', '5000'] : [];
     return new ServerCommand(['--port', String(number('INITIAL_PORT', 7000) + index), ...ofCluster], '/');

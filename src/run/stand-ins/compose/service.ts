@@ -6,8 +6,8 @@ import { posix, resolve } from 'node:path';
 import { isPlainObject, show } from '../../../base/arguments.js';
 import { toByteString } from '../../../server/resp/byte-string.js';
 import { type Split, splitCommand } from '../../../shell/compose-words.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { CONTAINER_NAME } from '../images/image.js';
-import { Lacking } from '../images/lacking.js';
 import { type Mount, MountedFiles } from '../images/mounted-files.js';
 import { type Declared, listOf, readText } from './compose-file.js';
 import type { Build } from './dockerfile.js';
@@ -29,7 +29,7 @@ const MAX_PORT = 65_535;
 /** Anchors can refer to themselves. */
 const MAX_DEPTH = 10;
 
-/** Its getters throw Lacking. Only the fields that are asked for need their variables. */
+/** Its getters throw UnsupportedContainer. Only the fields that are asked for need their variables. */
 export class Service {
   readonly name: string;
   /** The variables that it has used, and that have no value. */
@@ -90,7 +90,7 @@ export class Service {
 
   text(field: string): string | undefined {
     const value = this.#last(field);
-    if (typeof value === 'object') throw new Lacking(`its ${field} is no text`);
+    if (typeof value === 'object') throw new UnsupportedContainer(`its ${field} is no text`);
     return value as string | undefined;
   }
 
@@ -103,19 +103,22 @@ export class Service {
     if (value === undefined) return undefined;
     if (typeof value === 'string') return splitCommand(value, field);
     if (Array.isArray(value) && value.every((word) => typeof word === 'string')) return { words: value };
-    throw new Lacking(`its ${field} is neither a text nor a list of texts, in which a number needs quotes`);
+    throw new UnsupportedContainer(
+      `its ${field} is neither a text nor a list of texts, in which a number needs quotes`,
+    );
   }
 
   /** Rejects the forms that Compose or Docker rejects. */
   assertForms(): void {
     for (const [key, value] of this.#layers.flatMap(({ fields }) => Object.entries(fields))) {
       if (LISTS.includes(key) && value && !Array.isArray(value))
-        throw new Lacking(`its ${key} must be a list`);
+        throw new UnsupportedContainer(`its ${key} must be a list`);
       if (LISTS_OR_MAPS.includes(key) && value && typeof value !== 'object')
-        throw new Lacking(`its ${key} must be a list or a mapping`);
+        throw new UnsupportedContainer(`its ${key} must be a list or a mapping`);
     }
     const name = this.text('container_name');
-    if (name && !CONTAINER_NAME.test(name)) throw new Lacking(`${show(name)} is no valid container_name`);
+    if (name && !CONTAINER_NAME.test(name))
+      throw new UnsupportedContainer(`${show(name)} is no valid container_name`);
   }
 
   /** What its author has probably not meant. Another file of the project may define a missing name. */
@@ -167,7 +170,7 @@ export class Service {
   get scale(): number {
     const replicas = this.#all('deploy').flatMap(([deploy]) => Object(deploy).replicas ?? []);
     const given: unknown = this.#last('scale') ?? replicas.at(-1) ?? '1';
-    if (!/^\d{1,2}$/.test(String(given))) throw new Lacking(`it has ${show(given)} replicas`);
+    if (!/^\d{1,2}$/.test(String(given))) throw new UnsupportedContainer(`it has ${show(given)} replicas`);
     return Number(given);
   }
 
@@ -188,11 +191,11 @@ export class Service {
     const all = this.#items('ports').flatMap(([item]) => {
       const { target, published, protocol = 'tcp' } = Object(item) as Fields;
       if (isPlainObject(item) && target === undefined)
-        throw new Lacking('one of its ports has no target, or has a space after its colon');
+        throw new UnsupportedContainer('one of its ports has no target, or has a space after its colon');
       const text = isPlainObject(item) ? `${published ?? ''}:${target}/${protocol}` : String(item).trim();
       const [, host, hostEnd, first, last = first, kind = 'tcp'] = PORTS.exec(text) ?? [];
       if (first === undefined || [host, hostEnd, first, last].some((port) => Number(port) > MAX_PORT))
-        throw new Lacking(`${show(text)} in its ports is no port mapping`);
+        throw new UnsupportedContainer(`${show(text)} in its ports is no port mapping`);
       if (kind.toLowerCase() !== 'tcp' || !Number(host)) return [];
       // A range for one port is shared by the containers of the service.
       const step = last === first ? 0 : 1;
@@ -309,7 +312,7 @@ export class Service {
   }
 
   #replaced(value: unknown, depth: number): unknown {
-    if (depth > MAX_DEPTH) throw new Lacking('one of its fields contains itself');
+    if (depth > MAX_DEPTH) throw new UnsupportedContainer('one of its fields contains itself');
     if (typeof value === 'string') return interpolate(value, this.#lookUp, (name) => this.unset.add(name));
     if (Array.isArray(value)) return value.map((item) => this.#replaced(item, depth + 1));
     if (!isPlainObject(value)) return value;

@@ -1,6 +1,6 @@
 /** Variables in a Compose file and in its .env files. https://docs.docker.com/reference/compose-file/interpolation/ */
 import { show } from '../../../base/arguments.js';
-import { Lacking } from '../images/lacking.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 
 export type Lookup = (name: string) => string | undefined;
 
@@ -15,7 +15,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   $: '$$',
 };
 
-/** @param onUnset a variable has no value and no default, and becomes an empty text. @throws Lacking */
+/** @param onUnset a variable has no value and no default, and becomes an empty text. @throws UnsupportedContainer */
 export function interpolate(text: string, lookUp: Lookup, onUnset: (name: string) => void): string {
   let [result, at] = ['', 0];
   for (let next = text.indexOf('$'); next >= 0; next = text.indexOf('$', at)) {
@@ -35,22 +35,23 @@ function closingBrace(text: string, start: number): number {
     depth += text[at] === '{' ? 1 : text[at] === '}' ? -1 : 0;
     if (depth === 0) return at;
   }
-  throw new Lacking('one of its variables has no closing brace');
+  throw new UnsupportedContainer('one of its variables has no closing brace');
 }
 
 function replacementOf(expression: string, lookUp: Lookup, onUnset: (name: string) => void): string {
   const [, name, colon, operator, other = ''] =
     /^([A-Za-z_]\w*)(?:(:?)([-+?])(.*))?$/s.exec(expression) ?? [];
-  if (name === undefined) throw new Lacking(`Compose has no such variable as ${show(`\${${expression}}`)}`);
+  if (name === undefined)
+    throw new UnsupportedContainer(`Compose has no such variable as ${show(`\${${expression}}`)}`);
   const value = lookUp(name);
   const isSet = value !== undefined && (colon !== ':' || value !== '');
   if (operator === (isSet ? '+' : '-')) return interpolate(other, lookUp, onUnset);
-  if (operator === '?' && !isSet) throw new Lacking(`it needs a value for the variable ${name}`);
+  if (operator === '?' && !isSet) throw new UnsupportedContainer(`it needs a value for the variable ${name}`);
   if (operator === undefined && !isSet) onUnset(name);
   return operator === '+' ? '' : (value ?? '');
 }
 
-/** Unlike the .env files of Node.js, those of Compose have variables, except within single quotes. @throws Lacking */
+/** Unlike the .env files of Node.js, those of Compose have variables, except within single quotes. @throws UnsupportedContainer */
 export function parseEnvFile(text: string, lookUp: Lookup): Map<string, string> {
   const values = new Map<string, string>();
   for (const [, name = '', single, double, plain = ''] of text.replaceAll('\r\n', '\n').matchAll(ENTRY)) {

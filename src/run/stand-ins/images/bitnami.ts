@@ -1,10 +1,10 @@
 /** The arguments that Bitnami's images make of their variables. https://github.com/bitnami/containers/tree/main/bitnami/redis */
 import { wordsOf } from '../../../server/releases/releases.js';
 import type { Surroundings } from '../../../shell/tools.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { Image } from './image.js';
-import { Lacking } from './lacking.js';
 
-/** @throws Lacking */
+/** @throws UnsupportedContainer */
 export function bitnamiArguments({ kind, version }: Image, shell: Surroundings): string[] {
   const { name } = wordsOf(version);
   const prefix = name.toUpperCase();
@@ -12,14 +12,14 @@ export function bitnamiArguments({ kind, version }: Image, shell: Surroundings):
     const names = [suffix, suffix.replace('MASTER', 'PRIMARY')].map((one) => `${prefix}_${one}`);
     const file = shell.variables.get(`${names[0]}_FILE`);
     const text = file ? shell.files.read(shell.pathOf(file)) : null;
-    if (file && text === null) throw new Lacking(`the file in ${names[0]}_FILE is not mounted`);
+    if (file && text === null) throw new UnsupportedContainer(`the file in ${names[0]}_FILE is not mounted`);
     return text?.trimEnd() ?? names.map((one) => shell.variables.get(one)).find(Boolean) ?? '';
   };
   const isOn = (text = ''): boolean => /^(yes|true|1)$/i.test(text);
   const given = (directive: string, text: string, ...before: string[]): string[] =>
     text === '' ? [] : [`--${directive}`, ...before, text];
   if (isOn(value('TLS_ENABLED')) || isOn(value('SENTINEL_TLS_ENABLED')))
-    throw new Lacking("it sets up TLS through Bitnami's variables");
+    throw new UnsupportedContainer("it sets up TLS through Bitnami's variables");
 
   if (kind === 'bitnami-sentinel') {
     const set = value('MASTER_SET') || (name === 'redis' ? 'mymaster' : 'myprimary');
@@ -51,7 +51,9 @@ export function bitnamiArguments({ kind, version }: Image, shell: Surroundings):
   const mounted = (file: string): string[] =>
     [`/opt/bitnami/${name}/mounted-etc/${file}`].filter((path) => shell.files.read(path) !== null);
   if (password === '' && !isOn(shell.variables.get('ALLOW_EMPTY_PASSWORD')))
-    throw new Lacking(`its image starts only with ${prefix}_PASSWORD or ALLOW_EMPTY_PASSWORD=yes`);
+    throw new UnsupportedContainer(
+      `its image starts only with ${prefix}_PASSWORD or ALLOW_EMPTY_PASSWORD=yes`,
+    );
   const isReplica = /^(slave|replica)$/.test(value('REPLICATION_MODE'));
   const ownLogin = kind === 'bitnami-cluster' || value('REPLICATION_MODE') !== '' ? password : '';
   const [file] = mounted(`${name}.conf`);

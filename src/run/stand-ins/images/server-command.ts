@@ -6,9 +6,9 @@ import { parseCommandLine, parseConfigFile } from '../../../server/config/config
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import { Shell } from '../../../shell/interpreter.js';
 import type { Files, Program, Streams, Surroundings } from '../../../shell/tools.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { bitnamiArguments } from './bitnami.js';
 import { type Image, titleOf } from './image.js';
-import { Lacking } from './lacking.js';
 import { moduleIn, moduleLoadedBy } from './loaded-modules.js';
 import { stackModuleFlags } from './module-arguments.js';
 import { assertServes } from './server-mistakes.js';
@@ -63,7 +63,8 @@ const WAITS: Readonly<Record<string, Program>> = {
 };
 
 function ping(args: readonly string[], { print }: Streams): number {
-  if (args.at(-1)?.toLowerCase() !== 'ping') throw new Lacking('it sends commands to another server');
+  if (args.at(-1)?.toLowerCase() !== 'ping')
+    throw new UnsupportedContainer('it sends commands to another server');
   print('PONG\n');
   return 0;
 }
@@ -84,10 +85,10 @@ export function shellOf(start: ContainerStart, files: Files, programs: Record<st
   });
 }
 
-/** @param files its script may write to them. @throws Lacking */
+/** @param files its script may write to them. @throws UnsupportedContainer */
 export async function serverCommandOf(start: ContainerStart, files: Files): Promise<ServerCommand> {
   const { image } = start;
-  if (image.mistake !== undefined) throw new Lacking(image.mistake);
+  if (image.mistake !== undefined) throw new UnsupportedContainer(image.mistake);
   const lookedUp: string[] = [];
   const serve =
     (
@@ -153,14 +154,17 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
     if (thrown instanceof ServerCommand) return thrown;
     throw thrown;
   }
-  throw new Lacking(`its command starts no server${errors === '' ? '' : ` (${show(errors.trim())})`}`);
+  throw new UnsupportedContainer(
+    `its command starts no server${errors === '' ? '' : ` (${show(errors.trim())})`}`,
+  );
 }
 
 /** Only for the first program, since a script may repair another one before it runs it. */
 function assertExecutable(path: string, files: Files): void {
-  if (files.isExecutable?.(path) === false) throw new Lacking(`its script ${show(path)} is not executable`);
+  if (files.isExecutable?.(path) === false)
+    throw new UnsupportedContainer(`its script ${show(path)} is not executable`);
   if (/^#!.*\r\n/.test(files.read(path) ?? ''))
-    throw new Lacking(`its script ${show(path)} has Windows line endings`);
+    throw new UnsupportedContainer(`its script ${show(path)} has Windows line endings`);
 }
 
 function isOwnEntrypoint({ entrypoint }: ContainerStart): boolean {
@@ -184,7 +188,7 @@ function argvOf(start: ContainerStart): readonly string[] {
 /**
  * @param onMissing gives the text of a file that the container does not have.
  * @param isOnHost whether it has the network of this machine, so that its clients are local.
- * @throws Lacking, ConfigError
+ * @throws UnsupportedContainer, ConfigError
  */
 export function configurationOf(
   command: ServerCommand,
@@ -196,7 +200,8 @@ export function configurationOf(
   const [{ argv, folder }, { version }] = [command, image];
   let count = 0;
   const read = (path: string): string => {
-    if (++count > MAX_INCLUDES) throw new Lacking('its configuration files include each other without end');
+    if (++count > MAX_INCLUDES)
+      throw new UnsupportedContainer('its configuration files include each other without end');
     return files.read(posix.resolve(folder, path)) ?? onMissing(path);
   };
   const { file, readsStdin, options } = parseCommandLine(argv);
@@ -207,7 +212,7 @@ export function configurationOf(
     const release =
       moduleIn(path) === undefined ? '' : `, which the built-in ${titleOf(version)} cannot have`;
     if (moduleLoadedBy(line, version) === undefined)
-      throw new Lacking(`it loads the module ${show(path)}${release}`);
+      throw new UnsupportedContainer(`it loads the module ${show(path)}${release}`);
     if (image.modules.length === 0) read(fromByteString(path));
   }
   assertServes({ command, image, files, lines, isOnHost, file });

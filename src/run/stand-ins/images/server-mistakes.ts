@@ -4,8 +4,8 @@ import { show } from '../../../base/arguments.js';
 import type { ConfigLine } from '../../../server/config/config.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import { type Files, whyNotWritable } from '../../../shell/tools.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { Image } from './image.js';
-import { Lacking } from './lacking.js';
 
 interface Configured {
   readonly command: {
@@ -34,10 +34,10 @@ export function usualProtection(image: Image, { way, isSentinel }: Configured['c
   return { name: 'protected-mode', args: [isOn ? 'yes' : 'no'], number: null, text: '' };
 }
 
-/** @throws Lacking */
+/** @throws UnsupportedContainer */
 export function assertServes(server: Configured): void {
   const mistake = mistakeInFiles(server) ?? (server.isOnHost ? null : mistakeInNetwork(server));
-  if (mistake !== null) throw new Lacking(mistake);
+  if (mistake !== null) throw new UnsupportedContainer(mistake);
 }
 
 function mistakeInFiles({ command, files, lines, file }: Configured): string | null {

@@ -7,9 +7,9 @@ import { show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { madeUpAddress } from '../../../kit/routing/hosts.js';
 import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { TreeNodes } from '../../launcher/tree-nodes.js';
 import { type Image, imageOf, titleOf } from '../images/image.js';
-import { Lacking } from '../images/lacking.js';
 import type { Calls, ContainerRequest, CreateOptions } from '../member/calls.js';
 import { spawnMarkIn } from '../member/program-files.js';
 import { Container } from './container.js';
@@ -109,13 +109,13 @@ export class Answers {
     const { options } = request;
     const [name, image] = [show(options.Image), imageOf(options.Image)];
     try {
-      if (image === null) throw new Lacking('its image is none of those that have a stand-in');
+      if (image === null) throw new UnsupportedContainer('its image is none of those that have a stand-in');
       const ignored = await checkContainer(image, request, bindsOf(options, this.#volumes));
       if (ignored.length > 0)
         this.#parts.notice(`On the stand-in for ${name}, these have no effect: ${ignored.join(', ')}.`);
       return true;
     } catch (error) {
-      if (!(error instanceof Lacking)) throw error;
+      if (!(error instanceof UnsupportedContainer)) throw error;
       this.#parts.notice(`The container of ${name} goes to Docker, because ${error.message}.`);
       return false;
     }

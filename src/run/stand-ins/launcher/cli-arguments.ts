@@ -32,7 +32,7 @@ export interface CliArguments {
 export class CliRefusal extends Error {}
 
 /** The real redis-cli would have done it. */
-export class CliLack extends CliRefusal {}
+export class UnsupportedCliFeature extends CliRefusal {}
 
 const checksPortRange = since('7.2');
 const needsDigitInPort = since({ valkey: '9.0' });
@@ -98,7 +98,7 @@ export function parseCliArguments(args: readonly ByteString[], version: RedisVer
 
 export function lacks(what: string): CliRefusal {
   const known = [...Object.keys(WITH_VALUE), ...Object.keys(SWITCHES)].join(' ');
-  return new CliLack(
+  return new UnsupportedCliFeature(
     `redis-test-cluster: the stand-in for redis-cli does not have ${escaped(what)}. It sends commands, and has the options ${known}. For anything else, use the real redis-cli.`,
   );
 }

@@ -18,8 +18,8 @@ export interface CliSurroundings {
   /** That in REDISCLI_AUTH. */
   readonly password: ByteString | undefined;
   readonly isTty: boolean;
-  /** Whether it throws a CliLack, which it would otherwise print. */
-  readonly throwsLacks?: boolean;
+  /** Whether it throws an UnsupportedCliFeature, which it would otherwise print. */
+  readonly throwsIfUnsupported?: boolean;
   /** Null if it is a terminal. */
   readInput(): ByteString | null;
   /** Null if it cannot be read. */

@@ -2,8 +2,8 @@
 import { show } from '../../../base/arguments.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { toByteString } from '../../../server/resp/byte-string.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { CONTAINER_NAME, type Image } from '../images/image.js';
-import { Lacking } from '../images/lacking.js';
 import { ignoredModuleArguments } from '../images/module-arguments.js';
 import { type Mount, MountedFiles } from '../images/mounted-files.js';
 import { type ContainerStart, configurationOf, serverCommandOf, shellOf } from '../images/server-command.js';
@@ -46,22 +46,24 @@ export function healthCheckOf({ Healthcheck }: CreateOptions): readonly string[]
   return kind === 'CMD-SHELL' ? ['sh', '-c', words.join(' ')] : kind === 'CMD' ? words : [];
 }
 
-/** @returns the methods and the module arguments that have no effect. @throws Lacking */
+/** @returns the methods and the module arguments that have no effect. @throws UnsupportedContainer */
 export async function checkContainer(
   image: Image,
   { options, copies, texts, scripts, needs }: ContainerRequest,
   binds: readonly Mount[],
 ): Promise<string[]> {
-  if (needs !== null) throw new Lacking(needs);
+  if (needs !== null) throw new UnsupportedContainer(needs);
   if (options.name && !CONTAINER_NAME.test(options.name))
-    throw new Lacking(`${show(options.name)} is no valid name of a container`);
+    throw new UnsupportedContainer(`${show(options.name)} is no valid name of a container`);
   if (image.kind === 'grokzen' || image.kind === 'bitnami-cluster')
-    throw new Lacking('its image sets up a whole cluster. The option cluster gives a built-in one');
+    throw new UnsupportedContainer(
+      'its image sets up a whole cluster. The option cluster gives a built-in one',
+    );
   const fields = Object.entries({ ...options, ...options.HostConfig })
     .filter(([name, value]) => value !== undefined && value !== null && !APPLIED.has(name))
     .map(([name]) => name);
   const unknown = fields.find((name) => !Object.hasOwn(WITHOUT_EFFECT, name));
-  if (unknown !== undefined) throw new Lacking(`it sets Docker's option ${show(unknown)}`);
+  if (unknown !== undefined) throw new UnsupportedContainer(`it sets Docker's option ${show(unknown)}`);
 
   const files = new MountedFiles([...binds, ...copies]);
   for (const [path, text] of Object.entries(texts)) files.write(path, toByteString(text));
@@ -75,8 +77,8 @@ export async function checkContainer(
     // A file may yet come in an archive. If none does, the server fails as a real one.
     const lines = configurationOf(command, image, files, () => '');
     const last = (name: string): string => lines.findLast((line) => line.name === name)?.args[0] ?? '';
-    if (last('unixsocket') !== '') throw new Lacking('its server listens on a Unix socket');
-    if (last('daemonize').toLowerCase() === 'yes') throw new Lacking('its server daemonizes');
+    if (last('unixsocket') !== '') throw new UnsupportedContainer('its server listens on a Unix socket');
+    if (last('daemonize').toLowerCase() === 'yes') throw new UnsupportedContainer('its server daemonizes');
     ignored.push(...ignoredModuleArguments(lines).map((name) => `the module argument ${name}`));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

@@ -4,9 +4,9 @@ import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import { byteStringToBytes, bytesToByteString, toByteString } from '../../../server/resp/byte-string.js';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
 import type { Files, Program, Streams } from '../../../shell/tools.js';
-import { Lacking } from '../images/lacking.js';
+import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { type ContainerStart, shellOf } from '../images/server-command.js';
-import { CliLack } from './cli-arguments.js';
+import { UnsupportedCliFeature } from './cli-arguments.js';
 import type { CliConnection } from './cli-session.js';
 import { redisCli } from './redis-cli.js';
 
@@ -34,7 +34,7 @@ export async function execIn(inside: Inside, argv: readonly string[], streams: S
       version: inside.start.image.version,
       password: shell.variables.get('REDISCLI_AUTH') ?? shell.variables.get('VALKEYCLI_AUTH'),
       // Few callers of exec() look at the exit code.
-      throwsLacks: true,
+      throwsIfUnsupported: true,
       readInput: () => stdin,
       readFile: (path) => shell.files.read(shell.pathOf(path)),
       connect({ host, port, socket }, onData, onClose) {
@@ -48,16 +48,20 @@ export async function execIn(inside: Inside, argv: readonly string[], streams: S
     const shell = shellOf(inside.start, inside.files, { 'redis-cli': cli, 'valkey-cli': cli });
     return await shell.run(argv.map(toByteString), streams);
   } catch (error) {
-    if (!(error instanceof Lacking || error instanceof CliLack)) throw error;
+    if (!(error instanceof UnsupportedContainer || error instanceof UnsupportedCliFeature)) throw error;
     throw cannotRun(error);
   }
 }
 
-function cannotRun(cause: Lacking | CliLack): RedisTestClusterError {
+function cannotRun(cause: UnsupportedContainer | UnsupportedCliFeature): RedisTestClusterError {
   const message = `The stand-in for this container cannot run the command, because ${cause.message}. It has redis-cli and a small shell. For a real container, use redis-test-cluster run --no-stand-ins.`;
-  return new RedisTestClusterError('UNSUPPORTED', cause instanceof CliLack ? cause.message : message, {
-    cause,
-  });
+  return new RedisTestClusterError(
+    'UNSUPPORTED',
+    cause instanceof UnsupportedCliFeature ? cause.message : message,
+    {
+      cause,
+    },
+  );
 }
 
 function connectTo(

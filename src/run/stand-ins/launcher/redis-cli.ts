@@ -3,7 +3,13 @@
 import { releaseOf, wordsOf } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { splitArguments } from '../../../server/resp/split-arguments.js';
-import { type CliArguments, CliLack, CliRefusal, lacks, parseCliArguments } from './cli-arguments.js';
+import {
+  type CliArguments,
+  CliRefusal,
+  lacks,
+  parseCliArguments,
+  UnsupportedCliFeature,
+} from './cli-arguments.js';
 import { evalCommand, pipe, scan } from './cli-modes.js';
 import { type CliSurroundings, Disconnected, Session } from './cli-session.js';
 
@@ -34,7 +40,11 @@ export async function redisCli(args: readonly ByteString[], around: CliSurroundi
     await (lines === null ? session.run(given.command, 1) : runLines(lines, session, around));
     return 0;
   } catch (error) {
-    if (!(error instanceof CliRefusal) || (around.throwsLacks && error instanceof CliLack)) throw error;
+    if (
+      !(error instanceof CliRefusal) ||
+      (around.throwsIfUnsupported && error instanceof UnsupportedCliFeature)
+    )
+      throw error;
     around.printError(`${error.message}\n`);
     return 1;
   } finally {
