@@ -160,6 +160,13 @@ export const CATALOGUE = [
   },
   {
     purpose:
+      'The tasks that Nx starts through its addon keep the wrappers of `node` and `redis-cli` at the front of their PATH.',
+    periods: ['run'],
+    targets: ['process.dlopen', 'RustPseudoTerminal.runCommand'],
+    only: 'the addon is changed only in processes that load Nx',
+  },
+  {
+    purpose:
       'The package notices which sockets your code reads, so that the clock can wait for their data. It also keeps watching a database connection that switches to TLS.',
     periods: ['connections'],
     targets: ['net.Socket.prototype.on', 'tls.TLSSocket.prototype._init'],

@@ -67,6 +67,10 @@ export const LIBRARIES = {
   deasync: { addon: 'deasync.node' },
   /** It sends a port to its worker, and ref()s the other one for the duration of each task. */
   piscina: {},
+  /** Runners watch files with it on macOS. The async resource of its callback lives as long as the watcher, and is no work. */
+  fsevents: { resourceType: 'fsevents' },
+  /** In a terminal, this class of its addon starts the tasks. */
+  nx: { terminalClass: 'RustPseudoTerminal' },
 
   jsdom: { roles: ['browser', 'outside-sandbox'] },
   'happy-dom': { roles: ['browser', 'outside-sandbox'] },

@@ -118,6 +118,7 @@ async function runBehind(
   const { code, stdout, stderr } = await outcome;
   const output = (stdout + stderr).slice(-2000);
   expect(code, output).toBe(0);
+  expect(stdout + stderr).not.toMatch(/(make|turbo|nx|npm|yarn) is not covered/);
   expect(await real.command('INFO', 'stats')).toContain('total_connections_received:0\r');
   const { reply, skippedSeconds } = JSON.parse(readFileSync(join(cwd, 'result.json'), 'utf8'));
   expect(reply).toBe('+OK\r\n');
@@ -139,6 +140,15 @@ describe('run spares a real server and skips a sleep behind a task runner', {
     const manifest = { scripts: { test: `NODE_OPTIONS=--no-deprecation ${TEST}` } };
     const tool = { name: 'pnpm 12', command: 'pnpm test', package: 'pnpm@12', manifest };
     const { skippedSeconds, output } = await runBehind(tool, 'this system', false);
+    expect(skippedSeconds, output).toBeGreaterThanOrEqual(27);
+  });
+
+  it.each([
+    ['its command', { command: `NODE_OPTIONS=--no-deprecation ${TEST}` }],
+    ['its option env', { command: TEST, options: { env: { NODE_OPTIONS: '--no-deprecation' } } }],
+  ])('Nx in a terminal, with a target that replaces NODE_OPTIONS in %s', async (_, test) => {
+    const manifest = { scripts: {}, nx: { targets: { test } } };
+    const { skippedSeconds, output } = await runBehind({ ...NX, manifest }, 'this system', true);
     expect(skippedSeconds, output).toBeGreaterThanOrEqual(27);
   });
 

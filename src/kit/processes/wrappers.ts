@@ -78,9 +78,17 @@ export function removeWrappers(variables: Variables): void {
   delete variables[NODE];
   const folders = variables['PATH']?.split(delimiter);
   if (folders !== undefined)
-    variables['PATH'] = folders
-      .filter(
-        (one) => ![...CLIENTS, ...SERVERS, NODE_FOLDER].some((name) => one.endsWith(`/wrappers/${name}`)),
-      )
-      .join(delimiter);
+    variables['PATH'] = folders.filter((one) => !isWrapperFolder(one)).join(delimiter);
+}
+
+/** The same PATH, with the wrappers before any folder that has been put ahead of them. */
+export function withWrappersFirst(path: string): string {
+  const folders = path.split(delimiter);
+  return [...folders.filter(isWrapperFolder), ...folders.filter((one) => !isWrapperFolder(one))].join(
+    delimiter,
+  );
+}
+
+function isWrapperFolder(folder: string): boolean {
+  return [...CLIENTS, ...SERVERS, NODE_FOLDER].some((name) => folder.endsWith(`/wrappers/${name}`));
 }

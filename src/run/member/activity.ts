@@ -7,17 +7,15 @@ import { awaitsFirstTick } from '../../runtime/clocks/loop-delay.js';
 import type { WorkHolder } from '../../runtime/hidden-work.js';
 import { channelHandle, hasQueuedBytes, watchCallbacks } from '../../runtime/internals/callbacks.js';
 import { isPipeOpen } from '../../runtime/internals/handles.js';
+import { LIBRARIES } from '../../runtime/libraries.js';
 import { outsideVirtualTime } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
 import { FileEvents } from './file-events.js';
 import { machineMs } from './protocol.js';
 
-/**
- * Resources that are no work here. The launcher follows children itself, and an idle pipe or UDP socket awaits nothing.
- * `fsevents` is the callback of the addon with which runners watch files on macOS.
- */
+/** Resources that are no work here. The launcher follows children itself, and an idle pipe or UDP socket awaits nothing. */
 const NO_WORK =
-  /^(PROCESSWRAP|PIPEWRAP|UDPWRAP|Timeout|Immediate|TickObject|fsevents|\w*_(threadsafe_function|ts_fn))$/;
+  /^(PROCESSWRAP|PIPEWRAP|UDPWRAP|Timeout|Immediate|TickObject|\w*_(threadsafe_function|ts_fn))$/;
 /** An addon may keep a callback that it never calls. It counts as work until the process has hardly computed for this long. */
 const ADDON_PATIENCE_MS = 5000;
 const COMPUTING_SHARE = 0.2;
@@ -162,7 +160,8 @@ export class Activity implements WorkHolder {
     }
     let kind = this.#kinds.get(type);
     if (kind === undefined) {
-      kind = NO_WORK.test(type) || !mayBeWork(type) ? 'none' : isOfAddon(type) ? 'addon' : 'work';
+      const isIdle = NO_WORK.test(type) || type === LIBRARIES.fsevents.resourceType || !mayBeWork(type);
+      kind = isIdle ? 'none' : isOfAddon(type) ? 'addon' : 'work';
       this.#kinds.set(type, kind);
     }
     if (kind === 'none' || resource instanceof AsyncResource || (kind === 'addon' && this.#isLoadingAddon))

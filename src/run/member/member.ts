@@ -23,6 +23,7 @@ import { claimPublishedPorts } from '../stand-ins/member/published-ports.js';
 import { Follower } from './follower.js';
 import { Journal } from './journal.js';
 import { Line } from './line.js';
+import { patchNxTerminal } from './nx-terminal.js';
 import { Offspring } from './offspring.js';
 import { CONTROL, missingVariables, SENDERS_FILE } from './protocol.js';
 import { Redirects } from './redirects.js';
@@ -87,6 +88,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
       : null;
   patches.apply(() => {
     noteVisits(patches, journal);
+    patchNxTerminal(patches);
     watchSandboxes(patches, redirects, follower);
     joinStandIns(patches, folder, journal, redirects, (wait) =>
       follower === null ? wait() : follower.withTimersHeld(wait),

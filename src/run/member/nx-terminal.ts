@@ -1,0 +1,26 @@
+/**
+ * In a terminal, Nx starts its tasks through an addon, with the folder of Node.js at the front of their PATH. That would hide the wrapper
+ * of node, and that of a redis-cli in the same folder.
+ */
+import type { Variables } from '../../kit/addresses/environment.js';
+import { withWrappersFirst } from '../../kit/processes/wrappers.js';
+import { LIBRARIES } from '../../runtime/libraries.js';
+import type { Patches } from '../../runtime/patches.js';
+import type { Handler } from '../../runtime/registry.js';
+
+const runCommand: Handler = (real, self, [command, folder, variables, ...rest]) => {
+  const given = variables as Variables | null | undefined;
+  const wrapped =
+    given?.['PATH'] === undefined ? given : { ...given, PATH: withWrappersFirst(given['PATH']) };
+  return real.call(self, command, folder, wrapped, ...rest);
+};
+
+export function patchNxTerminal(patches: Patches): void {
+  patches.intercept('process.dlopen', (real, self, args) => {
+    const result = real.apply(self, args);
+    const terminal = Object(args[0]).exports?.[LIBRARIES.nx.terminalClass]?.prototype;
+    if (terminal?.runCommand !== undefined)
+      patches.intercept('RustPseudoTerminal.runCommand', runCommand, terminal);
+    return result;
+  });
+}
