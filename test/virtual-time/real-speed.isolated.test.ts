@@ -132,6 +132,17 @@ describe('the warning about real speed', () => {
     expect(warning()).toContain('Let the loop sleep');
   });
 
+  it('names traffic that keeps a wait of the handle from jumping', SLOW, async () => {
+    const [warning, redis] = [watchFor('sends commands during a wait'), await server()];
+    await redis.inVirtualTime(async () => {
+      const app = client(redis);
+      const waiting = redis.advance('10m');
+      for (let count = 0; warning() === undefined; count++) await app.set(`key:${count}`, 1);
+      await waiting;
+    });
+    expect(warning()).toContain('Let the loop sleep');
+  });
+
   it('names a loop that polls a key with a TTL', SLOW, async () => {
     const [warning, redis] = [watchFor('a loop around a Redis command'), await server()];
     await redis.inVirtualTime(async () => {

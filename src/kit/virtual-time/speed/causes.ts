@@ -33,6 +33,7 @@ export const COMMAND_LOOP = cause(
   'command-loop',
   'code that never waits, such as a loop around a Redis command',
 );
+export const TRAFFIC_LOOP = cause('loop', 'a loop that sends commands during a wait or a topology change');
 export const SELF_ADVANCING_TIMERS = cause('fake-timers', 'fake timers that advance by themselves');
 export const CROWDED_TIMERS = cause('crowded-timers', 'short sleeps with much work between them');
 export const LONG_COMPUTATION = cause('computation', 'a long computation that reads the clock');

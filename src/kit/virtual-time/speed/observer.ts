@@ -17,6 +17,7 @@ import {
   MESSAGE_LOOP,
   RESTLESS_LOOP,
   type SlowCause,
+  TRAFFIC_LOOP,
   topicOf,
   WORK_LOOP,
 } from './causes.js';
@@ -28,6 +29,8 @@ const WARN_AFTER_MS = 2500;
 const MAX_PASS_MS = 250;
 /** After this many busy rounds with commands, a warning blames a loop of commands instead of the work between two sleeps. */
 const LOOPING_ROUNDS = 20;
+/** Commands count as endless traffic after this many busy rounds, which a burst such as a reconnect does not reach. */
+const TRAFFIC_ROUNDS = 2000;
 /** Whether a restless loop delays anyone takes a look at every client, so it is asked once in this many rounds. */
 const ROUNDS_PER_LOOK = 200;
 
@@ -42,6 +45,8 @@ export class SpeedObserver {
     if (realMs >= WARN_AFTER_MS) this.warnOf(cause);
   };
   readonly #earlierTimers = new HeldTime();
+  /** The real time for which commands have kept a wait of the handle from jumping. */
+  readonly #traffic = new HeldTime();
   readonly #stalls = new Stalls();
   readonly #slowSleeps = new SlowSleeps(this.#report);
   readonly #slowReplies = new SlowReplies(this.#report);
@@ -121,6 +126,8 @@ export class SpeedObserver {
     const { expiryPolls } = this.#application;
     if (this.#driver.isFlowing) expiryPolls.clear();
     else this.#report(COMMAND_LOOP, expiryPolls.onExchange(this.#nodes));
+    const isLooping = this.#driver.rounds > TRAFFIC_ROUNDS && !this.#driver.isFlowing;
+    this.#report(TRAFFIC_LOOP, this.#traffic.count(isLooping && Number.isFinite(this.#nodes.msToNextWait)));
   }
 
   /** The waits of a whole file have been measured anew. */
@@ -149,6 +156,7 @@ export class SpeedObserver {
 
   onQuiet(): void {
     this.#messagingSinceMs = null;
+    this.#traffic.clear();
   }
 
   /** @param toWakeUpMs and @param toWaitMs as they were before the jump. */
