@@ -1,7 +1,7 @@
 /** What is on its way when time is advanced: commands sent without waiting are served before time moves, reactions at their moment. */
 import { Cluster as IoRedis } from 'ioredis';
 import { createCluster } from 'redis';
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, keyForNode, keyForSlot, keysForNode, startCluster } from '../../src/index.js';
 
 describe.each(['flowing', 'manual'] as const)('on a clock that is %s', (clock) => {
@@ -109,6 +109,8 @@ describe.each(['flowing', 'manual'] as const)('on a clock that is %s', (clock) =
     const [victim] = other.masters;
     const key = keyForNode(victim!);
     await client.set(key, '1');
+    // The request outlasts a shortened outage, which gets a warning.
+    vi.spyOn(process, 'emitWarning').mockReturnValue();
     void victim!.kill();
     const writing = client.incr(key);
     await other.waitFor('ok', { what: 'the failover' });

@@ -3,7 +3,7 @@ import { startCluster, startServer } from '../../src/index.js';
 import { startStill } from './testkit.js';
 
 it.each([
-  [{ password: 'secret' }, "config: { 'requirepass': ... }"],
+  [{ requirepass: 'secret' }, "config: { 'requirepass': ... }"],
   [{ maxmemoryPolicy: 'allkeys-lru' }, "config: { 'maxmemory-policy': ... }"],
   [{ config: { maxmemoryPolicy: 'allkeys-lru' } }, 'did you mean maxmemory-policy?'],
   [{ nodes: 6 }, 'unknown option nodes; valid options:'],

@@ -75,6 +75,8 @@ describe('ioredis without sockets', () => {
     await cluster.waitFor('in-sync');
     const victim = cluster.nodeForKey(keys[0]!);
     await victim.kill();
+    // The request outlasts a shortened outage, which gets a warning.
+    vi.spyOn(process, 'emitWarning').mockReturnValue();
     const reading = redis.get(keys[0]!);
     await cluster.waitFor('ok');
     expect(await reading).toBe(keys[0]);
