@@ -29,11 +29,16 @@ computed: $(STEPS)
 `,
 );
 writeFileSync(join(cwd, 'including.mk'), 'include other.mk\ntest: seed\n\tnode a.js\n');
+writeFileSync(join(cwd, 'test.sh'), 'set -e\nnpm test\n');
+writeFileSync(join(cwd, 'seed.sh'), 'ruby seed.rb\nnpm test\n');
 afterAll(() => rmSync(cwd, { recursive: true }));
 
 describe('the programs that run names as not covered', () => {
   it.each([
     [['turbo', 'run', 'test'], []],
+    [['bash', 'test.sh'], []],
+    [['bash', 'seed.sh'], ['bash']],
+    [['ruby', 'runner.rb', 'sh', 'test.sh'], ['ruby']],
     [['make'], []],
     [['make', '-j', '2', 'test', 'CI=1'], []],
     [['make', 'again'], []],

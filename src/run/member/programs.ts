@@ -80,18 +80,14 @@ export function programOf(options: SpawnOptions): Program {
     near.every((step) => PLAIN_NAME.test(step.words[0] ?? '') && pathOf(step) === null);
   const isCovered = (step: Step): boolean => {
     const { name, words, descendants } = step;
-    if (name !== 'make')
-      return (
-        IN_BIN_FOLDER.test(words[0] ?? '') ||
-        isTool(step) ||
-        HARMLESS.test(name) ||
-        BUILT_IN.test(name) ||
-        isWrappedClient(name)
-      );
-    const recipes = descendants.filter((one) => one.words.length > 0 && !one.hasInner);
+    if (IN_BIN_FOLDER.test(words[0] ?? '') || isTool(step)) return true;
+    if (HARMLESS.test(name) || BUILT_IN.test(name) || isWrappedClient(name)) return true;
+    // A Makefile or a script file that has been read is covered if all its programs are.
+    const programs = descendants.filter((one) => one.words.length > 0 && !one.hasInner);
     return (
-      recipes.length > 0 &&
-      recipes.every(
+      programs.length > 0 &&
+      (name === 'make' || descendants[0]?.file !== step.file) &&
+      programs.every(
         (one) => isCovered(one) || isNode(one) || existsSync(join(one.folder, 'node_modules/.bin', one.name)),
       )
     );
