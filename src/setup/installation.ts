@@ -19,7 +19,7 @@ import { FileTime } from '../session/file-time.js';
 import { repairerOf } from '../session/repair.js';
 import { Session } from '../session/session.js';
 import { AddressLender } from './lender.js';
-import { Surprises } from './surprises.js';
+import { RedirectNotes } from './redirect-notes.js';
 
 /** In real time. A client that is still busy after this is not closing, and a longer wait could use up the timeout of the last hook. */
 const MAX_CLOSING_MS = 500;
@@ -33,7 +33,7 @@ export class Installation {
   readonly #time: FileTime;
   readonly #deployments: Deployments;
   readonly #lender: AddressLender;
-  readonly #surprises: Surprises;
+  readonly #redirectNotes: RedirectNotes;
   #session: Session | undefined;
   /** Until the server's first use. */
   #reservation: Reservation | null = null;
@@ -50,8 +50,8 @@ export class Installation {
     this.#time = new FileTime(options);
     this.#deployments = new Deployments(this.boundary, options);
     this.#lender = new AddressLender(this.#deployments, this.#time);
-    this.#surprises = new Surprises(this.boundary.book);
-    this.#deployments.onRedirect = (address, place) => this.#surprises.onRedirect(address, place);
+    this.#redirectNotes = new RedirectNotes(this.boundary.book);
+    this.#deployments.onRedirect = (address, place) => this.#redirectNotes.onRedirect(address, place);
     warnOfOpenSockets(this.boundary.book);
   }
 
@@ -140,7 +140,7 @@ export class Installation {
 
   /** @param isInHook false for a concurrent test of Jest. */
   async beginTest(test: RunningTest, isInHook: boolean): Promise<void> {
-    this.#surprises.beginTest(test);
+    this.#redirectNotes.beginTest(test);
     await this.session.beginTest(test, isInHook);
   }
 

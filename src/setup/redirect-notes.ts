@@ -11,7 +11,7 @@ const LOGIN_ERROR = /\b(WRONGPASS|NOAUTH)\b|called without any password configur
 const LOGIN_ADVICE =
   'Built-in nodes know the logins that the environment names. Declare any other in the option config, with requirepass or user, as in "redisTestCluster": { "server": { "config": { "requirepass": "secret" } } } in package.json.';
 
-export class Surprises {
+export class RedirectNotes {
   /** The addresses that were in the environment before any test. */
   readonly #original: Set<string>;
   readonly #checked = new Set<string>();
