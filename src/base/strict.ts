@@ -4,7 +4,10 @@ import { readSwitch, variable } from './environment.js';
 
 export const STRICT_VARIABLE = 'REDIS_TEST_CLUSTER_STRICT';
 
-/** Commands in a row can share a millisecond, as on a local server. */
+/**
+ * Commands in a row can share a millisecond, as on a local server. It also stands for the client's own work, which takes no virtual
+ * time: with 0.1, BullMQ's suite finds that a delay and a few commands take no longer than the delay.
+ */
 export const STRICT_ROUND_TRIP_MS = 0.5;
 
 /** Everything that `strict` changes, in Markdown. The table in the manual is generated from this one. */
