@@ -286,6 +286,42 @@ describe('a Compose file', LONG, () => {
     },
   );
 
+  it(
+    'keeps a published port until a script takes the branch that starts a server',
+    needs(program('redis-server')),
+    async () => {
+      const port = await closedPort();
+      const files = {
+        'compose.yml': `services: { cache: { image: redis, ports: ['${port}:6379'] } }`,
+        'test.sh': `ask() { exec 3<>/dev/tcp/127.0.0.1/${port}; echo $1 >&3; read reply <&3; echo $reply; }
+        (ask 'INCR count')
+        if [ -f compose.yml ]; then redis-server --port ${port} --save '' --daemonize yes --pidfile pid >/dev/null; fi
+        until (ask PING) 2>/dev/null | grep -q PONG; do :; done
+        ask 'INCR count'
+        ask SHUTDOWN`,
+      };
+      const flags = ['--compose', 'compose.yml'];
+      const { stdout } = await project.start(['bash', 'test.sh'], { files, flags }).outcome;
+      expect(stdout.trim().split(/\s+/)).toEqual([':1', ':1']);
+    },
+  );
+
+  it.skipIf(process.platform === 'win32')(
+    'warns that other programs reach the server that already has a published port',
+    async () => {
+      await using other = await startServer();
+      const files = {
+        'compose.yml': `services: { cache: { image: redis, ports: ['${other.port}:6379'] } }`,
+        'test.sh': 'true',
+      };
+      const { stderr } = await project.start(['sh', 'test.sh'], {
+        files,
+        flags: ['--compose', 'compose.yml'],
+      }).outcome;
+      expect(stderr).toContain(`Another server already listens at the published port ${other.port}.`);
+    },
+  );
+
   it('is named when a connection to one of its ports is refused', async () => {
     await using other = await startServer();
     const files = {

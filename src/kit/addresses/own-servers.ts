@@ -53,7 +53,6 @@ export class OwnServers {
    */
   expect(address: Address, how: 'likely' | 'possible'): (() => void) | null {
     const before = this.#table[keyAt(address)] ?? null;
-    vacatePort(address.port);
     if (!isFree(address)) return null;
     this.#set(address, how === 'likely' ? 'server' : (before ?? 'possible'));
     return () => this.#set(address, before);

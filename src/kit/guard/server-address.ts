@@ -1,8 +1,11 @@
 /** The program behind the wrapper of redis-server. It gets the server's name and arguments, and ends the redirect of its addresses. */
+import { vacatePort } from '../addresses/own-servers.js';
 import { listenersOf } from '../processes/server-starts.js';
 import { presentRules } from '../routing/router.js';
 import { Boundary } from './boundary.js';
 
 const own = presentRules().find((rule) => rule instanceof Boundary)?.book.own;
-for (const address of listenersOf(process.argv.slice(2), process.cwd()) ?? [])
+for (const address of listenersOf(process.argv.slice(2), process.cwd()) ?? []) {
+  vacatePort(address.port);
   if (own?.expect(address, 'likely')) own.opened(address);
+}

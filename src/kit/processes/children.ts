@@ -9,14 +9,14 @@ import { withRealFiles } from '../../runtime/real-files.js';
 import { warnOnce } from '../../runtime/warn-once.js';
 import { withEdits } from '../../shell/edits.js';
 import { type Variables, withAddressesReplaced } from '../addresses/environment.js';
-import { isFree } from '../addresses/own-servers.js';
+import { isFree, vacatePort } from '../addresses/own-servers.js';
 import { type Replacement, withUrlsReplaced } from '../addresses/urls.js';
 import { type Address, isSame } from '../routing/hosts.js';
 import { addressEdits } from './assignments.js';
 import { envFileEdits, optionsInEnvFiles } from './env-files.js';
 import { INHERITED, type LinkSource, type Parent, replacementOf, ticketOf } from './inheritance.js';
 import { hasPermissionModel, PRELOAD, withPreload } from './preload.js';
-import { missesCliWrapper, preloadEdits, stepThatDropsPreload } from './scripts.js';
+import { losesPath, missesCliWrapper, preloadEdits, stepThatDropsPreload } from './scripts.js';
 import {
   givenVariablesOf,
   isSpawn,
@@ -25,7 +25,7 @@ import {
   type SpawnPlan,
   variablesOf,
 } from './spawn-plan.js';
-import { isWrappedClient, wrapClients, wrapNode, wrapServers } from './wrappers.js';
+import { isWrappedClient, isWrappedServer, wrapClients, wrapNode, wrapServers } from './wrappers.js';
 
 /** The exit codes with which a shell or Docker says that it could not run the program. */
 const NOT_RUN = new Set<number | null>([125, 126, 127]);
@@ -45,8 +45,15 @@ export function patchChildren(
     const { own } = boundary.book;
     const { servers, runsOnlyNode } = planOf(given);
     // Already now, so that the server's own environment keeps its address.
-    const expected = servers.flatMap(({ addresses, how }) =>
+    const expected = servers.flatMap(({ addresses, how, step }) =>
       addresses.flatMap((address) => {
+        // The script may never take that branch. If it does, the wrapper asks for the port.
+        if (
+          how === 'likely' ||
+          !isWrappedServer(step.words[0]) ||
+          losesPath(step, givenVariablesOf(given)['PATH'])
+        )
+          withRealFiles(() => vacatePort(address.port));
         const undo = withRealFiles(() => own.expect(address, how));
         return undo !== null && how === 'likely' ? { address, undo } : [];
       }),
@@ -189,6 +196,8 @@ function addWrappers(variables: Variables, program: string, plan: SpawnPlan, run
 /** The wrapper delays a server by a start of Node.js, and suites wait only briefly. So it is left out where the text leaves no doubt. */
 function showsItsServers({ servers, steps }: SpawnPlan): boolean {
   if (servers.length === 0) return false;
+  // The launcher keeps a published port until the wrapper asks for it.
+  if (servers.some(({ how, addresses }) => how === 'possible' && !addresses.every(isFree))) return false;
   // Another step may write the configuration file.
   const isAlone = steps.every(({ name }) => /^(cd|sleep)$|-(server|sentinel)/.test(name));
   return servers.every(({ step, addresses }) =>

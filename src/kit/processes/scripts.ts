@@ -65,7 +65,7 @@ export function missesCliWrapper(steps: readonly Step[], path: string | undefine
 }
 
 /** Whether a folder of the system comes before the given ones, which begin with the wrappers. */
-function losesPath({ path }: Step, given = process.env['PATH'] ?? ''): boolean {
+export function losesPath({ path }: Step, given = process.env['PATH'] ?? ''): boolean {
   return path === undefined || SYSTEM_FOLDER.test(path.split(given || '\0')[0] as string);
 }
 

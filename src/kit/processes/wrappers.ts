@@ -26,6 +26,10 @@ export function isWrappedClient(program: string): boolean {
   return HAS_WRAPPERS && CLIENTS.includes(program);
 }
 
+export function isWrappedServer(program = ''): boolean {
+  return HAS_WRAPPERS && SERVERS.includes(program);
+}
+
 /** @param file the program of the child. @returns false if the machine has none of these programs. */
 export function wrapClients(variables: Variables, file: string): boolean {
   return wrap(CLIENTS, variables, file);

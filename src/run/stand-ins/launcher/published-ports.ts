@@ -8,6 +8,8 @@ import type { Journal } from '../../member/journal.js';
 export class PublishedPorts {
   readonly #journal: Journal;
   readonly #listeners = new Map<number, Server>();
+  /** Those that another program had first. */
+  readonly #taken: number[] = [];
 
   constructor(journal: Journal) {
     this.#journal = journal;
@@ -16,12 +18,15 @@ export class PublishedPorts {
       if (entry.kind === 'published' && entry.state === 'wanted') this.#vacate(entry.port);
       // Its arguments do not show which ports it is going to publish.
       if (entry.kind === 'uncovered' && /^(docker|podman)/.test(entry.name)) this.close();
+      else if (entry.kind === 'uncovered') this.#warnOfTaken();
     });
   }
 
-  /** It does nothing if another program has the port. */
   async open(port: number, node: TestNode): Promise<void> {
-    if (isLocalPortInUse(port)) return;
+    if (isLocalPortInUse(port)) {
+      this.#taken.push(port);
+      return;
+    }
     const listener = createServer({ noDelay: true }, (socket) => node.ports.adopt(socket)).unref();
     try {
       await onListening(listener, { host: '127.0.0.1', port });
@@ -37,6 +42,14 @@ export class PublishedPorts {
   close(): void {
     for (const port of this.#listeners.keys()) this.#vacate(port);
     beforeBind.delete(this.#vacate);
+  }
+
+  #warnOfTaken(): void {
+    for (const port of this.#taken.splice(0))
+      this.#journal.append({
+        kind: 'notice',
+        text: `Another server already listens at the published port ${port}. A client that is not redirected, such as one in Python, reaches that server instead of the Compose service, and can change its data. Stop that server, or connect to REDIS_URL.`,
+      });
   }
 
   readonly #vacate = (port: number): void => {
