@@ -60,6 +60,8 @@ export class Deployments implements Nodes {
   onFirstUse: (() => void) | null = null;
   /** False if the nodes have only the users and passwords of their own configuration, as Compose services do. */
   takesLogins = true;
+  /** Those that have refused a client's AUTH because they have no password. */
+  readonly lackingPassword = new Set<Deployment>();
   readonly #book: AddressBook;
   readonly #onNamesChanged: () => void;
   readonly #socketAt: Surroundings['socketAt'];
@@ -144,7 +146,10 @@ export class Deployments implements Nodes {
       redirectsName: (name) => this.#book.hasName(name),
       socketAt: this.#socketAt,
       onMigratingScript: () => warnOnce(MIGRATING_SCRIPT),
-      onErrorReply: warnOfWrongTopology,
+      onErrorReply: (command, error) => {
+        if (error.includes('without any password configured')) this.lackingPassword.add(handle);
+        warnOfWrongTopology(command, error);
+      },
     };
     this.startOptions.set(handle, one.options);
     this.#lists.set(one.list, listed).set(replicasOf(one.list), () => handle.replicas);

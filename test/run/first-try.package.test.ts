@@ -22,6 +22,7 @@ describe('a failed first try', { timeout: 120_000 }, () => {
       );
       const { code, stderr } = await project.start(suite(clients)).outcome;
       expect(code).toBe(1);
+      expect(stderr).not.toContain('No client has used the nodes');
       const files = { 'package.json': `{${stderr.trim().split('\n').at(-1)}}` };
       expect(await project.start(suite(clients), { files }).outcome).toMatchObject({ code: 0 });
     },
@@ -41,6 +42,17 @@ describe('a failed first try', { timeout: 120_000 }, () => {
     );
     const flags = ['--compose', 'integration.yaml'];
     expect(await project.start(command, { files, flags }).outcome).toMatchObject({ code: 0 });
+  });
+
+  it('of a client with a password in its code ends with the setting for that password', async () => {
+    const command = suite(['password:6379']);
+    const { code, stderr } = await project.start(command).outcome;
+    expect(code).toBe(1);
+    expect(stderr).not.toContain('in-code');
+    const files = {
+      'package.json': `{${stderr.trim().split('\n').at(-1)}}`.replace('YOUR_PASSWORD', 'in-code'),
+    };
+    expect(await project.start(command, { files }).outcome).toMatchObject({ code: 0 });
   });
 
   it('gets no advice for an address that is meant to fail', async () => {

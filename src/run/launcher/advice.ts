@@ -46,6 +46,13 @@ export async function adviceFor(
   return `Clients have asked for nodes that were not started. Unless the tests expect that, put this setting into package.json:\n\n  ${settingText(shown)}\n`;
 }
 
+/** The output of a run never shows a password, so the user has to fill it in. */
+export function passwordAdviceFor(topologies: readonly Topology[]): string | null {
+  if (topologies.length === 0) return null;
+  const setting = Object.fromEntries(topologies.map((one) => [one, { password: 'YOUR_PASSWORD' }]));
+  return `A client has sent a password, but the nodes have none. If that has caused the failure, use run --compose with your Compose file, or add the password to package.json:\n\n  ${settingText(setting)}\n`;
+}
+
 async function composeAdvice(
   visits: readonly Visit[],
   failedPorts: readonly number[],

@@ -47,9 +47,9 @@ export async function runCommand(args: readonly string[]): Promise<number> {
       for (const text of [tree.standIns.usage, composition?.usage, given.quiet && composition?.report])
         if (text) summary.notice(text);
     }
-    if (!tree.hasHadClient) summary.noteUnusedNodes();
     const exitCode = await conclude(tree, given, code, summary);
-    await tree.advise(given, code !== 0);
+    const hasAdvised = await tree.advise(given, code !== 0);
+    if (!tree.hasHadClient && !hasAdvised) summary.noteUnusedNodes();
     return exitCode;
   } finally {
     endings.forget();

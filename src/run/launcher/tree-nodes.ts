@@ -25,6 +25,10 @@ const FORWARDS = 'forwards';
 /** Each child gets them in a variable, so only those of the newest containers are kept. */
 const MAX_FORWARDS = 100;
 
+function topologyOf({ parts }: Deployment): Visit['topology'] {
+  return parts.topology.kind === 'standalone' ? 'server' : parts.topology.kind;
+}
+
 export class TreeNodes {
   readonly boundary = new Boundary(process);
   readonly #journal: Journal;
@@ -110,8 +114,13 @@ export class TreeNodes {
   }
 
   #topologyAt(address: Address): Visit['found'] {
-    const kind = this.#deployments.handleAt(address)?.parts.topology.kind ?? null;
-    return kind === 'standalone' ? 'server' : kind;
+    const handle = this.#deployments.handleAt(address);
+    return handle === undefined ? null : topologyOf(handle);
+  }
+
+  /** The topologies that have no password, although a client has sent one. */
+  get lackingPassword(): Visit['topology'][] {
+    return [...this.#deployments.lackingPassword].map(topologyOf);
   }
 
   /** Notes a server of the launcher that is no node. Its address is not redirected, not even after it has stopped. */

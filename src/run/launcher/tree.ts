@@ -151,18 +151,21 @@ export class Tree {
     }
   }
 
-  /** Call it after run(). It prints what gives the clients the nodes that they have missed. */
-  async advise(given: RunArguments, hasFailed: boolean): Promise<void> {
-    if (given.compose !== undefined || (!hasFailed && this.#failedPorts.size === 0)) return;
+  /** Call it after run(). It prints what gives the clients the nodes that they have missed. @returns false if it has no advice. */
+  async advise(given: RunArguments, hasFailed: boolean): Promise<boolean> {
+    if (given.compose !== undefined || (!hasFailed && this.#failedPorts.size === 0)) return false;
     const { own } = this.nodes.boundary.book;
     // These have a server, so a test has stopped it.
     const ports = [...this.#failedPorts].filter(
       (port) => port !== REDIS_PORT && !own.stateOf(`localhost:${port}`),
     );
     const visits = [...this.#expectations.values()].flatMap((one) => this.nodes.visitsOf(one, ports));
-    const { adviceFor } = await import('./advice.js');
-    const advice = await adviceFor(visits, ports, given, hasFailed);
+    const { adviceFor, passwordAdviceFor } = await import('./advice.js');
+    const advice =
+      (await adviceFor(visits, ports, given, hasFailed)) ??
+      (hasFailed ? passwordAdviceFor(this.nodes.lackingPassword) : null);
     if (advice !== null) this.#summary.notice(advice);
+    return advice !== null;
   }
 
   #createDriver(children: Children): TreeDriver {

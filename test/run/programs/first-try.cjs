@@ -10,6 +10,14 @@ const CLIENTS = {
     quiet(new Cluster([`redis://${host}:${port}`], { clusterRetryStrategy: (tries) => tries < 3 && 100 })),
   sentinel: (port) =>
     quiet(new Redis({ sentinels: [{ host, port }], name: 'orders', sentinelRetryStrategy: null })),
+  password: (port) =>
+    quiet(
+      require('redis').createClient({
+        RESP: 2,
+        password: 'in-code',
+        socket: { host, port, reconnectStrategy: false },
+      }),
+    ).connect(),
   'node-redis': (port) =>
     quiet(
       require('redis').createCluster({
