@@ -47,6 +47,7 @@ describe('a command that was sent in an outage of 8 s', () => {
     ['advance()', 'manual', (server: Server) => server.advance('5s'), '1'],
     ['a skipping clock', 'skipping', () => undefined, '1'],
     ['reset()', 'manual', (server: Server) => server.reset(), null],
+    ['flush()', 'manual', (server: Server) => server.flush(), null],
   ] as const)('on a real socket is delivered by %s', async (_, clock, deliver, value) => {
     // advance() warns that the client's own timers stay behind.
     const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();

@@ -132,6 +132,12 @@ export class Lifecycle {
       if (state === 'paused')
         throw new RedisTestClusterError('COMMAND_FAILED', `flush(): ${name} is paused; resume() it first`);
     }
+    const { network, backend } = this.#kit;
+    // A write from an outage that has ended would otherwise arrive in the next test.
+    if (network.isStrict && Number.isFinite(network.nextClientRetransmissionMs)) {
+      network.retransmitNow();
+      if (backend.kind !== 'built-in') await awaitReleasedCommands(this.#kit);
+    }
     await Promise.all(masters.map((node) => runOn(node, this.#kit.pump, 'FLUSHALL')));
     await this.#kit.time.settle();
   }
