@@ -88,7 +88,8 @@ it.each([
   { config: `requirepass ${MARKER}` },
   { config: { aclfile: 'users.acl' }, files: { 'users.acl': `user app #${MARKER}` } },
   { host: `redis://app:${MARKER}@` },
-  { password: MARKER },
+  { password: [MARKER] },
+  { password: MARKER, config: { requirepass: MARKER } },
 ])('keeps secrets out of the error for %j', async (options) => {
   const error = await startStill({ masters: 1, replicas: 0, ...options }).catch((thrown) => thrown);
   expect(error.code).toBe('INVALID_ARGUMENT');
