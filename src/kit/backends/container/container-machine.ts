@@ -3,12 +3,14 @@
  * are mapped one to one, so the addresses that they announce work both inside and outside.
  * https://node.testcontainers.org/features/containers/
  */
+
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
+import { IDLE, PRINT_VERSION } from '../../../shell/container-scripts.js';
 import { releaseOfText } from '../process/engine.js';
 import { type InnerPorts, Machine } from '../process/machine.js';
 import type { ServerDisk } from '../process/server-disk.js';
-import { ContainerServer, MOUNT, SERVER } from './container-server.js';
+import { ContainerServer, MOUNT } from './container-server.js';
 import { askForRealContainer } from './real-container.js';
 
 /** The parts of testcontainers' API that are used here. */
@@ -37,8 +39,6 @@ interface Testcontainers {
 
 /** Ports are mapped in advance for this many nodes that join later. */
 const SPARE_SERVERS = 4;
-/** The container's main process, which prints a line and waits for SIGTERM. */
-const IDLE = 'trap exit TERM; echo ready; while :; do sleep 3600 & wait $!; done';
 export const LOOPBACK = '127.0.0.1';
 
 export class ContainerMachine extends Machine {
@@ -72,7 +72,7 @@ export class ContainerMachine extends Machine {
     } catch (error) {
       throw failed(`the container of ${this.#image} did not start: ${(error as Error).message}`, error);
     }
-    return releaseOfText(this.#image, await this.#run(`${SERVER} --version`));
+    return releaseOfText(this.#image, await this.#run(PRINT_VERSION));
   }
 
   override takePorts(): Promise<InnerPorts> {

@@ -1,0 +1,29 @@
+/** The scripts that run in the real container of the option `engine`. */
+import { quote } from './quote.js';
+
+/** Images have one of these programs, or both. */
+const SERVER = '$(command -v valkey-server || command -v redis-server)';
+
+/** The container's main process, which prints a line and waits for SIGTERM. */
+export const IDLE = 'trap exit TERM; echo ready; while :; do sleep 3600 & wait $!; done';
+export const PRINT_VERSION = `${SERVER} --version`;
+
+/**
+ * The server gets the modules that the entrypoints of redis:8 and valkey-bundle load, unless its configuration has them already.
+ * The entrypoints themselves would change the user and the owner of the mounted files.
+ */
+export function startScript(folder: string, configFile: string, flags: readonly string[]): string {
+  return `cd ${quote(folder)} && for module in /usr/local/lib/redis/modules/*.so /usr/lib/valkey/*.so; do
+  if [ -s "$module" ] && ! grep -qF "$module" ${configFile}; then set -- "$@" --loadmodule "$module"; fi
+done && ${SERVER} ${[configFile, ...flags].join(' ')} --daemonize yes "$@"`;
+}
+
+export function signalScript(signal: string, pidFile: string): string {
+  return `kill -${signal.replace('SIG', '')} "$(cat ${quote(pidFile)})"`;
+}
+
+/** It waits up to half a second for the server to end. */
+export function killScript(pidFile: string): string {
+  return `pid=$(cat ${quote(pidFile)}); rm -f ${quote(pidFile)}; kill -KILL $pid
+      for look in 1 2 3 4 5 6 7 8 9 10; do kill -0 $pid || exit 0; sleep 0.05; done`;
+}
