@@ -133,7 +133,7 @@ describeParity('error texts of redis-server', () => {
     subscriber.send('SUBSCRIBE', 'channel');
     await subscriber.nextPush();
     const reply = await subscriber.raw('CONFIG', 'GET', 'port');
-    expect(reply.toString()).toBe(encodeReply(errors.notForSubscribers('config|get'), 2));
+    expect(reply.toString()).toBe(encodeReply(errors.notForSubscribers('7.0', 'config|get'), 2));
   });
 
   it('match with too little memory, with too few replicas, and on a replica', async () => {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { settingsOf } from '../../src/kit/addresses/server-settings.js';
+import { settingsOf } from '../../src/kit/processes/server-settings.js';
 
 it.skipIf(process.platform === 'win32')(
   "the guard reads a server's configuration file, but leaves a pipe to the server",

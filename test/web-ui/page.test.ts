@@ -25,7 +25,7 @@ describeWithBrowser('the page', ['scripts/build/pages.js'], () => {
       expect.stringContaining('is now master of 5461 slots'),
     ]);
     await page.getByLabel('Search the timeline').fill('role-seen');
-    expect(await page.locator('.timeline li').first().innerText()).toMatch(/4 nodes\s+see \S+ as a master/);
+    expect(await page.locator('.timeline li').first().textContent()).toMatch(/4 nodes\s*see \S+ as a master/);
   });
 
   it.each([1400, 1000, 400])(

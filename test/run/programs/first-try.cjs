@@ -27,7 +27,7 @@ const CLIENTS = {
     ).connect(),
 };
 
-Promise.allSettled(
+void Promise.allSettled(
   process.argv.slice(2).map(async (argument) => {
     const [kind, port] = argument.split(':');
     const client = await CLIENTS[kind](Number(port));
