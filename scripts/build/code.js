@@ -57,13 +57,8 @@ if (process.argv[2] !== 'run' || !require('./loader.cjs').loadBuilt(require.reso
 export async function buildCode(plugins) {
   const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS, [...PER_THREAD, SHELL_PARSER]);
   const chunks = startChunks({
-    // The hooks and the handle of a shared cluster need these, but none of the nodes.
-    imported: [
-      FOR_BOTH.index,
-      'src/api/start-options.ts',
-      'src/api/calls/pending-calls.ts',
-      'src/api/calls/cancellation.ts',
-    ],
+    // The handle of a shared cluster needs the pending calls, but none of the nodes.
+    imported: [FOR_BOTH.index, 'src/api/calls/pending-calls.ts', 'src/api/calls/cancellation.ts'],
     started: sourcesOf(START),
     clusterStarted: sourcesOf([...START, ...CLUSTER_START]),
     clusterNode: sourcesOf(LAZY_PARTS['cluster-node']),
