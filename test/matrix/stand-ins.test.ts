@@ -71,7 +71,7 @@ describe.each([10, 11, 12])('the stand-ins of Testcontainers %i', LONG, (release
         ...Array(2).fill(expect.stringContaining('Log stream ended')),
       ],
       pause: ['no reply', 'PONG', expect.stringContaining('is paused, unpause the container'), 'PONG\n'],
-      memoryServer: ['7.0', true, false],
+      memoryServer: ['6.2', true, false],
       docker: 'Docker',
     });
     expect(stderr).toContain("'redis:8.10.0' is served by Redis 8.8");
