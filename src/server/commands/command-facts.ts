@@ -115,6 +115,8 @@ export interface CommandFacts {
   readonly summary: string;
   /** First release that had it, e.g. `2.6.0`, or `{ redis: '8.4.0', valkey: '9.1.0' }`; a node without it does not know the command. */
   readonly since: Since;
+  /** The release that COMMAND DOCS names, if an earlier one has the command too. */
+  readonly documentedSince?: Since;
   /** First release that no longer has it. */
   readonly until?: Since;
   readonly group: CommandGroup;

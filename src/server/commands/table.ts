@@ -51,7 +51,7 @@ export class ResolvedCommand implements KnownCommand {
     const declaration = declarationFor(version, declared, parent);
     this.declaration = declaration;
     this.version = version;
-    this.since = firstNumberFor(version, declaration.since) ?? '';
+    this.since = firstNumberFor(version, declaration.documentedSince ?? declaration.since) ?? '';
     this.parent = parent;
     this.module = module;
     this.fullName = parent === null ? declaration.name : `${parent.fullName}|${declaration.name}`;

@@ -176,6 +176,7 @@ export const vismember = {
   ...reading,
   name: 'VISMEMBER',
   summary: 'Checks whether a vector set has an element.',
+  documentedSince: { redis: '8.2.0' },
   arity: 3,
   flags: ['readonly', 'module'],
   run: (context, argv) =>
