@@ -6,6 +6,7 @@ import { withEdits } from '../../src/shell/edits.js';
 import { needs, program } from '../support/needs.js';
 
 const FLAG = `--require="/my app's $folder/child.cjs"`;
+const withTools = needs(program('sh'), program('env'), program('printenv'), program('xargs'));
 
 function guarded(...args: string[]): string {
   const [file = ''] = args;
@@ -30,11 +31,11 @@ it.for([
   'f() { NODE_OPTIONS="" SHOW; }; f',
   'echo a | xargs -I% env NODE_OPTIONS= SHOW',
   'eval "NODE_OPTIONS= SHOW"',
-])('keeps a preload whose path has a space in: %s', needs(program('sh')), (script) => {
+])('keeps a preload whose path has a space in: %s', withTools, (script) => {
   expect(guarded('sh', '-c', script.replace('SHOW', 'printenv NODE_OPTIONS'))).toBe(FLAG);
 });
 
-it('keeps the preload behind the program env', needs(program('env'), program('sh')), () => {
+it('keeps the preload behind the program env', withTools, () => {
   expect(guarded('env', 'NODE_OPTIONS=-a', 'printenv', 'NODE_OPTIONS')).toBe(`${FLAG} -a`);
   expect(guarded('env', '-i', 'sh', '-c', 'printenv NODE_OPTIONS', 'node')).toBe(FLAG);
   expect(guarded('env', '-i', 'env')).toBe('');
