@@ -63,12 +63,10 @@ describe('a failed first try', { timeout: 120_000 }, () => {
   });
 });
 
-it('warms the server up until the first client comes, and leaves no trace on it', async () => {
+it('leaves no trace of the warm-up on the server', async () => {
   const script = `const redis = new (require('ioredis'))();
-    Promise.all([redis.dbsize(), redis.info('commandstats'), redis.blpop('none', 1)])
-      .then(([size, info]) => console.log(size, /evalsha/.test(info))).finally(() => redis.disconnect())`;
-  const settings = { flags: ['--real-time'], env: { NODE_DEBUG: 'redis-test-cluster' } };
-  const { stdout, stderr } = await project.start([process.execPath, '-e', script], settings).outcome;
+    Promise.all([redis.dbsize(), redis.info('commandstats')])
+      .then(([size, info]) => console.log(size, /eval/.test(info))).finally(() => redis.disconnect())`;
+  const { stdout } = await project.start([process.execPath, '-e', script]).outcome;
   expect(stdout).toBe('0 false\n');
-  expect(stderr).toContain('the warm-up has ended after');
 });

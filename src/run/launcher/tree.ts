@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Endings } from '../../cli/ends.js';
 import { exitCodeOf } from '../../cli/exec.js';
+import { warmUp } from '../../cli/start.js';
 import { REDIS_PORT } from '../../kit/addresses/urls.js';
 import type { Expectation } from '../../kit/guard/expectations.js';
 import type { Kit } from '../../kit/testkit/kit.js';
@@ -25,7 +26,6 @@ import type { RunOptions } from './options.js';
 import { SocketTable } from './socket-table.js';
 import type { Summary } from './summary.js';
 import { TreeNodes } from './tree-nodes.js';
-import { Rehearsal } from './warm-up.js';
 
 /** The path of a Unix socket has at most 103 bytes on macOS. */
 const LONGEST_TEMPORARY_FOLDER = 60;
@@ -45,7 +45,6 @@ export class Tree {
   readonly #members = new Members();
   readonly #expectations = new Map<string, Expectation>();
   readonly #failedPorts = new Set<number>();
-  #rehearsal: Rehearsal | undefined;
   readonly #cleanups: (() => void)[] = [];
 
   constructor(options: RunOptions, summary: Summary) {
@@ -73,7 +72,6 @@ export class Tree {
     await this.nodes.start(maySkip, (cleanup) => this.#cleanups.push(cleanup));
     if (this.nodes.services.hasStandIns) await this.standIns.start();
     await this.#members.listen(this.#folder);
-    this.#rehearsal = await Rehearsal.open(this.nodes.handles);
   }
 
   /**
@@ -112,7 +110,8 @@ export class Tree {
     this.#cleanups.push(startWatchdog(pid, [this.#folder, ...caFolders]));
     children.addCommand({ token: COMMAND_TOKEN, pid, name: program.name, waitsFor: program.waitsFor });
     noteProgram(journal, program);
-    this.#rehearsal?.begin(() => this.hasHadClient);
+    // Tests expect a server that answers at once, so its code is compiled while the command starts.
+    for (const handle of nodes.handles) warmUp(handle);
     const timer = setInterval(() => journal.catchUp(), NOTICE_MS);
     try {
       // The driver ends first only by an error.
@@ -140,11 +139,7 @@ export class Tree {
     for (const cleanup of this.#cleanups.splice(0)) cleanup();
     try {
       // The stop() of a handle would first finish the commands of its clients, such as an endless script.
-      await Promise.all([
-        this.standIns.close(),
-        this.#rehearsal?.close(),
-        ...this.nodes.handles.map(({ parts }) => parts.life.stop()),
-      ]);
+      await Promise.all([this.standIns.close(), ...this.nodes.handles.map(({ parts }) => parts.life.stop())]);
     } finally {
       this.#journal.close();
       removeFolder(this.#folder);
