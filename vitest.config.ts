@@ -96,7 +96,7 @@ const TIERS = [...new Set(KINDS.map(({ tier }) => tier))];
 
 // Watch mode and coverage need each module separately.
 const isBundled = process.argv.includes('run') && !process.argv.some((word) => word.startsWith('--coverage'));
-if (isBundled) await buildTestedSources();
+const bundled = isBundled ? await buildTestedSources() : null;
 setCertificatesAside();
 
 const COMMON: ProjectConfig = {
@@ -110,12 +110,12 @@ const COMMON: ProjectConfig = {
   server: { deps: { external: [/\/\.build\//] } },
 };
 
-// No `extends: true`: it evaluates this file, and so bundles the sources, again for each project.
+// No `extends: true`: it evaluates this file, and so hashes the sources, again for each project.
 function projectOf(kind: Kind, tiers: readonly string[]) {
   const { tier: _, unbundled, ...options } = kind;
   const exclude = KINDS.slice(0, KINDS.indexOf(kind)).flatMap(({ include }) => include);
   return {
-    plugins: isBundled && !unbundled ? [testedSources()] : [],
+    plugins: bundled && !unbundled ? [testedSources(bundled)] : [],
     test: {
       ...COMMON,
       ...options,

@@ -31,7 +31,7 @@ const LONG = [
 const root = resolve(import.meta.dirname, '..');
 const servers = (process.env['RECIPE_SERVERS'] ?? 'redis-server').split(' ');
 
-await buildTestedSources();
+const bundled = await buildTestedSources();
 
 // biome-ignore lint/style/noDefaultExport: vitest takes no other.
 export default defineConfig({
@@ -49,7 +49,7 @@ export default defineConfig({
     retry: Number(process.env['TEST_RETRIES'] ?? 0),
     projects: servers.map((server) => ({
       extends: true,
-      plugins: [testedSources()],
+      plugins: [testedSources(bundled)],
       test: {
         name: basename(server),
         env: { REDIS_TEST_CLUSTER_ENGINE: server },

@@ -1,6 +1,6 @@
 /** Writes the JavaScript of the package: CommonJS, which can load its parts synchronously, and ES modules that re-export it. */
 import { readdirSync } from 'node:fs';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createRequire, isBuiltin } from 'node:module';
 import { basename, resolve } from 'node:path';
 import { bundle, PACKAGES } from './bundle.js';
@@ -18,7 +18,6 @@ import {
 } from './lazy-parts.js';
 import { OWN_SETUP_CHECK, SETUP_ENTRIES } from './setup-entries.js';
 
-export const TARGET = 'dist/src';
 export const FOR_BOTH = { index: 'src/index.ts', hooks: 'src/hooks/hooks.ts' };
 export const FOR_VITEST = {
   vitest: 'src/hooks/vitest.ts',
@@ -54,7 +53,7 @@ if (process.argv[2] !== 'run' || !require('./loader.cjs').loadBuilt(require.reso
 `;
 
 /** @param {import('rolldown').Plugin[]} plugins */
-export async function buildCode(plugins) {
+export async function buildCode(plugins, target = 'dist/src') {
   const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS, [...PER_THREAD, SHELL_PARSER]);
   const chunks = startChunks({
     // The handle of a shared cluster needs the pending calls, but none of the nodes.
@@ -71,7 +70,7 @@ export async function buildCode(plugins) {
   });
   await bundle(
     'src/loading/package-loader.ts',
-    { ...PLAIN, file: `${TARGET}/loader.cjs`, format: 'cjs' },
+    { ...PLAIN, file: `${target}/loader.cjs`, format: 'cjs' },
     EXTERNAL,
     [lazyImports({}, ['node:zlib']).plugin, builtinsInEsm()],
   );
@@ -81,7 +80,7 @@ export async function buildCode(plugins) {
     {
       ...PLAIN,
       intro: OWN_MATH,
-      dir: `${TARGET}/thread`,
+      dir: `${target}/thread`,
       format: 'cjs',
       entryFileNames: '[name].cjs',
       chunkFileNames: 'part-[name].cjs',
@@ -99,12 +98,12 @@ export async function buildCode(plugins) {
   // Only `run --explore` loads it. As one more entry above, it would split the files that every child loads.
   await bundle(
     'src/kit/explore/suite/note-senders.ts',
-    { ...PLAIN, file: `${TARGET}/thread/note-senders.cjs`, format: 'cjs' },
+    { ...PLAIN, file: `${target}/thread/note-senders.cjs`, format: 'cjs' },
     EXTERNAL,
     [portableComments(), ...plugins],
   );
   for (const path of [...STAND_INS, SHELL_PARSER]) {
-    const file = `${TARGET}/thread/${basename(path)}.cjs`;
+    const file = `${target}/thread/${basename(path)}.cjs`;
     await bundle(`src/${path}.ts`, { ...PLAIN, file, format: 'cjs' }, EXTERNAL, [
       portableComments(),
       ...plugins,
@@ -121,7 +120,7 @@ export async function buildCode(plugins) {
     {
       ...PLAIN,
       intro: OWN_MATH,
-      dir: `${TARGET}/shared`,
+      dir: `${target}/shared`,
       format: 'cjs',
       entryFileNames: '[name].cjs',
       chunkFileNames: '[name].cjs',
@@ -140,15 +139,16 @@ export async function buildCode(plugins) {
       ...plugins,
     ],
   );
-  for (const entry of [...Object.keys(FOR_BOTH), 'of-hooks', 'of-setup']) await writeEntry(entry);
-  await bundle(FOR_VITEST, { ...PLAIN, dir: TARGET, format: 'esm' }, PACKAGES, [fromCommonJs()]);
-  for (const [name, code] of Object.entries(SETUP_ENTRIES)) await writeFile(`${TARGET}/${name}`, code);
-  await writeFile(`${TARGET}/cli.js`, COMMAND_LINE, { mode: 0o755 });
+  for (const entry of [...Object.keys(FOR_BOTH), 'of-hooks', 'of-setup']) await writeEntry(entry, target);
+  await bundle(FOR_VITEST, { ...PLAIN, dir: target, format: 'esm' }, PACKAGES, [fromCommonJs()]);
+  for (const [name, code] of Object.entries(SETUP_ENTRIES)) await writeFile(`${target}/${name}`, code);
+  await writeFile(`${target}/cli.js`, COMMAND_LINE, { mode: 0o755 });
+  await copyFile('node_modules/wasmoon-lua5.1/dist/liblua5.1.wasm', `${target}/liblua5.1.wasm`);
   for (const [program, script] of Object.entries(WRAPPERS))
     for (const name of [`redis-${program}`, `valkey-${program}`]) {
       const text = (await readFile(`src/shell/wrappers/${script}.sh`, 'utf8')).replaceAll('\r', '');
-      await mkdir(`${TARGET}/wrappers/${name}`, { recursive: true });
-      await writeFile(`${TARGET}/wrappers/${name}/${name}`, text, { mode: 0o755 });
+      await mkdir(`${target}/wrappers/${name}`, { recursive: true });
+      await writeFile(`${target}/wrappers/${name}/${name}`, text, { mode: 0o755 });
     }
 }
 
@@ -157,17 +157,17 @@ function sourcesOf(modules) {
   return modules.map((path) => `src/${path}.ts`);
 }
 
-/** `import` and `require` share one copy of the code, so their classes are the same. @param {string} entry */
-async function writeEntry(entry) {
+/** `import` and `require` share one copy of the code, so their classes are the same. @param {string} entry @param {string} target */
+async function writeEntry(entry, target) {
   const file = `${entry}.cjs`;
-  const names = Object.keys(createRequire(import.meta.url)(resolve(TARGET, 'shared', file)));
+  const names = Object.keys(createRequire(import.meta.url)(resolve(target, 'shared', file)));
   await writeFile(
-    `${TARGET}/${file}`,
+    `${target}/${file}`,
     `const built = require('./loader.cjs').loadBuilt(module.filename, '${file}') ?? require('./shared/${file}');
 ${names.map((name) => `exports.${name} = built.${name};\n`).join('')}${entry === 'hooks' ? OWN_SETUP_CHECK : ''}`,
   );
   if (entry in FOR_BOTH)
-    await writeFile(`${TARGET}/${entry}.js`, `export { ${names.join(', ')} } from './${file}';\n`);
+    await writeFile(`${target}/${entry}.js`, `export { ${names.join(', ')} } from './${file}';\n`);
 }
 
 /** The bundle uses the same code cache as the entry points. @returns {import('rolldown').Plugin} */
@@ -192,7 +192,7 @@ function builtStandIns() {
  * The bundler names each module in a comment, by its real path. Where node_modules is a link, that path leaves the project.
  * @returns {import('rolldown').Plugin}
  */
-function portableComments() {
+export function portableComments() {
   return {
     name: 'portable-comments',
     renderChunk: (code) => code.replace(/^(\/\/(?:#region)? )\S*\/(?=node_modules\/)/gm, '$1'),

@@ -1,5 +1,5 @@
 /** Collects the licences of the libraries whose code ends up in a bundle. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const PACKAGE_FOLDER = /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/;
@@ -10,7 +10,7 @@ const EMBEDDED = {
   'wasmoon-lua5.1': 'Contains Lua 5.1, Copyright (C) 1994-2012 Lua.org, PUC-Rio, under the same MIT terms.',
 };
 
-/** @returns a plugin for every bundle that ships, and the text of the notices once they are built. */
+/** @returns a plugin for every bundle that ships, and a function that saves the notices in a folder afterwards. */
 export function collectNotices() {
   const folders = new Set(Object.keys(EMBEDDED).map((name) => `node_modules/${name}`));
   /** @type {import('rolldown').Plugin} */
@@ -25,12 +25,20 @@ export function collectNotices() {
       }
     },
   };
-  const text = () =>
-    [
-      '# Third-party notices\n\nThe files in this folder contain code from the following libraries.\n',
-      ...new Set([...folders].map(noticeOf).sort()),
-    ].join('\n');
-  return { plugin, text };
+  const save = (/** @type {string} */ folder) =>
+    writeFileSync(join(folder, 'notices.json'), JSON.stringify([...folders].map(noticeOf)));
+  return { plugin, save };
+}
+
+/** @param {string[]} folders in which notices were saved */
+export function joinNotices(folders) {
+  const libraries = folders.flatMap((folder) =>
+    JSON.parse(readFileSync(join(folder, 'notices.json'), 'utf8')),
+  );
+  return [
+    '# Third-party notices\n\nThe files in this folder contain code from the following libraries.\n',
+    ...new Set(libraries.sort()),
+  ].join('\n');
 }
 
 /** @param {string} folder */

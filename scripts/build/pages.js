@@ -1,6 +1,5 @@
-// Bundles each page into one HTML file that needs nothing beside itself: `node scripts/build/pages.js` makes dist/page/index.html,
-// with the argument `playground` dist/playground/index.html, with `page playground` both.
-import { mkdirSync, readFileSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
+/** Bundles the web UI and the playground, each into one self-contained HTML file. */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
 
@@ -49,12 +48,8 @@ ${scripts.join('\n')}
 </body>
 </html>
 `;
-  const file = join(root, target);
-  mkdirSync(dirname(file), { recursive: true });
-  // Whoever reads it meanwhile has the one before.
-  const half = `${file}.${process.pid}`;
-  writeFileSync(half, html);
-  renameSync(half, file);
+  mkdirSync(dirname(target), { recursive: true });
+  writeFileSync(target, html);
 }
 
 /** No browser looks into a script of that type: it costs nothing before it is read. @param {string} name */
@@ -74,17 +69,13 @@ const inBrowser = {
       : null,
 };
 
-/** @param {string[]} wanted @param {import('rolldown').Plugin[]} plugins */
-export async function buildPages(wanted, plugins = []) {
-  if (wanted.length === 0 || wanted.includes('page'))
-    await buildPage(['main.tsx'], 'dist/page/index.html', { plugins });
-  if (wanted.includes('playground'))
-    await buildPage(
-      ['playground/globals.ts', 'playground/main.tsx'],
-      'dist/playground/index.html',
-      { plugins: [inBrowser, ...plugins], shimMissingExports: true },
-      ['wasmoon-lua5.1/dist/liblua5.1.wasm'],
-    );
+/** @param {import('rolldown').Plugin[]} plugins @param {string} dist */
+export async function buildPages(plugins, dist) {
+  await buildPage(['main.tsx'], join(dist, 'page/index.html'), { plugins });
+  await buildPage(
+    ['playground/globals.ts', 'playground/main.tsx'],
+    join(dist, 'playground/index.html'),
+    { plugins: [inBrowser, ...plugins], shimMissingExports: true },
+    ['wasmoon-lua5.1/dist/liblua5.1.wasm'],
+  );
 }
-
-if (realpathSync(process.argv[1] ?? '.') === import.meta.filename) await buildPages(process.argv.slice(2));

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { openApi } from '../../src/kit/control/http/open-api.js';
 import { writePythonClient } from './python.js';
 
+const [dist = 'dist'] = process.argv.slice(2);
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
-writePythonClient('dist/python', version);
-writeFileSync('dist/openapi.json', JSON.stringify(openApi(version)));
+writePythonClient(`${dist}/python`, version);
+writeFileSync(`${dist}/openapi.json`, JSON.stringify(openApi(version)));

@@ -1,5 +1,7 @@
-/** Writes docs/reference with typedoc, after a build: `npm run docs:generate`. */
+/** Writes docs/reference with typedoc: `npm run docs:generate`. */
 import { register } from 'node:module';
+import { join } from 'node:path';
+import { builtPart } from '../build/parts.js';
 import { prepareDeclarations } from './declarations.js';
 
 register('./typescript6.js', import.meta.url);
@@ -63,7 +65,7 @@ const options = {
   typeDeclarationFormat: 'table',
 };
 
-prepareDeclarations('.build/types', '.build/reference');
+prepareDeclarations(join(await builtPart('declarations'), 'types'), '.build/reference');
 const app = await Application.bootstrapWithPlugins(options);
 app.converter.on(
   Converter.EVENT_RESOLVE_BEGIN,
@@ -101,7 +103,7 @@ app.converter.on(
   -1,
 );
 const project = await app.convert();
-if (project === undefined) throw new Error('typedoc could not read the declarations: run npm run build');
+if (project === undefined) throw new Error('typedoc could not read the declarations');
 await app.generateOutputs(project);
 if (app.logger.hasErrors()) process.exitCode = 1;
 

@@ -15,10 +15,11 @@ import {
 } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { bundle } from '../../scripts/build/bundle.js';
+import { writePackage } from '../../scripts/build/parts.js';
 import { leakSearches } from '../guard/leaks.js';
 import { cliProjects, guardedProjects } from '../guard/runners.js';
 import { catalogueComparisons, lateModules } from '../runtime/runners.js';
@@ -52,14 +53,14 @@ const withRegistry = needs(registry());
 let packed: string[] = [];
 let declarations: Declarations;
 
-beforeAll(() => {
-  // Built from a copy, so that a build going on in the working tree and this one do not meet.
+beforeAll(async () => {
+  // Packed from a copy, which later changes in the working tree do not affect.
   mkdirSync(source);
   for (const name of PACKAGE_SOURCES) {
     if (existsSync(join(root, name))) cpSync(join(root, name), join(source, name), { recursive: true });
   }
   symlinkSync(join(root, 'node_modules'), join(source, 'node_modules'), 'dir');
-  npm(source, 'run', '--silent', 'build');
+  await writePackage(source);
   const [pack] = JSON.parse(
     npm(source, 'pack', '--json', '--ignore-scripts', '--pack-destination', work),
   ) as [{ filename: string; files: { path: string }[] }];
@@ -168,12 +169,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     const installed = join(project, 'node_modules/redis-test-cluster');
     const withPath = packed.filter((path) => {
       const text = readFileSync(join(installed, path), 'latin1');
-      // The copy that was built links to the project's node_modules, which a relative path would name too.
-      return (
-        text.includes(work) ||
-        text.includes(`${root}/`) ||
-        text.includes(relative(source, join(root, 'node_modules')))
-      );
+      return [work, `${root}/`, '.build/cache'].some((part) => text.includes(part));
     });
     expect(withPath).toEqual([]);
   });
@@ -475,7 +471,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
   });
 
   it('has a reference that says what its declarations say (npm run docs:generate)', () => {
-    execFileSync(process.execPath, ['scripts/reference/main.js'], { cwd: source });
+    execFileSync(process.execPath, [join(root, 'scripts/reference/main.js')], { cwd: source });
     const pagesIn = (folder: string) =>
       Object.fromEntries(
         readdirSync(folder, { recursive: true, encoding: 'utf8' })

@@ -1,5 +1,5 @@
 /** A project with the built package, in which tests start `redis-test-cluster run`. */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   cpSync,
@@ -14,11 +14,10 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
+import { writePart } from '../../scripts/build/parts.js';
 
 const root = resolve(import.meta.dirname, '../..');
-const BUILD = "await (await import('./scripts/build/code.js')).buildCode([])";
 
 /** The imitation is a copy of the package that takes Linux for macOS and finds no /proc, so it reads the process table with ps. */
 export type System = 'this system' | 'imitated macOS';
@@ -63,7 +62,7 @@ export class Project {
 
   /** Call it at the top of a test file. */
   constructor() {
-    beforeAll(() => this.#build(), 180_000);
+    beforeAll(() => this.#install(), 180_000);
     afterAll(() => rmSync(this.#folder, { recursive: true, force: true }));
   }
 
@@ -144,18 +143,13 @@ export class Project {
     return join(copy, 'dist/src/cli.js');
   }
 
-  /** From a copy, so that a build in the working tree and this one do not meet. */
-  async #build(): Promise<void> {
-    const [source, modules] = [join(this.#folder, 'source'), join(this.#folder, 'node_modules')];
-    for (const name of ['package.json', 'tsconfig.json', 'src', 'fixtures', 'scripts/build'])
-      cpSync(join(root, name), join(source, name), { recursive: true });
-    symlinkSync(join(root, 'node_modules'), join(source, 'node_modules'), 'dir');
-    await promisify(execFile)(process.execPath, ['--input-type=module', '-e', BUILD], { cwd: source });
+  async #install(): Promise<void> {
+    const modules = join(this.#folder, 'node_modules');
     mkdirSync(modules);
     for (const name of readdirSync(join(root, 'node_modules')).filter((one) => !one.startsWith('.')))
       symlinkSync(join(root, 'node_modules', name), join(modules, name), 'dir');
-    for (const name of ['package.json', 'dist'])
-      cpSync(join(source, name), join(modules, 'redis-test-cluster', name), { recursive: true });
+    await writePart('code', join(modules, 'redis-test-cluster'));
+    cpSync(join(root, 'package.json'), join(modules, 'redis-test-cluster/package.json'));
     // A report needs only the place for its data, and the web UI takes long to build.
     mkdirSync(join(modules, 'redis-test-cluster/dist/page'));
     writeFileSync(join(modules, 'redis-test-cluster/dist/page/index.html'), '<!--data-->');

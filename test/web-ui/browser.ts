@@ -1,11 +1,9 @@
 /** Chromium for the tests of the web UI. */
-import { execFileSync } from 'node:child_process';
-import { resolve } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest';
+import { writePart } from '../../scripts/build/parts.js';
 import { browser as installedBrowser, needs } from '../support/needs.js';
 
-const root = resolve(import.meta.dirname, '../..');
 const ARGUMENTS = [
   '--disable-gpu',
   '--disable-quic',
@@ -17,12 +15,11 @@ const ARGUMENTS = [
 
 let browser: Browser | null = null;
 
-/** @param builds scripts that make the pages. */
-export function describeWithBrowser(name: string, builds: readonly string[], tests: () => void): void {
+export function describeWithBrowser(name: string, tests: () => void): void {
   const installed = installedBrowser();
   describe(name, needs(installed), () => {
     beforeAll(async () => {
-      for (const build of builds) execFileSync(process.execPath, build.split(' '), { cwd: root });
+      await writePart('pages');
       // The import takes a second, which skipped tests save.
       const { chromium } = await import('playwright-core');
       browser = await chromium.launch({ executablePath: installed.path, args: ARGUMENTS });

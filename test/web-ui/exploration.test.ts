@@ -7,7 +7,7 @@ import { explore } from '../../src/index.js';
 import { failureOf, ioredis } from '../explore/support.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
-describeWithBrowser('the report of explore()', ['scripts/build/pages.js'], () => {
+describeWithBrowser('the report of explore()', () => {
   it('draws a finding as a sequence diagram, with keys as text', async () => {
     const report = mkdtempSync(join(tmpdir(), 'report-'));
     onTestFinished(() => rmSync(report, { recursive: true, force: true }));

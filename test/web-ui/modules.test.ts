@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { startCluster } from '../../src/index.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
-describeWithBrowser('module keys in the web UI', ['scripts/build/pages.js'], () => {
+describeWithBrowser('module keys in the web UI', () => {
   it('are listed by slot, and the shell prints a document as text', async () => {
     await using cluster = await startCluster({ masters: 1, replicas: 0, modules: true, clock: 'manual' });
     await cluster.nodeForKey('c').command('JSON.SET', '{c}cart', '$', '["<b>tea</b>"]');

@@ -13,7 +13,7 @@ async function open(): Promise<{ cluster: Cluster; page: Awaited<ReturnType<type
   return { cluster, page };
 }
 
-describeWithBrowser('the page', ['scripts/build/pages.js'], () => {
+describeWithBrowser('the page', () => {
   it('follows a failover that the test makes', async () => {
     const { cluster, page } = await open();
     const [master] = cluster.masters;

@@ -9,7 +9,7 @@ import { describeWithBrowser, openPage } from './browser.js';
 
 const file = resolve(import.meta.dirname, '../../dist/playground/index.html');
 
-describeWithBrowser('the playground', ['scripts/build/pages.js page playground'], () => {
+describeWithBrowser('the playground', () => {
   it('elects a new master without a network, and answers commands and scripts', async () => {
     const page = await openPage(`${pathToFileURL(file).href}#scene=master-dies&seed=7`, { offline: true });
     await page.getByRole('button', { name: '127.0.0.1:7000, master, stopped' }).waitFor();

@@ -25,7 +25,7 @@ async function reportOf(failing: Promise<unknown>): Promise<string> {
   return pathToFileURL(/\nreport: (.+\.html)$/.exec(error.message)?.[1] ?? error.message).href;
 }
 
-describeWithBrowser('a report', ['scripts/build/pages.js'], () => {
+describeWithBrowser('a report', () => {
   it('opens offline with the seed, timeline and last commands of a wait, and shows text as text', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_REPORT', folder);
     onTestFinished(() => void vi.unstubAllEnvs());
