@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import { SLOT_COUNT } from '../../fixtures/key-slot.js';
 import { DURATION_FORMS, type Duration, parseDuration } from '../base/duration.js';
 import type { ErrorCode } from '../base/error.js';
-import { readVersion } from '../server/releases/read-version.js';
+import { servingVersion } from '../server/releases/read-version.js';
 import { REDIS_VERSIONS } from '../server/releases/releases.js';
 
 export type Schema<T = unknown> = v.GenericSchema<T>;
@@ -117,7 +117,7 @@ export const version = () =>
   leaf<string | number>(
     'version',
     `one of ${REDIS_VERSIONS.join(', ')}`,
-    (value) => readVersion(value) !== undefined,
+    (value) => servingVersion(value) !== undefined,
   );
 
 /** The three names of a wait's timeout. */

@@ -1,9 +1,10 @@
 #!/usr/bin/env node
+/** The command line. Each command loads what it needs when it is asked for: a server begins sooner without the test kit. */
 import { readSwitch, variable } from '../base/environment.js';
 import { RedisTestClusterError } from '../base/error.js';
-/** The command line. Each command loads what it needs when it is asked for: a server begins sooner without the test kit. */
+import { chooseVersion } from '../server/io/choose-version.js';
 import { MODULE_NAMES, type ModuleName, modulesProblem } from '../server/modules/index.js';
-import { namesImageWithModules, readVersion, versionProblem } from '../server/releases/read-version.js';
+import { namesImageWithModules, versionProblem } from '../server/releases/read-version.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../server/releases/releases.js';
 import { CommandLineError, UsageError } from './command-line-error.js';
 
@@ -48,7 +49,7 @@ async function help(exitCode: number): Promise<number> {
 /** Never in company: a node that is a process ends it. */
 async function server(argv: readonly string[]): Promise<number> {
   const given = variable('REDIS_TEST_CLUSTER_VERSION') ?? DEFAULT_VERSION;
-  const version = readVersion(given);
+  const version = chooseVersion(given);
   if (version === undefined)
     throw new CommandLineError(`REDIS_TEST_CLUSTER_VERSION ${versionProblem(given)}`);
   const modules = serverModules(version, namesImageWithModules(given));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readVersion, versionProblem } from '../../src/server/releases/read-version.js';
+import { readVersion, servingVersion, versionProblem } from '../../src/server/releases/read-version.js';
 
 it.each([
   ['7.2', '7.2'],
@@ -36,24 +36,34 @@ it.each([
 });
 
 it.each([
+  ['8.10', '8.8'],
+  ['redis:8.12.0-alpine', '8.8'],
+  ['redis:9', '8.8'],
+  ['valkey/valkey:9.2', 'valkey-9.1'],
+  ['valkey-10.0', 'valkey-9.1'],
+])('serves the newer release %s by %s', (input, version) => {
+  expect(readVersion(input)).toBeUndefined();
+  expect(servingVersion(input)).toBe(version);
+});
+
+it.each([
   ['6.0', '6.2'],
   ['redis:5-alpine', '6.2'],
   ['9', 'valkey-9.1'],
   ['7.1', '7.0'],
   ['8.1.6', 'valkey-8.1'],
-  ['8.10', '8.8'],
   ['9.1', 'valkey-9.1'],
   ['valkey-7.0', 'valkey-7.2'],
-  ['valkey-10.0', 'valkey-9.1'],
+  ['9.2', 'valkey-9.1'],
 ])('refuses %s and names %s', (input, nearest) => {
-  expect(readVersion(input)).toBeUndefined();
+  expect(servingVersion(input)).toBeUndefined();
   expect(versionProblem(input)).toContain(`got '${input}'. The nearest release is '${nearest}'`);
 });
 
 it.each(['redis/redis-stack:6.2.6-v10', 'redis/redis-stack-server:edge'])(
   'points %s to the modules',
   (input) => {
-    expect(readVersion(input)).toBeUndefined();
+    expect(servingVersion(input)).toBeUndefined();
     expect(versionProblem(input)).toContain("use version '8.8' with modules: true");
   },
 );
@@ -61,7 +71,7 @@ it.each(['redis/redis-stack:6.2.6-v10', 'redis/redis-stack-server:edge'])(
 it.each(['', 'redis:', 'postgres:7', `redis@sha256:${'0a'.repeat(32)}`, '7.2\nforged', null, Number.NaN, {}])(
   'refuses %j and lists the releases in one line',
   (input) => {
-    expect(readVersion(input)).toBeUndefined();
+    expect(servingVersion(input)).toBeUndefined();
     expect(versionProblem(input)).toMatch(/^must be one of 6\.2, .*valkey-9\.1, got \S+$/);
   },
 );

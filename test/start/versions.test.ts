@@ -1,5 +1,5 @@
 import { Redis } from 'ioredis';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { REDIS_VERSIONS, type RedisVersion, startCluster, startServer } from '../../src/index.js';
 
 /** What HELLO and INFO of the real servers say. */
@@ -76,6 +76,7 @@ it.each([
 it.each([
   ['redis/redis-stack', 'Unknown Index name', 'Index already exists'],
   ['redis:8.2', 'albums: no such index', 'Index already exists'],
+  ['redis:8.6', 'albums: no such index', 'Index already exists'],
   ['redis:8.8', 'SEARCH_INDEX_NOT_FOUND Index not found: albums', 'SEARCH_INDEX_EXISTS Index already exists'],
 ])('%s words the errors that libraries match when they create an index', async (version, missing, exists) => {
   await using server = await startServer({ version, clock: 'manual' });
@@ -86,3 +87,40 @@ it.each([
   await expect(create()).rejects.toMatchObject({ message: exists });
   client.disconnect();
 });
+
+it.each(['FT.SEARCH', 'FT.AGGREGATE'])(
+  '%s of Redis 8.6 has its own error for a missing index',
+  async (command) => {
+    await using server = await startServer({ version: 'redis:8.6', clock: 'manual' });
+    await expect(server.primary.command(command, 'films', '*')).rejects.toThrow('No such index films');
+  },
+);
+
+it('serves a newer release by the newest built-in one, and says so once', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  await using cluster = await startCluster(1, 0, { version: 'redis:8.98', clock: 'manual' });
+  const same = await cluster.addNode({ version: 'redis:8.98' });
+  await cluster.addNode({ version: 'valkey/valkey:9.98' });
+  expect(cluster.nodes.map(({ version }) => version)).toEqual(['8.8', '8.8', 'valkey-9.1']);
+  expect(String(await same.command('MODULE', 'LIST'))).toContain('ReJSON');
+  expect(warn.mock.calls.map(([message]) => message)).toEqual([
+    "The version 'redis:8.98' is served by Redis 8.8, the nearest release that is built in.",
+    "The version 'valkey/valkey:9.98' is served by Valkey 9.1, the nearest release that is built in.",
+  ]);
+});
+
+it.each(['7.0', 'valkey-9.1'])(
+  'adds a node of %s without the modules that an image tag brought',
+  async (version) => {
+    await using cluster = await startCluster(1, 0, { version: 'redis:8', clock: 'manual' });
+    const added = await cluster.addNode({ version });
+    await cluster.rebalance();
+    expect(added.slots).not.toEqual([]);
+    expect(String(await added.command('MODULE', 'LIST'))).not.toContain('ReJSON');
+    await expect(cluster.nodes[0]?.command('FT.CREATE', 'albums', 'SCHEMA', 'title', 'TEXT')).rejects.toThrow(
+      'unknown command',
+    );
+    await cluster.reset();
+    expect(cluster.nodes).toHaveLength(1);
+  },
+);

@@ -30,6 +30,8 @@ export interface Backend extends Abilities {
   readonly version: RedisVersion;
   /** The optional modules of built-in nodes. */
   readonly modules?: readonly ModuleName[];
+  /** The modules that a new node of this release must load. */
+  modulesFor?(version: RedisVersion): readonly ModuleName[];
   readonly pump: RealTimePump;
   readonly network: Network;
   readonly random: Random;
@@ -74,6 +76,8 @@ export interface BackendOptions {
   readonly tls: boolean;
   readonly version: RedisVersion;
   readonly modules?: readonly ModuleName[];
+  /** The modules came with an image tag, so a node of a release that cannot load them starts without them. */
+  readonly areModulesImplied?: boolean;
   readonly config: Readonly<Record<string, ConfigValue>>;
   readonly files: Readonly<Record<string, Uint8Array>>;
   /** False: the nodes do not know each other at first. */

@@ -12,9 +12,14 @@ import { configOf } from '../../base/password-option.js';
 import { isStrict } from '../../base/strict.js';
 import type { ConfigValue } from '../../server/config/config.js';
 import { DIRECTIVES } from '../../server/config/directives.js';
+import { chooseVersion } from '../../server/io/choose-version.js';
 import { type ClockMode, EARLIEST_START_MS } from '../../server/io/real-time-pump.js';
 import { MODULE_NAMES, type ModuleName, modulesProblem } from '../../server/modules/index.js';
-import { namesImageWithModules, readVersion, type VersionInput } from '../../server/releases/read-version.js';
+import {
+  namesImageWithModules,
+  servingVersion,
+  type VersionInput,
+} from '../../server/releases/read-version.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../../server/releases/releases.js';
 import { type BackendOptions, directive } from '../backends/backend.js';
 import { type Engine, type EngineOption, engineOf } from '../backends/process/engine.js';
@@ -80,8 +85,8 @@ export interface ClusterOptions {
    */
   readonly engine?: EngineOption;
   /**
-   * The release that the nodes emulate, such as `'7.4'` or `'valkey-9.1'`. REDIS_VERSIONS lists them. Default
-   * `'7.2'`.
+   * The release that the nodes emulate, such as `'7.4'` or `'valkey-9.1'`. REDIS_VERSIONS lists them. The newest
+   * one also serves later releases, with a warning. Default `'7.2'`.
    */
   readonly version?: VersionInput;
   /**
@@ -158,6 +163,7 @@ export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>
   readonly ownAddresses: boolean;
   readonly addressBlock: number;
   readonly modules: readonly ModuleName[];
+  readonly areModulesImplied: boolean;
   /** Null: nodes in this process. */
   readonly engine: Engine | null;
   readonly mapAddresses: ClientAddresses | null;
@@ -227,7 +233,9 @@ export function resolveClusterOptions(
   checkFields(call, entries, options);
   const masters = options.masters ?? 3;
   const replicas = options.replicas ?? 1;
-  const version = readVersion(options.version) ?? DEFAULT_VERSION;
+  const engine = engineOf(options.engine);
+  // A real server has its own release, so the notice about a newer one would be wrong.
+  const version = (engine === null ? chooseVersion : servingVersion)(options.version) ?? DEFAULT_VERSION;
   const nodeCount = masters * (1 + replicas);
   if (nodeCount > MAX_NODES)
     fail(
@@ -260,8 +268,9 @@ export function resolveClusterOptions(
     addressBlock: Number(Reflect.get(options, ADDRESS_BLOCK) ?? 0),
     version,
     modules: moduleNamesOf(options, version),
+    areModulesImplied: options.modules === undefined,
     zones: zonesOf(options, version),
-    engine: engineOf(options.engine),
+    engine,
     config,
     files: filesOf(options.files),
     mapAddresses: options.mapAddresses ?? null,

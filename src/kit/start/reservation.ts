@@ -7,7 +7,7 @@ import { variable } from '../../base/environment.js';
 import { isStrict } from '../../base/strict.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { type ReservedPort, reservePort } from '../../server/io/reserved-port.js';
-import { readVersion } from '../../server/releases/read-version.js';
+import { servingVersion } from '../../server/releases/read-version.js';
 import { randomSeed } from './random-seed.js';
 import type { ServerOptions } from './start-server.js';
 
@@ -21,7 +21,7 @@ export interface Reservation {
 /** @returns null if the start has to be awaited, or could fail: the user must learn of a wrong option before the first test. */
 export async function reserveServer(options: ServerOptions): Promise<Reservation | null> {
   const isPlain = Object.entries(options).every(
-    ([name, value]) => value === undefined || (name === 'version' && readVersion(value) !== undefined),
+    ([name, value]) => value === undefined || (name === 'version' && servingVersion(value) !== undefined),
   );
   if (!isPlain || variable('REDIS_TEST_CLUSTER_ENGINE') !== undefined) return null;
   assertSocketsCanWork('startServer()');

@@ -1,5 +1,5 @@
 /** Reads the name of a release as people type it, and finds the nearest release that is implemented. */
-import { REDIS_VERSIONS, type RedisVersion, type ReleaseFamily, releaseOf } from './releases.js';
+import { REDIS_VERSIONS, type RedisVersion, type ReleaseFamily, releaseOf, titleOf } from './releases.js';
 import { isSince } from './since.js';
 
 /** A release by its name, or spelled another usual way: `'7.2.4'`, `'Redis-7.2'`, `'valkey:9.1.2'`, `7.2`; or an image tag: `'redis:7-alpine'`, `'latest'`. */
@@ -42,15 +42,31 @@ export function readVersion(input: unknown): RedisVersion | undefined {
   });
 }
 
+/** Like `readVersion`, but the newest release of a family also serves all later ones. */
+export function servingVersion(input: unknown): RedisVersion | undefined {
+  const named = readVersion(input);
+  if (named !== undefined) return named;
+  const { family, major = 0, minor = 0 } = parse(input) ?? {};
+  const newest = readVersion(family ?? 'redis') as RedisVersion;
+  const [ownMajor = 0, ownMinor = 0] = releaseOf(newest).number.split('.').map(Number);
+  // Without a name, a higher major number such as '9.1' may mean Valkey.
+  const isLater = major === ownMajor ? minor > ownMinor : major > ownMajor && family !== undefined;
+  return isLater ? newest : undefined;
+}
+
+export function servedByNotice(subject: string, version: RedisVersion): string {
+  return `${subject} is served by ${titleOf(version)}, the nearest release that is built in.`;
+}
+
 /** Whether the input names an image that loads JSON, search and the other modules: Redis Stack, or the official one of Redis 8. */
 export function namesImageWithModules(input: unknown): boolean {
-  const version = readVersion(input);
+  const version = servingVersion(input);
   if (version === undefined) return false;
   const text = String(input).trim().toLowerCase();
   return STACK.test(text) || (OFFICIAL_IMAGE.test(text) && isSince(version, { redis: '8.0' }));
 }
 
-/** Why `readVersion` refused the input. The text follows the name of an option: "version must be one of ...". */
+/** Why `servingVersion` refused the input. The text follows the name of an option: "version must be one of ...". */
 export function versionProblem(input: unknown): string {
   const isPlain = typeof input === 'number' || typeof input === 'boolean' || input === null;
   const other = isPlain ? String(input) : typeof input;
@@ -61,7 +77,8 @@ export function versionProblem(input: unknown): string {
     return `${problem}. For Redis Stack use version '8.8' with modules: true`;
   if (spelled === undefined) return problem;
   const { family, major = 99, minor = 99 } = spelled;
-  const ofValkey = family === undefined ? readVersion(`valkey-${major}.${spelled.minor ?? 'x'}`) : undefined;
+  const ofValkey =
+    family === undefined ? servingVersion(`valkey-${major}.${spelled.minor ?? 'x'}`) : undefined;
   return `${problem}. The nearest release is '${ofValkey ?? nearestVersion(family ?? 'redis', major, minor)}'`;
 }
 

@@ -76,6 +76,11 @@ export function wordsOf(version: RedisVersion): FamilyWords {
   return WORDS[RELEASES[version].family];
 }
 
+/** Such as "Valkey 9.1". */
+export function titleOf(version: RedisVersion): string {
+  return `${wordsOf(version).title} ${releaseOf(version).number.replace(/\.\d+$/, '')}`;
+}
+
 /** The redis_version that the release reports to clients. Valkey reports 7.2.4. */
 export function compatibleNumberOf(version: RedisVersion): string {
   const { family, number } = RELEASES[version];

@@ -14,7 +14,7 @@ import type { ReservedPort } from '../../../server/io/reserved-port.js';
 import type { TlsSettings } from '../../../server/io/tls-settings.js';
 import type { UnixSocket } from '../../../server/io/unix-socket.js';
 import { warmUpOf } from '../../../server/io/warm-up.js';
-import { type ModuleName, modulesOf } from '../../../server/modules/index.js';
+import { type ModuleName, modulesOf, modulesProblem } from '../../../server/modules/index.js';
 import { configFileOf } from '../../../server/node/settings/config-file.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
@@ -91,6 +91,12 @@ export class BuiltInBackend implements Backend {
     this.#connector = new TcpConnector(this.pump, options.version, options.bus === 'tcp', this.#tls);
     this.#connector.nodes = () =>
       this.#processes.map((process) => ({ process, pump: this.pump, ports: process.ports }));
+  }
+
+  modulesFor(version: RedisVersion): readonly ModuleName[] {
+    return this.#options.areModulesImplied && modulesProblem(this.modules, version) !== null
+      ? []
+      : this.modules;
   }
 
   async createNodes(
@@ -215,7 +221,7 @@ export class BuiltInBackend implements Backend {
 
   #createProcess(ports: NodePorts, plan: NodePlan, ownIp: string | null): BuiltInProcess {
     const { tls, topology } = this.#options;
-    const { sentinel } = plan;
+    const { sentinel, version = this.version } = plan;
     const config =
       sentinel === undefined ? this.#options.config : { ...onlyTls(this.#options.config), ...plan.config };
     const storage = plan.disk instanceof MemoryStorage ? plan.disk : this.#newDisk(plan);
@@ -236,12 +242,11 @@ export class BuiltInBackend implements Backend {
         port,
         busPort,
         ports,
-        version: plan.version ?? this.version,
+        version,
         storage,
         ...(sentinel === undefined ? {} : { sentinel }),
-        modules: sentinel === undefined ? this.#options.modules : [],
-        onUnknownCommand: (command) =>
-          hintAtModule(command, plan.version ?? this.version, this.#options.modules),
+        modules: sentinel === undefined ? this.modulesFor(version) : [],
+        onUnknownCommand: (command) => hintAtModule(command, version, this.modules),
         preconfigured: plan.preconfigured,
         assigned: [
           ...ASSIGNED_PORTS,

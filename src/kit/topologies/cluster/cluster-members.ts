@@ -3,7 +3,7 @@
 import { uninterrupted, unlessCancelled } from '../../../api/calls/cancellation.js';
 import { invalid, show } from '../../../base/arguments.js';
 import { ConfigError } from '../../../server/config/config-error.js';
-import { readVersion } from '../../../server/releases/read-version.js';
+import { chooseVersion } from '../../../server/io/choose-version.js';
 import { listOf } from '../../testkit/faults/message-filter.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { hasZones } from '../../testkit/nodes/zones.js';
@@ -34,7 +34,7 @@ export async function addNode(kit: ClusterKit, options: AddNodeOptions = {}): Pr
   const call = 'addNode()';
   await untilSettled(kit);
   const { replicaOf, zone } = options;
-  const version = readVersion(options.version) ?? kit.backend.version;
+  const version = chooseVersion(options.version) ?? kit.backend.version;
   const master = replicaOf === undefined ? null : checkMaster(call, 'replicaOf', replicaOf);
   const instance = await createInstance(
     kit,

@@ -49,9 +49,10 @@ function checkRdbFormat(version: RedisVersion, master: TestNode): void {
 }
 
 export async function createInstance({ backend, life }: Kit, plan: NodePlan): Promise<Instance> {
-  if ((plan.version ?? backend.version) !== backend.version)
+  const { version = backend.version } = plan;
+  if (version !== backend.version)
     assertAble('addNode() of another release', backend, { needs: ['mixed-releases'] });
-  const problem = modulesProblem(backend.modules ?? [], plan.version ?? backend.version);
+  const problem = modulesProblem(backend.modulesFor?.(version) ?? [], version);
   if (problem !== null) invalid(CALL, problem);
   const [instance] = await life.formerPorts.whileClosed(() => backend.createNodes(1, () => [plan]));
   return instance as Instance;

@@ -4,7 +4,7 @@ import { MAX_REPLICAS, MAX_SENTINELS } from '../../../api/start-options.js';
 import type { AddReplicaOptions } from '../../../api/types/topology.js';
 import { invalid } from '../../../base/arguments.js';
 import { ConfigError } from '../../../server/config/config-error.js';
-import { readVersion } from '../../../server/releases/read-version.js';
+import { chooseVersion } from '../../../server/io/choose-version.js';
 import type { Kit } from '../../testkit/kit.js';
 import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -26,7 +26,7 @@ export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Pro
   const { topology } = kit;
   let master = await primaryToJoin(kit, call);
   if (topology.dataNodes.length > MAX_REPLICAS) invalid(call, `a group has at most ${MAX_REPLICAS} replicas`);
-  const version = readVersion(options.version) ?? kit.backend.version;
+  const version = chooseVersion(options.version) ?? kit.backend.version;
   const release = planNewNode({ version, master, zone: undefined }, [], []);
   const node = await topology.roster.add('redis', (plan) => createInstance(kit, { ...release, ...plan }));
   await start(kit, call, node);

@@ -1,8 +1,13 @@
 /** Recognises the images of Redis and Valkey by their names, and finds the release for a tag. */
 import { show } from '../../../base/arguments.js';
 import { MODULE_NAMES, type ModuleName, modulesProblem } from '../../../server/modules/index.js';
-import { LAST_STACK, nearestVersion, readVersion } from '../../../server/releases/read-version.js';
-import { type RedisVersion, releaseOf, wordsOf } from '../../../server/releases/releases.js';
+import {
+  LAST_STACK,
+  nearestVersion,
+  readVersion,
+  servedByNotice,
+} from '../../../server/releases/read-version.js';
+import { type RedisVersion, titleOf } from '../../../server/releases/releases.js';
 
 export interface Image {
   /** It decides how the container starts its server. */
@@ -56,14 +61,12 @@ const LAST_ON_SYSTEM: readonly (readonly [RegExp, string])[] = [
 export function imageOf(reference: string): Image | null {
   const [, name = '', tag, digest] = /^([^@]*?)(?::([^:/@]*))?(@.*)?$/s.exec(reference.toLowerCase()) ?? [];
   const shown = show(reference.replace(/@.*/, '@…'));
-  const servedBy = (version: RedisVersion): string =>
-    `${shown} is served by ${titleOf(version)}, the nearest release that is built in.`;
   if (OF_MODULES.test(name))
     return {
       kind: 'official',
       version: LAST_STACK,
       modules: MODULE_NAMES,
-      notice: servedBy(LAST_STACK),
+      notice: servedByNotice(shown, LAST_STACK),
       loader: 'command',
     };
   const kind = KINDS.find(([pattern]) => pattern.test(name))?.[1];
@@ -90,7 +93,7 @@ export function imageOf(reference: string): Image | null {
       ? `${shown} is served by ${titleOf(version)} without its modules, which are not built in.`
       : isExact
         ? null
-        : servedBy(version),
+        : servedByNotice(shown, version),
     isAlpine: kind === 'official' && /alpine/.test(tag ?? ''),
     ...(kind === 'official' && { loader: 'entrypoint' }),
     ...(Number(major) < 7 && { older: Number(`${major}.${minor ?? 2}`) }),
@@ -117,9 +120,4 @@ function mistakeIn(reference: string, name: string, tag: string | undefined): st
   return word === undefined
     ? null
     : `its tag has the word ${show(word)}, which no known tag of that image has`;
-}
-
-/** Such as "Valkey 9.1". */
-export function titleOf(version: RedisVersion): string {
-  return `${wordsOf(version).title} ${releaseOf(version).number.replace(/\.\d+$/, '')}`;
 }

@@ -11,7 +11,7 @@ import { keyOf } from '../../../kit/addresses/address-book.js';
 import { UNIX } from '../../../kit/routing/hosts.js';
 import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
 import { JsonLines } from '../../../server/io/json-lines.js';
-import { readVersion } from '../../../server/releases/read-version.js';
+import { servingVersion } from '../../../server/releases/read-version.js';
 import { releaseOf } from '../../../server/releases/releases.js';
 import type { Guests } from '../../launcher/node-time.js';
 import type { TreeNodes } from '../../launcher/tree-nodes.js';
@@ -123,7 +123,7 @@ export class StandIns implements Guests {
   #writePrograms(list: string): string[] {
     const ofNodes = this.#nodes.handles.map((handle) => this.#nodes.optionsOf(handle).version);
     const releases = [variable('REDIS_TEST_CLUSTER_VERSION'), ...ofNodes].flatMap(
-      (one) => readVersion(one) ?? [],
+      (one) => servingVersion(one) ?? [],
     );
     return ['redis', 'valkey'].flatMap((family) => {
       const tag = releases.map(releaseOf).find((release) => release.family === family)?.number ?? 'latest';

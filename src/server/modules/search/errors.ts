@@ -20,15 +20,18 @@ export const MAX_FIELDS = 1024;
 export const MAX_TEXT_FIELDS = 128;
 
 const INDEX_NOT_FOUND = 'SEARCH_INDEX_NOT_FOUND Index not found: ';
-const hasErrorCodes = since({ redis: '8.6' });
+const hasErrorCodes = since({ redis: '8.8' });
+const namesIndexLastInQueries = since({ redis: '8.6' });
 const isRedisStack = until({ redis: '8.0' });
 
 /** Libraries match the texts of older releases, such as 'Index already exists' and 'Unknown Index name'. */
 function worded(message: string, { version, fullName }: KnownCommand): string {
   if (hasErrorCodes(version)) return message;
   if (!message.startsWith(INDEX_NOT_FOUND)) return message.replace(/^SEARCH_[A-Z_]+ /, '');
+  const name = message.slice(INDEX_NOT_FOUND.length);
+  if (namesIndexLastInQueries(version) && /SEARCH|AGGREGATE/i.test(fullName)) return `No such index ${name}`;
   if (!isRedisStack(version) || /SEARCH|AGGREGATE|EXPLAIN|PROFILE/i.test(fullName))
-    return `${message.slice(INDEX_NOT_FOUND.length)}: no such index`;
+    return `${name}: no such index`;
   return /DROP/i.test(fullName) ? 'Unknown Index name' : 'Unknown index name';
 }
 
