@@ -1,0 +1,5 @@
+#!/usr/bin/env bash
+# Runs the quick tests of HEAD under wine. The arguments go to vitest, and must contain no spaces.
+set -euo pipefail
+source "$(dirname "$0")/prepare.sh"
+in_wine "node node_modules\\vitest\\vitest.mjs run --mode quick $*"
