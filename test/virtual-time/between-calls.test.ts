@@ -265,9 +265,43 @@ describe('roundTrip', () => {
         await app.ping();
         const reply = app.set('key', 'value');
         expect(await timed(() => redis.advance(10))).toBe(10);
-        expect([await redis.primary.command('GET', 'key'), await reply]).toEqual(['value', 'OK']);
+        expect(await redis.primary.command('GET', 'key')).toBeNull();
+        expect(await timed(() => reply)).toBe(90);
       },
       { roundTrip: 100 },
     );
+  });
+
+  it.each([
+    [0, 0],
+    [3, 12],
+    [30, 40],
+  ])('makes advance(0) beside %i commands in a row take %i ms', async (count, expectedMs) => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const app = client(redis);
+        await app.ping();
+        const times = await Promise.all([pings(app, count), timed(() => redis.advance(0))]);
+        expect(times).toEqual([count * 4, expectedMs]);
+      },
+      { roundTrip: 4 },
+    );
+  });
+
+  it.each<[string, (nodes: Awaited<ReturnType<typeof cluster>>) => Promise<unknown>]>([
+    ['runUntil()', (nodes) => nodes.runUntil(() => false, { timeout: 30 })],
+    ['advance()', (nodes) => nodes.advance(5)],
+    ['kill()', (nodes) => nodes.nodeForKey('b').kill()],
+    ['failover()', (nodes) => nodes.failover(nodes.nodeForKey('b'))],
+    ['addNode()', (nodes) => nodes.addNode()],
+  ])('takes its time during %s', async (_, wait) => {
+    const nodes = await cluster({ strict: true });
+    await nodes.inVirtualTime(async () => {
+      const app = client(nodes.nodeForKey('a'));
+      await app.ping();
+      const [tookMs] = await Promise.all([pings(app, 40), wait(nodes)]);
+      expect(tookMs).toBe(20);
+    });
   });
 });

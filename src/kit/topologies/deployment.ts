@@ -178,7 +178,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /**
    * Moves virtual time forward and fires every timer on the way, in order. Commands that clients have already sent
-   * run first, and replies are delivered before time moves on.
+   * run first, and replies are delivered before time moves on. Where a `roundTrip` applies, they take that time instead, and can still
+   * be on their way at the end. `advance(0)` then waits until the clients are quiet, for up to ten round trips.
    * @param duration milliseconds, or a string such as '15s'.
    * @param options `timers`: fake timers to advance in step. `skipIdle`: whether to skip idle heartbeats.
    * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED; FAKED_TIMERS when process.nextTick is faked.

@@ -51,6 +51,11 @@ const MESSAGES_PER_MS = 100;
  */
 const RESTLESS_ROUNDS = 200;
 /**
+ * Where round trips take time, advance(0) and calls such as kill() wait for this many of them. With half, they return before a client
+ * has connected and subscribed. With double, each of them takes twice as long beside a client that never rests.
+ */
+const SETTLING_ROUND_TRIPS = 10;
+/**
  * Real time in which something that cannot be seen from here may still wake an application that seems stuck. With half, such work
  * fails sooner on a loaded machine. With double, Mocha's timeout of 2 s comes before our report.
  */
@@ -256,8 +261,7 @@ export class Driver implements DriverState {
     // Bring the nodes to the present of the application, and on to the next arrival of bytes.
     if (connections.deliverSetAside(this.#catchUp)) this.#catchUp(clock.monotonicMs);
     if (clock.aheadMs > 0 && clock.isRunning) this.#advance(clock.aheadMs);
-    if (clock.areNodesBehindWait) return 'acted';
-    this.#passTransitTime();
+    if (clock.areNodesBehindWait || this.#passTransitTime()) return 'acted';
     const flowsBesideScript = script !== null && this.isFlowing;
     if (flowsBesideScript) this.#advance(this.#allowedMs());
     this.observer.beforeTimers(obstacles);
@@ -368,17 +372,24 @@ export class Driver implements DriverState {
     this.#advance(Math.min(dueMs, this.#allowedMs()));
   }
 
-  /** Bytes take no time where the clock must not move: at real speed, and at the end of a wait, which they must not overshoot. */
-  #passTransitTime(): void {
-    const { clock, connections } = this.#application;
-    if (!connections.hasPending) return;
-    const { roundTripMs } = this.#host.options;
-    const takesTime = roundTripMs > 0 && this.#flow === null && clock.isRunning && this.#msToLimit() > 0;
+  /**
+   * Moves the clock towards the next arrival of bytes. They take no time at real speed, on a frozen clock and after a timeout.
+   * @returns whether a wait of the test has ended instead, because it is due before they arrive.
+   */
+  #passTransitTime(): boolean {
+    const { clock, connections, timers } = this.#application;
+    if (!connections.hasPending) return false;
+    const { roundTripMs } = this.options;
+    const takesTime = roundTripMs > 0 && !this.isFlowing && clock.isRunning && this.#msToTimeout() > 0;
     connections.transit.roundTripMs = takesTime ? roundTripMs : 0;
-    const durationMs = takesTime ? Math.min(connections.msToNextArrival, this.#allowedMs()) : 0;
-    if (durationMs <= 0) return;
+    const { msToNextArrival } = connections;
+    if (msToNextArrival === 0 || timers.msToNext <= 0) return false;
+    this.#nodes.prolongSettling(msToNextArrival, Math.ceil(SETTLING_ROUND_TRIPS * roundTripMs));
+    if (this.#nodes.endDueWaits()) return true;
+    const durationMs = Math.min(msToNextArrival, this.#allowedMs());
     this.#host.beforeTransit(durationMs);
     this.#advance(durationMs);
+    return false;
   }
 
   /** @returns whether bytes were delivered or are still on their way. */
@@ -455,17 +466,16 @@ export class Driver implements DriverState {
     return Math.min(this.#nodes.msToNextWait, clock.isRunning ? timers.msToNext : Number.POSITIVE_INFINITY);
   }
 
-  /** Until the first wait ends or the first timeout comes. */
-  #msToLimit(): number {
-    const { msToTimeout } = this.#host;
-    const { msToNextWait } = this.#nodes;
-    if (msToTimeout !== null) return Math.min(msToTimeout, msToNextWait);
-    return msToNextWait === Number.POSITIVE_INFINITY ? 0 : msToNextWait;
+  /** Where only the test's waits may move the clock, it is infinite during one of them, and otherwise 0. */
+  #msToTimeout(): number {
+    return (
+      this.#host.msToTimeout ?? (Number.isFinite(this.#nodes.msToNextWait) ? Number.POSITIVE_INFINITY : 0)
+    );
   }
 
   /** How far the clock may move now. */
   #allowedMs(): number {
-    const allowedMs = Math.min(this.msToNextWakeUp, this.#msToLimit());
+    const allowedMs = Math.min(this.msToNextWakeUp, this.#msToTimeout());
     if (this.#flow === null) return allowedMs;
     const realMs = Math.floor(realNowMs() - this.#flow.realMs);
     return Math.max(0, Math.min(allowedMs, this.#flow.steadyMs + realMs - this.#nodes.steadyMs));

@@ -106,6 +106,10 @@ export class NodeClocks {
     return this.#parts.reduce((sum, { waits }) => sum + waits.askedMs, 0);
   }
 
+  prolongSettling(durationMs: number, limitMs: number): void {
+    for (const { waits } of this.#parts) waits.prolongSettling(durationMs, limitMs);
+  }
+
   /** @returns whether there were any. */
   endDueWaits(): boolean {
     let hasEnded = false;

@@ -9,6 +9,8 @@ type Pace = 'skipping' | 'heartbeat' | 'instant';
 interface Wait {
   /** On the steady clock. */
   dueAtMs: number;
+  /** The start of a wait of 0 ms, which only lets the sockets settle. Null for any other wait. */
+  readonly settlesSinceMs: number | null;
   readonly pace: Pace;
   /** The pump's count. The wait ends early when that changes. */
   readonly traffic: number | undefined;
@@ -64,6 +66,13 @@ export class Waits implements ClockOwner {
     }
   }
 
+  /** Makes the waits for settled sockets last until bytes arrive in `durationMs`, but no longer than `limitMs` in all. */
+  prolongSettling(durationMs: number, limitMs: number): void {
+    for (const wait of this.#waits)
+      if (wait.settlesSinceMs !== null)
+        wait.dueAtMs = Math.min(this.#pump.clock.steadyMs() + durationMs, wait.settlesSinceMs + limitMs);
+  }
+
   /** @param all also those that are not due. @returns whether there were any. */
   endDue(all = false): boolean {
     const { size } = this.#waits;
@@ -77,7 +86,8 @@ export class Waits implements ClockOwner {
 
   #wait(durationMs: number, pace: Pace, traffic?: number): Promise<void> {
     const dueAtMs = this.#pump.clock.steadyMs() + Math.floor(durationMs);
-    const wait: Wait = { dueAtMs, pace, traffic, end: () => undefined };
+    const settlesSinceMs = durationMs === 0 && pace !== 'instant' ? dueAtMs : null;
+    const wait: Wait = { dueAtMs, settlesSinceMs, pace, traffic, end: () => undefined };
     const ended = new Promise<void>((end) => this.#waits.add(Object.assign(wait, { end })));
     // A cleanup may still let the sockets settle.
     return durationMs === 0 ? ended : unlessCancelled(ended, () => this.#waits.delete(wait));
