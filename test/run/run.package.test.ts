@@ -4,7 +4,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -13,6 +13,7 @@ import { isRunning } from '../../src/cli/starters.js';
 import { startServer } from '../../src/index.js';
 import { startPostgres } from '../support/databases.js';
 import { needs, postgres, program } from '../support/needs.js';
+import { listening } from '../virtual-time/helpers.js';
 import { Project, type Running, SYSTEMS } from './project.js';
 import { SKIPPING_TESTS } from './runner-timeouts.js';
 
@@ -455,6 +456,44 @@ describe('the common clock', LONG, () => {
   it('is real time with --real-time', async () => {
     const { result, stderr } = await project.run('clock.cjs', 'realTime', { flags: ['--real-time'] });
     expect([result, stderr]).toEqual([[true], expect.stringContaining('skipped no time')]);
+  });
+});
+
+describe('advance() after maxHold', LONG, () => {
+  const beside = async (port: number, scenario: string, options = {}) => {
+    const settings = { env: { OTHER: String(port) }, options: { maxHold: 50, ...options } };
+    return (await project.run('nodes.cjs', scenario, settings)).result;
+  };
+  const slowService = () =>
+    listening(
+      createTcpServer((socket) =>
+        socket.on('error', () => undefined).on('data', () => setTimeout(() => socket.write('reply'), 200)),
+      ),
+    );
+
+  it.each(SYSTEMS)('skips time beside another program on %s', needs(program('sleep')), async (system) => {
+    const { result } = await project.run('nodes.cjs', 'advanceBesideProgram', {
+      system,
+      options: { maxHold: 50 },
+    });
+    expect(result).toEqual([null, true]);
+  });
+
+  it('skips time beside an idle socket, but waits for a reply', async () => {
+    expect(await beside(await slowService(), 'advanceBesideService')).toEqual(['reply']);
+  });
+
+  it('follows an explicit outsidePeers', async () => {
+    expect(await beside(await slowService(), 'advanceInRealTime', { outsidePeers: 'databases' })).toEqual([
+      true,
+    ]);
+  });
+
+  it('takes real time beside another Redis', async () => {
+    await using other = await startServer();
+    expect(
+      await beside(other.port, 'advanceInRealTime', { passThrough: [`127.0.0.1:${other.port}`] }),
+    ).toEqual([true]);
   });
 });
 

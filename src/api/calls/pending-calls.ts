@@ -44,6 +44,12 @@ export class PendingCalls {
     return [...this.#pending.keys()].filter((call) => !call.isStep).map(({ name }) => name);
   }
 
+  /** Whether any running call matches, including one that another call has made. */
+  some(matches: (call: PendingCall) => boolean): boolean {
+    for (const call of this.#pending.keys()) if (matches(call)) return true;
+    return false;
+  }
+
   /** Refuses what the code of a cancelled call or of a failed test still asks for. @throws RedisTestClusterError CANCELLED */
   admit(): void {
     const caller = currentCaller();

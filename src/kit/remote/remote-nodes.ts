@@ -19,6 +19,7 @@ import { invalid } from '../../base/arguments.js';
 import { tracedAsync } from '../../base/call-site.js';
 import { variable } from '../../base/environment.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { deadlineOfPlaywright } from '../../runners/playwright.js';
 import { RUNNER_FRAMES } from '../../runners/runners.js';
 import { timeoutHolders } from '../../runtime/clocks/timeout-holders.js';
 import { portsOfHandles, startRealTimer } from '../../runtime/natives.js';
@@ -124,7 +125,9 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
 
   /** Under `run`, the timeouts of the test runner count only real time until the returned function is called. */
   holdTimeouts(): (() => void) | undefined {
-    return this.welcome.hasCommonClock ? timeoutHolders[0]?.hold(RUNNER_FRAMES) : undefined;
+    return this.welcome.hasCommonClock
+      ? timeoutHolders[0]?.hold(RUNNER_FRAMES, deadlineOfPlaywright())
+      : undefined;
   }
 
   close(): Promise<void> {

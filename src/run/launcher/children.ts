@@ -5,7 +5,7 @@ import type { Journal } from '../member/journal.js';
 import { SERVICE } from '../member/programs.js';
 import { type Answer, type Child, machineMs } from '../member/protocol.js';
 import type { Hold } from './hold.js';
-import { IdlePrograms } from './idle-programs.js';
+import { holdOfProgram, IdlePrograms } from './idle-programs.js';
 import type { Member, MemberListener } from './members.js';
 import { hasProcTable, ProcTable } from './process-table/proc-table.js';
 import type { ProcessEntry, ProcessTable } from './process-table/process-table.js';
@@ -20,6 +20,8 @@ const STARTING: Hold = { kind: 'starting', what: '' };
 interface Started extends Child {
   /** Undefined for the command, and for a process whose parent has ended. */
   readonly starter?: Member;
+  /** The real time at which the launcher has heard of it. Undefined for the command. */
+  readonly sinceMs?: number;
 }
 
 interface Verdict {
@@ -34,7 +36,7 @@ interface Verdict {
 export class Children implements MemberListener {
   readonly #journal: Journal;
   /** By token. `parent` is the id of a member. */
-  readonly #known = new Map<string, Child & { readonly parent: string }>();
+  readonly #known = new Map<string, Started & { readonly parent: string }>();
   /** The command itself, and the processes whose parent has ended. */
   readonly #orphans = new Set<Child>();
   readonly #table: ProcessTable;
@@ -44,6 +46,7 @@ export class Children implements MemberListener {
   /** What has happened since the last reading began. */
   #news = { hasChanged: false, hasPrinted: false, active: new Set<Member | undefined>() };
   #busySinceMs = 0;
+  #patienceMs: number | null = null;
 
   /** Call it before the command starts. @param folder that of the run. */
   constructor(journal: Journal, folder: string) {
@@ -52,7 +55,7 @@ export class Children implements MemberListener {
     journal.onEntry((entry) => {
       if (entry.kind === 'background') this.#unseen ??= { kind: 'unseen', what: entry.name };
       if (entry.kind !== 'child') return;
-      this.#known.set(entry.child.token, { ...entry.child, parent: entry.parent });
+      this.#known.set(entry.child.token, { ...entry.child, parent: entry.parent, sinceMs: machineMs() });
       this.#news.hasChanged = true;
     });
   }
@@ -89,10 +92,13 @@ export class Children implements MemberListener {
 
   /**
    * Call it when all members are idle.
+   * @param patienceMs set once advance() has waited that long. A child that has run for as long no longer holds the clock.
    * @returns whether they have to be asked again: a program may have written to one before it fell asleep, or time has passed.
    */
-  async look(members: readonly Member[]): Promise<boolean> {
+  async look(members: readonly Member[], patienceMs: number | null): Promise<boolean> {
     this.#journal.catchUp();
+    this.#news.hasChanged ||= patienceMs !== this.#patienceMs;
+    this.#patienceMs = patienceMs;
     if (this.#table.isSlow && this.#isCurrent()) return false;
     if (this.#news.hasChanged || this.#verdict.hold === null) this.#busySinceMs = machineMs();
     this.#news = { hasChanged: false, hasPrinted: false, active: new Set() };
@@ -104,8 +110,10 @@ export class Children implements MemberListener {
     const programs = new IdlePrograms(entries, members);
     let hold: Hold | null = null;
     for (const child of open) hold ??= this.#holdOf(child, entries, programs);
-    if (typeof reading === 'string') hold ??= reading === 'changing' ? STARTING : this.#unseen;
-    for (const root of programs.rootsBeside(accounted)) hold ??= unlessService(programs.holdOf(root));
+    if (reading === 'changing') hold ??= STARTING;
+    if (reading === 'unavailable' && patienceMs === null) hold ??= this.#unseen;
+    for (const root of programs.rootsBeside(accounted))
+      hold ??= unlessService(programs.holdOf(root, patienceMs !== null));
     const nowMs = machineMs();
     this.#verdict = {
       hold,
@@ -145,9 +153,13 @@ export class Children implements MemberListener {
   }
 
   #holdOf(child: Started, entries: readonly ProcessEntry[], programs: IdlePrograms): Hold | null {
-    const { pid, name, waitsFor, starter } = child;
+    const { pid, name, waitsFor, starter, sinceMs = 0 } = child;
+    // A thread or a synchronous child has no pid, and is pending work.
+    const isProgram = pid !== null && waitsFor !== 'any';
+    const isLeftBehind = isProgram && this.#patienceMs !== null && machineMs() - sinceMs >= this.#patienceMs;
     const entry = entries.find((one) => one.pid === pid);
-    const hold = entry === undefined ? ({ kind: 'child', what: name } as const) : programs.holdOf(entry);
+    const hold =
+      entry === undefined ? holdOfProgram(name, isLeftBehind) : programs.holdOf(entry, isLeftBehind);
     if (hold === null || this.#blocksForMember(child, programs)) return null;
     return { ...(waitsFor === 'any' ? STARTING : hold), who: starter?.name };
   }

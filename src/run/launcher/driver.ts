@@ -43,6 +43,8 @@ export interface DriverParts {
   readonly journal: Journal;
   readonly file: OffsetFile;
   readonly summary: Summary;
+  /** Real time for which advance() waits for other programs and idle sockets. */
+  readonly maxHoldMs: number;
 }
 
 export class TreeDriver {
@@ -143,18 +145,19 @@ export class TreeDriver {
       const busy = await this.#round();
       if (busy !== null) return busy;
     }
-    const { members, children } = this.#parts;
+    const { members, children, nodes, maxHoldMs } = this.#parts;
+    const patienceMs = nodes.isAdvanceOverdue(maxHoldMs) ? maxHoldMs : null;
     if (members.all.some(({ answer }) => answer?.hold)) return null;
-    return (await children.look(members.all)) ? await this.#round() : null;
+    return (await children.look(members.all, patienceMs)) ? await this.#round() : null;
   }
 
   /** Why the clock may not jump although no member runs any code. */
   #obstacle(): Hold | null {
-    const { members, connections, children, nodes, journal } = this.#parts;
+    const { members, connections, children, nodes, journal, maxHoldMs } = this.#parts;
     const { all } = members;
     journal.catchUp();
     // It also forgets closed connections, so it comes before any return.
-    const onSockets = connections.hold();
+    const onSockets = connections.hold(nodes.isAdvanceOverdue(maxHoldMs));
     for (const { doubt, answer, name: who } of all) {
       if (doubt !== null) return { kind: 'timers', what: doubt, who };
       if (answer?.hold) return { ...answer.hold, who };

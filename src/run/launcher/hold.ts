@@ -7,3 +7,6 @@ export interface Hold extends Cause<SocketKind | 'work' | 'child' | 'database' |
   /** The name of the member that it concerns. */
   readonly who?: string | undefined;
 }
+
+/** The name of a real server, whose keys expire in real time. */
+export const REDIS_PROGRAM = /^(redis|valkey)-(server|sentinel)/;

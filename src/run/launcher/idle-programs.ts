@@ -1,5 +1,5 @@
 /** Decides from one reading of the process table whether the programs that are not members only wait for members. */
-import type { Hold } from './hold.js';
+import { type Hold, REDIS_PROGRAM } from './hold.js';
 import type { Member } from './members.js';
 import { type ProcessEntry, SHELL } from './process-table/process-table.js';
 
@@ -36,10 +36,10 @@ export class IdlePrograms {
     );
   }
 
-  /** Null if the program and all its descendants are idle. */
-  holdOf({ pid, name, state }: ProcessEntry): Hold | null {
+  /** Null if the program and all its descendants are idle. @param isLeftBehind only a real Redis and a new member count. */
+  holdOf({ pid, name, state }: ProcessEntry, isLeftBehind: boolean): Hold | null {
     for (const entry of this.#entries) {
-      const hold = entry.parent === pid ? this.holdOf(entry) : null;
+      const hold = entry.parent === pid ? this.holdOf(entry, isLeftBehind) : null;
       if (hold !== null) return hold;
     }
     const isWrapper = this.leadsToMember(pid);
@@ -47,6 +47,10 @@ export class IdlePrograms {
     if (state === 'passive' || (state === 'asleep' && isWrapper)) return null;
     // These are on their way to the next member.
     const isStarting = name === 'node' || (state === 'running' && (isWrapper || SHELL.test(name)));
-    return { kind: isStarting ? 'starting' : 'child', what: name };
+    return isStarting ? { kind: 'starting', what: name } : holdOfProgram(name, isLeftBehind);
   }
+}
+
+export function holdOfProgram(name: string, isLeftBehind: boolean): Hold | null {
+  return isLeftBehind && !REDIS_PROGRAM.test(name) ? null : { kind: 'child', what: name };
 }

@@ -4,6 +4,7 @@ import type { Kit } from '../../kit/testkit/kit.js';
 import { clockOwners } from '../../kit/testkit/time/time-control.js';
 import { NodeClocks } from '../../kit/virtual-time/node-clocks.js';
 import type { Waits } from '../../kit/virtual-time/waits.js';
+import { Advances } from '../../kit/waiting/advances.js';
 import { type RealTimer, startRealTimer } from '../../runtime/natives.js';
 import { CRON_PERIOD_MS } from '../../server/cluster/constants.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
@@ -29,6 +30,7 @@ export class NodeTime {
   readonly #kits: readonly Kit[];
   readonly #clocks: NodeClocks;
   readonly #guests: Guests;
+  readonly #userAdvances = new Advances();
   #timer: RealTimer | null = null;
   #endedWaits = 0;
   #advances = 0;
@@ -92,6 +94,11 @@ export class NodeTime {
     return this.#kits.some(
       (kit, index) => kit.calls.count - blockedCommandsOf(kit) > (this.#clocks.waits[index] as Waits).count,
     );
+  }
+
+  /** Whether the test's advance() has waited that long for other programs. */
+  isAdvanceOverdue(maxHoldMs: number): boolean {
+    return this.#userAdvances.isOverdue(this.#kits, maxHoldMs);
   }
 
   /** Runs what is due by now. */

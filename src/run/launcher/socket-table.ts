@@ -34,6 +34,8 @@ interface Known {
 
 export class SocketTable implements MemberListener {
   readonly #rule: OutsidePeers;
+  /** The rule once advance() has waited long enough. */
+  readonly #overdueRule: OutsidePeers;
   readonly #own = new SocketEnds('launcher', null);
   readonly #ends = new Map<string, Known>();
   /** The keys of the ends that members have begun to connect since all were last idle. */
@@ -42,8 +44,10 @@ export class SocketTable implements MemberListener {
   readonly #ownPaths = new Set<string>();
   #lastContact: (Contact & Hold) | null = null;
 
-  constructor(rule: OutsidePeers, journal: Journal) {
-    this.#rule = rule;
+  /** @param rule undefined unless the user has chosen one. */
+  constructor(rule: OutsidePeers | undefined, journal: Journal) {
+    this.#rule = rule ?? 'databases';
+    this.#overdueRule = rule ?? 'replies-only';
     journal.onEntry((entry) => {
       if (entry.kind !== 'change' || entry.change.kind !== 'own') return;
       const { key, state } = entry.change;
@@ -69,20 +73,18 @@ export class SocketTable implements MemberListener {
   }
 
   /** Call it only when all members are idle, so that each has reported its ends. */
-  hold(): Hold | null {
+  hold(isAdvanceOverdue: boolean): Hold | null {
+    const rule = isAdvanceOverdue ? this.#overdueRule : this.#rule;
     for (const end of this.#own.changes()) this.#update(null, end);
     let hold: Hold | null = null;
     for (const known of this.#ends.values()) {
-      const found = this.#holdOf(known);
+      const found = this.#holdOf(known, rule);
       hold ??= found;
     }
     this.#begun.clear();
     for (const [key, { end, otherKey }] of this.#ends)
       if (end.isClosed && this.#ends.get(otherKey)?.end.awaitsEnd !== true) this.#ends.delete(key);
-    return (
-      hold ??
-      (this.#lastContact !== null && machineMs() < this.#lastContact.untilMs ? this.#lastContact : null)
-    );
+    return hold ?? whileInEffect(this.#lastContact, rule);
   }
 
   #update(member: Member | null, end: SocketEnd): void {
@@ -102,7 +104,7 @@ export class SocketTable implements MemberListener {
     known.end = end;
   }
 
-  #holdOf(known: Known): Hold | null {
+  #holdOf(known: Known, rule: OutsidePeers): Hold | null {
     const { end, otherKey, member } = known;
     const other = this.#ends.get(otherKey)?.end;
     const who = member?.name;
@@ -116,14 +118,18 @@ export class SocketTable implements MemberListener {
     // Its member follows the conversation.
     if (end.peer === 'database') return null;
     if (end.peer === 'unknown' && this.#ownPaths.has(end.name)) return null;
-    const cause = causeOutside(end, this.#rule);
+    const cause = causeOutside(end, rule);
     const contact = known.contactMs === null ? null : contactOf(end, this.#rule, known.contactMs);
     // Only the command knows the launcher's ports. A client there that has gone was one of its programs, such as redis-cli.
-    if (member === null)
-      return cause ?? (!end.isClosed && machineMs() < (contact?.untilMs ?? 0) ? contact : null);
+    if (member === null) return cause ?? (end.isClosed ? null : whileInEffect(contact, rule));
     if (contact !== null && contact.untilMs > (this.#lastContact?.untilMs ?? 0))
       this.#lastContact = { ...contact, who };
     known.contactMs = null;
     return cause && { ...cause, who };
   }
+}
+
+function whileInEffect(contact: Contact | null, rule: OutsidePeers): Hold | null {
+  if (contact === null || (rule === 'replies-only' && contact.kind !== 'redis')) return null;
+  return machineMs() < contact.untilMs ? contact : null;
 }

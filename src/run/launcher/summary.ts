@@ -2,7 +2,7 @@
 
 import type { SetupOptions } from '../../project/options.js';
 import type { Entry } from '../member/protocol.js';
-import type { Hold } from './hold.js';
+import { type Hold, REDIS_PROGRAM } from './hold.js';
 import type { Member, MemberListener } from './members.js';
 
 const PREFIX = 'redis-test-cluster:';
@@ -24,7 +24,7 @@ const CAUSES: Readonly<Record<Hold['kind'], (what: string) => string>> = {
   starting: () => 'the start or end of a process or thread',
   work: (what) => `waiting for ${what}`,
   child: (what) =>
-    /^(redis|valkey)-(server|sentinel)/.test(what)
+    REDIS_PROGRAM.test(what)
       ? `${what} was running, and has a clock of its own. To get a stand-in that skips time, spawn it by name, with a PATH that lacks the real program. With redis-memory-server, leave systemBinary unset`
       : `${what} was running, which is not Node.js. Start it outside the command, or end it sooner`,
   unseen: (what) =>

@@ -4,12 +4,14 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { toMilliseconds } from '../../base/duration.js';
 import type { Endings } from '../../cli/ends.js';
 import { exitCodeOf } from '../../cli/exec.js';
 import { warmUp } from '../../cli/start.js';
 import { REDIS_PORT } from '../../kit/addresses/urls.js';
 import type { Expectation } from '../../kit/guard/expectations.js';
 import type { Kit } from '../../kit/testkit/kit.js';
+import { MAX_HOLD_MS } from '../../kit/waiting/advances.js';
 import { beforeAccept } from '../../runtime/natives.js';
 import { Journal } from '../member/journal.js';
 import { OffsetFile } from '../member/offset-file.js';
@@ -39,6 +41,7 @@ export class Tree {
   readonly standIns: StandIns;
   /** Whether a built-in node or a stand-in has accepted a connection while the command ran. */
   hasHadClient = false;
+  readonly #options: RunOptions;
   readonly #folder: string;
   readonly #journal: Journal;
   readonly #summary: Summary;
@@ -51,6 +54,7 @@ export class Tree {
     const isTooLong = process.platform !== 'win32' && Buffer.byteLength(tmpdir()) > LONGEST_TEMPORARY_FOLDER;
     this.#folder = mkdtempSync(join(isTooLong ? '/tmp' : tmpdir(), 'redis-test-cluster-run-'));
     this.#journal = new Journal(this.#folder);
+    this.#options = options;
     this.#summary = summary;
     this.#journal.onEntry((entry) => summary.onEntry(entry));
     this.#members.listeners.push(summary);
@@ -164,12 +168,13 @@ export class Tree {
   }
 
   #createDriver(children: Children): TreeDriver {
+    const { outsidePeers, maxHold = MAX_HOLD_MS } = this.#options;
     const nodes = new NodeTime(
       this.nodes.handles.map(({ parts }) => parts) as [Kit, ...Kit[]],
       this.standIns,
     );
     this.#cleanups.push(() => nodes.release());
-    const connections = new SocketTable(this.nodes.services.outsidePeers, this.#journal);
+    const connections = new SocketTable(outsidePeers, this.#journal);
     this.#cleanups.push(() => connections.close());
     return new TreeDriver({
       members: this.#members,
@@ -179,6 +184,7 @@ export class Tree {
       journal: this.#journal,
       file: new OffsetFile(this.#folder, 'launcher'),
       summary: this.#summary,
+      maxHoldMs: toMilliseconds(maxHold, 'maxHold'),
     });
   }
 }

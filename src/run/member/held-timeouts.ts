@@ -2,7 +2,7 @@
 import { isProgressDisplay } from '../../runners/progress-displays.js';
 import { type CallSites, captureCallSites } from '../../runtime/call-sites.js';
 import type { Offset } from '../../runtime/clocks/offset.js';
-import type { RunnerFrames, TimeoutHolder } from '../../runtime/clocks/timeout-holders.js';
+import type { RunnerDeadline, RunnerFrames, TimeoutHolder } from '../../runtime/clocks/timeout-holders.js';
 import type { TimerLists } from '../../runtime/internals/timer-lists.js';
 import { RunningTimeout } from '../../runtime/internals/timers.js';
 
@@ -16,6 +16,7 @@ export class HeldTimeouts implements TimeoutHolder {
   readonly #stacks = new WeakMap<object, CallSites>();
   /** By timeout of the runner, the skipped time that does not count. */
   readonly #creditsMs = new WeakMap<object, number>();
+  readonly #deadlines = new WeakMap<object, RunnerDeadline>();
   /** The timeouts of each pending call. */
   readonly #holds = new Set<readonly object[]>();
   /** The intervals of the runner's progress display. They are always held, or no jump would be longer than a second. */
@@ -39,8 +40,11 @@ export class HeldTimeouts implements TimeoutHolder {
     }
   }
 
-  hold(frames: RunnerFrames): () => void {
-    const timeouts = this.#timers.pending.filter((timer) => this.#isTimeout(timer, frames));
+  hold(frames: RunnerFrames, deadline?: RunnerDeadline): () => void {
+    if (deadline !== undefined) this.#deadlines.set(deadline.timer, deadline);
+    const timeouts = this.#timers.pending.filter(
+      (timer) => timer === deadline?.timer || this.#isTimeout(timer, frames),
+    );
     this.#holds.add(timeouts);
     this.#update();
     return () => {
@@ -50,8 +54,10 @@ export class HeldTimeouts implements TimeoutHolder {
   }
 
   onSkipped(byMs: number): void {
-    for (const timer of this.#timers.held)
+    for (const timer of this.#timers.held) {
       this.#creditsMs.set(timer, (this.#creditsMs.get(timer) ?? 0) + byMs);
+      this.#deadlines.get(timer)?.postpone(byMs);
+    }
   }
 
   #update(): void {

@@ -2,6 +2,12 @@
 import type { CallSites } from '../call-sites.js';
 import { perThread } from '../thread.js';
 
+/** A timeout whose runner also stores the time at which it ends. */
+export interface RunnerDeadline {
+  readonly timer: object;
+  postpone(byMs: number): void;
+}
+
 export interface RunnerFrames {
   /** Whether this caller of setTimeout() starts the timeout of a test or a hook. */
   startsTimeout(sites: CallSites): boolean;
@@ -11,7 +17,7 @@ export interface RunnerFrames {
 
 export interface TimeoutHolder {
   /** The pending timeouts of the test runner count only real time. @returns a function that ends this. */
-  hold(frames: RunnerFrames): () => void;
+  hold(frames: RunnerFrames, deadline?: RunnerDeadline): () => void;
 }
 
 /** It has one entry in a thread that follows the clock of a run. */

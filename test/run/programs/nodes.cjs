@@ -7,6 +7,14 @@ const { Worker, isMainThread } = require('node:worker_threads');
 const { Cluster } = require('ioredis');
 const { connect, HOUR_MS, inChild, main, sleep } = require('./support.cjs');
 
+/** The uptime of the machine never jumps, but some systems count it in whole seconds. */
+async function takesRealTime(wait) {
+  const { uptime } = require('node:os');
+  const start = uptime();
+  await wait(1100);
+  return uptime() - start >= 1;
+}
+
 const codeOf = (promise) =>
   promise.then(
     () => 'no error',
@@ -237,6 +245,36 @@ const scenarios = {
     await shared.reset({ rewind: true });
     const lagHours = Math.round(Math.abs(Date.now() - (await shared.now())) / HOUR_MS);
     return { early, session, lagHours, pause: await codeOf(shared.pause()) };
+  },
+
+  async advanceBesideProgram() {
+    const shared = await require('redis-test-cluster').connectServer();
+    const redis = connect();
+    await redis.set('session', 'open', 'PX', HOUR_MS);
+    const program = spawn('sleep', ['300'], { stdio: 'ignore' });
+    await shared.advance('2h');
+    // A sleep may be a wait for the program, so it takes real time again.
+    const isReal = await takesRealTime(sleep);
+    program.kill();
+    return [await redis.get('session'), isReal];
+  },
+
+  async advanceBesideService() {
+    const shared = await require('redis-test-cluster').connectServer();
+    const socket = net.connect(Number(process.env.OTHER), '127.0.0.1');
+    await once(socket, 'connect');
+    const reply = sleep(HOUR_MS).then(() => {
+      socket.write('question');
+      return Promise.race([once(socket, 'data').then(String), sleep(HOUR_MS / 2, 'timeout')]);
+    });
+    await shared.advanceTo(Date.now() + 2 * HOUR_MS);
+    return [await reply];
+  },
+
+  async advanceInRealTime() {
+    const shared = await require('redis-test-cluster').connectServer();
+    await once(net.connect(Number(process.env.OTHER), '127.0.0.1'), 'connect');
+    return [await takesRealTime((ms) => shared.advance(ms))];
   },
 
   async firstAdvance() {

@@ -1,0 +1,36 @@
+/** The timeouts of Playwright Test under `run`. It has no hooks and no setup entry here. */
+import { createRequire } from 'node:module';
+import type { RunnerDeadline } from '../runtime/clocks/timeout-holders.js';
+
+const WORKER = /[\\/]node_modules[\\/]playwright[\\/]lib[\\/]/;
+
+/** What its TimeoutManager keeps of the running test, hook or fixture. */
+interface Running {
+  readonly timer?: object;
+  start: number;
+  deadline: number;
+}
+
+/** Holding its timer is not enough: expect.poll(), toPass() and test.slow() compare the clock with these fields. */
+export function deadlineOfPlaywright(): RunnerDeadline | undefined {
+  const running = findRunning();
+  if (running?.timer === undefined) return undefined;
+  return {
+    timer: running.timer,
+    postpone(byMs) {
+      running.start += byMs;
+      running.deadline += byMs;
+    },
+  };
+}
+
+function findRunning(): Running | undefined {
+  const [, main = ''] = process.argv;
+  if (!WORKER.test(main)) return undefined;
+  try {
+    return createRequire(main)('playwright/test').test.info()._timeoutManager?._running;
+  } catch {
+    // info() throws while no test is running.
+    return undefined;
+  }
+}
