@@ -1,7 +1,7 @@
 /** The ports of a cluster: free ones or fixed ones, taken ones, and those of the bus. */
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { startCluster } from '../../src/index.js';
+import { startCluster, startSentinel, startServer } from '../../src/index.js';
 import {
   failure,
   freePorts,
@@ -150,6 +150,26 @@ describe('the host of a cluster', () => {
     );
     await node!.kill();
     await cluster.waitFor('ok');
+  });
+
+  it.runIf(ipv6).each([
+    ['a server', 0, (port: number) => startServer({ port })],
+    ['a primary endpoint', 0, (port: number) => startServer({ port, replicas: 1, host: 'localhost' })],
+    ['a later node of a cluster', 2, (port: number) => startCluster({ port, replicas: 0 })],
+    ['a Sentinel', 1, (port: number) => startSentinel({ sentinelPort: port })],
+  ])('does not share localhost with a server at ::1, for %s', async (_, offset, start) => {
+    const first = await freePorts(3);
+    await takePort(first + offset, '::1');
+    await expect(start(first)).rejects.toMatchObject(
+      failure('PORT_IN_USE', `[::1]:${first + offset} is already in use`),
+    );
+    expect(await isListening(first)).toBe(false);
+  });
+
+  it.runIf(ipv6)('can be 127.0.0.1 beside a server at ::1, if it is given', async () => {
+    const port = await takePort(await freePorts(1), '::1');
+    await using server = await startServer({ port, host: '127.0.0.1' });
+    expect(server.port).toBe(port);
   });
 
   it.runIf(ipv6)('can be an IPv6 address', async () => {

@@ -34,7 +34,7 @@ export interface ClusterOptions {
   readonly masters?: number;
   /** Replicas of each master, as in `redis-cli --cluster-replicas`. Default 1. */
   readonly replicas?: number;
-  /** Address to listen on and to announce, such as `'::1'`. Default 127.0.0.1. */
+  /** Address to listen on and to announce, such as `'::1'`. Default 127.0.0.1, and a fixed port must then be free at ::1 too. */
   readonly host?: string;
   /** Client port of the first node; the others follow it. Default: free ports. */
   readonly port?: number;

@@ -68,6 +68,8 @@ async function launchOnce<Handle extends Deployment>(
   let handle: Handle | undefined;
   try {
     handle = await how.form(foundationOf(options, how.topology, log, backend), readyAtMs);
+    if (how.hasSockets && hasFixedPortAtLocalhost(options.given))
+      (await import('./shared-localhost.js')).assertLocalhostIsFree(handle.parts);
     const { time, life, clients } = handle.parts;
     const earlyMs = readyAtMs - time.now();
     if (backend.kind === 'built-in' && earlyMs > 0) await time.advance(earlyMs);
@@ -86,6 +88,10 @@ async function launchOnce<Handle extends Deployment>(
     await (handle?.parts.life.stop() ?? backend.close());
     throw explained(error, how.topology, options.seed);
   }
+}
+
+function hasFixedPortAtLocalhost(given: { host?: string; port?: number; sentinelPort?: number }): boolean {
+  return (given.host ?? 'localhost') === 'localhost' && Boolean(given.port || given.sentinelPort);
 }
 
 export function foundationOf(

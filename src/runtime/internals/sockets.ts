@@ -378,12 +378,20 @@ type ServerHandle =
   | number
   | { listen(backlog: number): number; getsockname(out: object): number; close(): void };
 
+const UV_TCP_IPV6ONLY = 1;
+
 /** Whether something listens at a port of an address of this machine. It tries to bind the port itself, so it sends nothing. */
-export function isPortInUse(address: string, port: number): boolean {
+export function isPortInUse(address: string, port: number, { ipv6Only = false } = {}): boolean {
   const { _createServerHandle: create } = net as unknown as {
-    _createServerHandle?(address: string, port: number, family: number): ServerHandle;
+    _createServerHandle?(
+      address: string,
+      port: number,
+      family: number,
+      fd: undefined,
+      flags: number,
+    ): ServerHandle;
   };
-  const handle = create?.(address, port, net.isIP(address)) ?? 0;
+  const handle = create?.(address, port, net.isIP(address), undefined, ipv6Only ? UV_TCP_IPV6ONLY : 0) ?? 0;
   if (typeof handle === 'number') return isAddressInUse(handle);
   // On Linux, a socket that is only bound stands in the way neither of a starting server nor of the same check in another process.
   const { bun, deno } = process.versions;
