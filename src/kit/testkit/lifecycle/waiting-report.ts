@@ -1,26 +1,31 @@
 /** Lists what clients may be waiting for at the nodes, to explain a timeout. */
 import { escaped } from '../../../base/arguments.js';
+import { fromByteString } from '../../../server/resp/byte-string.js';
+import type { Clients } from '../clients/clients.js';
 import type { Core } from '../core.js';
 import type { Fault } from '../faults/fault.js';
-import type { BlockedClient } from '../types.js';
 
 const MAX_LINES = 10;
 const LONGEST_KEY = 80;
+const MAX_ERRORS = 5;
+/** Clients send these in each handshake, and ignore an error. */
+const OPTIONAL_COMMAND = /^client (setinfo|maint_notifications)$/i;
 
 interface Parts extends Core {
   readonly faults: { readonly active: readonly Fault[] };
-  readonly clients: { readonly blockedClients: readonly BlockedClient[] };
+  readonly clients: Pick<Clients, 'blockedClients' | 'counters' | 'latestOf'>;
 }
 
-/** The section of blocked commands, and that of the faults if there are any. */
+/** The section of blocked commands, followed by the faults, the error replies and the absence of clients, where they apply. */
 export function describeBlocked(kits: readonly Parts[]): [string, ...string[]] {
   const faults = kits.flatMap((kit) => kit.faults.active).map(({ description }) => description);
+  const running = kits.filter(({ isStopped }) => !isStopped);
+  const errors = running.flatMap(latestErrors);
   return [
-    section(
-      'blocked commands',
-      kits.flatMap((kit) => (kit.isStopped ? [] : blockedCommands(kit))),
-    ),
+    section('blocked commands', running.flatMap(blockedCommands)),
     ...(faults.length > 0 ? [section('faults', faults)] : []),
+    ...(errors.length > 0 ? [section('latest error replies', errors)] : []),
+    ...running.flatMap(absenceOfClients),
   ];
 }
 
@@ -46,4 +51,28 @@ function blockedCommands({ members, clients }: Parts): string[] {
     );
   });
   return [...onKeys, ...others];
+}
+
+/** The last reply for each command and error code, oldest first, so that a retry loop takes one line. */
+function latestErrors({ members, clients }: Parts): string[] {
+  const failed = members
+    .flatMap((node) => clients.latestOf(node).map((command) => ({ ...command, node })))
+    .filter(({ error, argv }) => error !== null && !OPTIONAL_COMMAND.test(`${argv[0]} ${argv[1]}`))
+    .sort((one, other) => one.atMs - other.atMs);
+  const lines = new Map<string, string>();
+  for (const { argv, error, reply, node } of failed) {
+    const command = fromByteString(argv[0]!).slice(0, LONGEST_KEY).toUpperCase();
+    const kind = `${command} ${error}`;
+    lines.delete(kind);
+    lines.set(kind, `${command} on ${node.name}: ${fromByteString(reply!)}`);
+  }
+  return [...lines.values()].slice(-MAX_ERRORS);
+}
+
+function absenceOfClients({ members: [first], topology, clients: { counters } }: Parts): string[] {
+  if (first === undefined || counters.commands() > 0) return [];
+  const where = `the nodes at ${first.host}:${(topology.endpoint ?? first).port}`;
+  const { opened, refused } = counters.connections;
+  if (opened + refused > 0) return [`commands from ${opened + refused} connection(s) to ${where}: none`];
+  return [`clients that connected${first.ports.isSecure ? ' with TLS' : ''} to ${where}: none`];
 }
