@@ -13,7 +13,7 @@ export function handleProxy<C extends object>(call: string, prototype: C, curren
     if (typeof property === 'symbol' || property === 'then' || property === 'toJSON') return {};
     throw new RedisTestClusterError(
       'NOT_STARTED',
-      `${call}: '${property}' was read while nothing is running. Use the handle only in tests, and in hooks after beforeAll.`,
+      `${call}: '${property}' was read while nothing is running. Use the handle only in tests, and in hooks after beforeAll. If your application needs its address on import, see "Test your application" in node_modules/redis-test-cluster/docs/applications.md.`,
     );
   };
   return new Proxy(Object.create(prototype) as C, {

@@ -13,7 +13,10 @@ export const USED_BY_EXAMPLES = [
 ];
 
 export function examplesIn(root: string, language: 'ts' | 'js' | 'json' | 'python' | 'text') {
-  const guides = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'));
+  // applications.md quotes the projects in examples/, which .ci/examples runs with their frameworks.
+  const guides = readdirSync(join(root, 'docs')).filter(
+    (name) => name.endsWith('.md') && name !== 'applications.md',
+  );
   return ['README.md', ...guides.map((name) => `docs/${name}`)].flatMap((page) =>
     [...readFileSync(join(root, page), 'utf8').matchAll(/^```(\w*)\n(.*?)^```/gms)]
       .filter((block) => block[1] === language)

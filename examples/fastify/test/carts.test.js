@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { after, before, beforeEach, test } from 'node:test';
+import { useCluster } from 'redis-test-cluster/hooks';
+import { buildApp } from '../src/app.js';
+
+const cluster = useCluster(3, 1, { before, after, beforeEach }, { strict: true, virtualTime: true });
+let app;
+
+before(async () => {
+  app = buildApp({ redisUrl: cluster.url });
+  await app.ready();
+});
+after(() => app.close());
+
+test('a cart keeps its item', async () => {
+  await app.inject().put('/carts/ada/book');
+  assert.deepEqual((await app.inject('/carts/ada')).json(), { item: 'book' });
+});
+
+test('a cart expires after 30 minutes', async () => {
+  await app.inject().put('/carts/ada/book');
+  await cluster.advance('29m');
+  assert.deepEqual((await app.inject('/carts/ada')).json(), { item: 'book' });
+  await cluster.advance('2m');
+  assert.deepEqual((await app.inject('/carts/ada')).json(), { item: null });
+});
+
+test('a cart survives a failover', async () => {
+  await app.inject().put('/carts/ada/book');
+  await cluster.waitFor('in-sync');
+  await cluster.nodeForKey('cart:ada').kill();
+  await cluster.waitFor('ok');
+  assert.deepEqual((await app.inject('/carts/ada')).json(), { item: 'book' });
+});
+
+test('an outage is answered with 503', async () => {
+  for (const node of cluster.nodes) await node.kill();
+  assert.equal((await app.inject('/carts/ada')).statusCode, 503);
+});

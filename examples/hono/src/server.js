@@ -1,0 +1,4 @@
+import { serve } from '@hono/node-server';
+import { app } from './app.js';
+
+serve({ fetch: app.fetch, port: Number(process.env.PORT ?? 3000) });

@@ -1,0 +1,19 @@
+import { Global, Injectable, Logger, Module, type OnApplicationShutdown } from '@nestjs/common';
+import { ConfigService } from '@nestjs/config';
+import { Cluster } from 'ioredis';
+
+@Injectable()
+export class RedisService extends Cluster implements OnApplicationShutdown {
+  constructor(config: ConfigService) {
+    super([config.getOrThrow<string>('REDIS_URL')]);
+    this.on('error', (error) => Logger.warn(error.message, RedisService.name));
+  }
+
+  onApplicationShutdown() {
+    this.disconnect();
+  }
+}
+
+@Global()
+@Module({ providers: [RedisService], exports: [RedisService] })
+export class RedisModule {}

@@ -1,0 +1,40 @@
+import { expect, test } from '@playwright/test';
+import { connectCluster } from 'redis-test-cluster';
+
+let cluster;
+test.beforeAll(async () => {
+  cluster = await connectCluster();
+});
+test.afterEach(() => cluster.reset({ waitForClients: true }));
+test.afterAll(() => cluster.close());
+
+test.beforeEach(async ({ page }) => {
+  await page.goto('/carts/ada');
+  await page.getByRole('button', { name: 'Add a book' }).click();
+  await expect(page.getByRole('status')).toHaveText('Your cart has a book.');
+});
+
+test('a cart keeps its item', async ({ page }) => {
+  await page.reload();
+  await expect(page.getByRole('status')).toHaveText('Your cart has a book.');
+});
+
+test('a cart expires after 30 minutes', async ({ page }) => {
+  await cluster.advance('31m');
+  await page.reload();
+  await expect(page.getByRole('status')).toHaveText('Your cart is empty.');
+});
+
+test('a cart survives a failover', async ({ page }) => {
+  await cluster.waitFor('in-sync');
+  await cluster.nodeForKey('cart:ada').kill();
+  await cluster.waitFor('ok');
+  await page.reload();
+  await expect(page.getByRole('status')).toHaveText('Your cart has a book.');
+});
+
+test('an outage shows an error page', async ({ page }) => {
+  for (const node of cluster.nodes) await node.kill();
+  await page.reload();
+  await expect(page.getByRole('alert')).toHaveText('Try again later.');
+});
