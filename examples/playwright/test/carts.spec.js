@@ -28,7 +28,7 @@ test('a cart expires after 30 minutes', async ({ page }) => {
 test('a cart survives a failover', async ({ page }) => {
   await cluster.waitFor('in-sync');
   await cluster.nodeForKey('cart:ada').kill();
-  await cluster.waitFor('ok');
+  await cluster.advance('30s'); // a failover takes about 20 s
   await page.reload();
   await expect(page.getByRole('status')).toHaveText('Your cart has a book.');
 });
