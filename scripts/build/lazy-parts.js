@@ -45,6 +45,7 @@ export const LAZY_PARTS = {
     'kit/topologies/cluster/majority',
   ],
   'maintenance-notices': ['kit/testkit/clients/maintenance-notices'],
+  'retry-timers': ['kit/testkit/lifecycle/retry-timers'],
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
   'undone-writes': ['kit/testkit/data/undone-writes'],
   'volatile-keys': ['kit/testkit/data/volatile-keys'],

@@ -1,8 +1,11 @@
 /** The deployments behind a fixture. Each running test has its own, and tests that run one after the other reuse the first. */
 
+import { planOf } from '../api/between-tests-plan.js';
+import { BY_RESET } from '../api/calls/cancelled-error.js';
 import { type Deployment, RedisTestClusterError } from '../index.js';
 import { outsideTests } from '../runners/fixture-lifetime.js';
 import { stopAfterCalls } from '../runners/running-test.js';
+import { clientWaitMs } from '../session/client-wait.js';
 
 export interface Loan<Handle> {
   /** Resolves when the deployment has been reset. */
@@ -20,17 +23,20 @@ interface Place<Handle> {
 
 export class DeploymentPool<Handle extends Deployment> {
   readonly #start: () => Promise<Handle>;
+  readonly #isVirtual: boolean;
   readonly #places: Place<Handle>[] = [];
   #owners = 0;
 
-  constructor(start: () => Promise<Handle>) {
+  /** @param isVirtual the tests run in virtual time. */
+  constructor(start: () => Promise<Handle>, isVirtual = false) {
+    this.#isVirtual = isVirtual;
     this.#start = start;
   }
 
-  /** @param isSingle concurrent tests take turns on the first deployment. */
-  borrow(isSingle: boolean): Loan<Handle> {
+  /** @param isSingle concurrent tests take turns on the first deployment. @param timeoutMs of the test. */
+  borrow(isSingle: boolean, timeoutMs?: number): Loan<Handle> {
     const place = this.#places.find(({ users }) => users === 0 || isSingle) ?? this.#addPlace();
-    const handle = outsideTests(() => place.free.then(() => this.#prepare(place)));
+    const handle = outsideTests(() => place.free.then(() => this.#prepare(place, timeoutMs)));
     let giveBack = (): void => undefined;
     const returned = new Promise<void>((resolve) => {
       giveBack = resolve;
@@ -72,11 +78,13 @@ export class DeploymentPool<Handle extends Deployment> {
     return place;
   }
 
-  async #prepare(place: Place<Handle>): Promise<Handle> {
+  async #prepare(place: Place<Handle>, timeoutMs: number | undefined): Promise<Handle> {
+    const plan = planOf('reset', Math.min(clientWaitMs(), clientWaitMs(timeoutMs)), this.#isVirtual);
     const used = await place.handle?.catch(() => undefined);
     if (used !== undefined) {
       try {
-        await used.reset({ rewind: true, cancel: true, waitForClients: true });
+        used.parts.calls.cancelAll(BY_RESET);
+        await used.betweenTests(plan);
         return used;
       } catch (error) {
         // An earlier test stopped it, and perhaps another program has taken its port.
@@ -88,7 +96,7 @@ export class DeploymentPool<Handle extends Deployment> {
     place.handle = this.#start();
     const started = await place.handle;
     // Otherwise only the first test would see the events of the start.
-    await started.reset({ rewind: true });
+    await started.betweenTests(plan);
     return started;
   }
 }

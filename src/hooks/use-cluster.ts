@@ -7,7 +7,7 @@ import { startOptionsOf, type UseOptions, useDeployment } from './use-deployment
 
 export interface UseClusterOptions extends ClusterOptions, UseOptions {
   /**
-   * What to do before each test: `'reset'` (default) calls `reset({ rewind: true, waitForClients: true })`, `'flush'` only deletes
+   * What to do before each test: `'reset'` (default) resets the nodes and lets their clients reconnect, `'flush'` only deletes
    * the data, and `'nothing'` lets tests build on each other. A snapshot is restored after a reset.
    * Nothing is done while another test is running.
    */

@@ -1,12 +1,14 @@
 /** Registers the hooks behind useCluster(), useServer() and their shared forms. */
 
 import * as v from 'valibot';
+import { planOf } from '../api/between-tests-plan.js';
 import { checkValue } from '../api/check-value.js';
 import { noted, oneOf, text } from '../api/schema.js';
 import { startOptions, testOptions } from '../api/start-options.js';
 import type { Cluster } from '../index.js';
 import { isInConcurrentJestTest } from '../runners/jest.js';
 import type { WithCalls } from '../runners/running-test.js';
+import { clientWaitMs } from '../session/client-wait.js';
 import { FileTime, type FileTimeOptions } from '../session/file-time.js';
 import { Session } from '../session/session.js';
 import { type BetweenTests, hooksOf, optionsAmong, type TestHooks } from '../session/test-hooks.js';
@@ -49,7 +51,8 @@ export function resetsBetweenTests(betweenTests: BetweenTests): boolean {
   return betweenTests !== 'flush' && betweenTests !== 'nothing';
 }
 
-export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | 'restore'> & WithCalls>(
+/** @internal */
+export function useDeployment<Handle extends Pick<Cluster, 'betweenTests' | 'restore'> & WithCalls>(
   call: string,
   prototype: Handle,
   { hooks, betweenTests, virtualTime, example, timeoutMs, begin, end }: Usage<Handle>,
@@ -68,10 +71,10 @@ export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | '
     // The hook timed out, and the suite has ended.
     if (beginning !== own) return await end(handle);
     current = handle;
+    const how = betweenTests === 'flush' ? 'flush' : 'reset';
+    const cleanUp = (): Promise<void> => handle.betweenTests(planOf(how, clientWaitMs(), time !== null));
     const prepare = async (): Promise<void> => {
-      await (betweenTests === 'flush'
-        ? handle.flush()
-        : handle.reset({ rewind: true, waitForClients: true }));
+      await cleanUp();
       if (typeof betweenTests === 'object') await handle.restore(betweenTests);
     };
     session = await Session.open([handle], {
@@ -80,10 +83,7 @@ export function useDeployment<Handle extends Pick<Cluster, 'reset' | 'flush' | '
       prepare: betweenTests === 'nothing' ? undefined : prepare,
     });
     // Another suite of this process may hold the same lease.
-    if (resetsBetweenTests(betweenTests))
-      await session.resetGuard.cleanUpAfterEarlier(() =>
-        handle.reset({ rewind: true, waitForClients: true }),
-      );
+    if (resetsBetweenTests(betweenTests)) await session.resetGuard.cleanUpAfterEarlier(cleanUp);
   };
   const stop = async (): Promise<void> => {
     beginning = null;

@@ -31,7 +31,7 @@ export function withDeployment<
   given: Options,
 ): TestAPI<Fixtures & { readonly [Key in Name]: Handle }> {
   const { scope = 'file', virtualTime = false, ...options } = given;
-  const lender = new Lender(() => start(options), scope);
+  const lender = new Lender(() => start(options), scope, virtualTime !== false);
   lender.isSingle = Boolean(given.port || given.sentinelPort);
   const ofWorker = lender.workerPool === undefined ? {} : fixtureThatOwns(lender.workerPool);
   const provide = async (context: TestContext, use: Use<Handle>): Promise<void> => {

@@ -18,16 +18,16 @@ export class Lender<Handle extends Deployment> {
   isSingle = false;
   /** Undefined if each file has its own. */
   readonly workerPool: DeploymentPool<Handle> | undefined;
-  readonly #start: () => Promise<Handle>;
+  readonly #createPool: () => DeploymentPool<Handle>;
   /** The describe block in which the fixture was made. Its end frees the ports for the next one. */
   readonly #block = internals.currentCollector().suite;
   readonly #pools = new WeakMap<RunnerTestSuite, DeploymentPool<Handle>>();
   readonly #loans = new WeakMap<RunningTest, TestLoan<Handle>>();
 
-  constructor(start: () => Promise<Handle>, scope: 'file' | 'worker') {
-    this.#start = start;
+  constructor(start: () => Promise<Handle>, scope: 'file' | 'worker', isVirtual: boolean) {
+    this.#createPool = () => new DeploymentPool(start, isVirtual);
     // Vitest refuses scoped fixtures in a describe block, whose tests are all in one file anyway.
-    this.workerPool = scope === 'worker' && this.#block === undefined ? new DeploymentPool(start) : undefined;
+    this.workerPool = scope === 'worker' && this.#block === undefined ? this.#createPool() : undefined;
   }
 
   poolOf(task: RunnerTask): DeploymentPool<Handle> {
@@ -36,7 +36,7 @@ export class Lender<Handle extends Deployment> {
     const owner = suite ?? task.file;
     const known = this.workerPool ?? this.#pools.get(owner);
     if (known !== undefined) return known;
-    const pool = new DeploymentPool(this.#start);
+    const pool = this.#createPool();
     this.#pools.set(owner, pool);
     afterHooksOf(owner, pool.retain());
     return pool;
@@ -50,8 +50,8 @@ export class Lender<Handle extends Deployment> {
     return loan;
   }
 
-  #lend(test: RunningTest, task: RunnerTask): TestLoan<Handle> {
-    const loan = this.poolOf(task).borrow(this.isSingle);
+  #lend(test: RunningTest, task: TestContext['task']): TestLoan<Handle> {
+    const loan = this.poolOf(task).borrow(this.isSingle, task.timeout);
     let holders = 0;
     const retain = (): (() => void) => {
       holders++;

@@ -14,7 +14,7 @@ const wrappedSuites = new WeakSet<RunnerTestSuite>();
 export function adoptFixtures(args: readonly unknown[], name: string): unknown[] {
   return mapFixtures(args, (fixture) =>
     withSource(String(fixture), (context, helpers) => {
-      // A file- or worker-scoped fixture has it only if it depends on it.
+      // A file- or worker-scoped fixture has it only if it depends on it, directly or through other fixtures.
       const handle = Reflect.get(context, name) as Deployment | undefined;
       const setUp = (): unknown => fixture(context, helpers);
       return handle === undefined ? setUp() : setUpForVirtualTime(handle, setUp);

@@ -35,6 +35,8 @@ export interface Runner {
 export type RunnerTimer = 'timeout' | 'other';
 
 export interface RunnerAdapter {
+  /** The timeout of a hook of the present test. Undefined in another runner. */
+  hookTimeoutMs?(): number | undefined;
   /** Its files, in which it calls the hooks and starts its timers. */
   readonly files?: RegExp;
   /** The function that starts the timeout of a test or a hook. */

@@ -4,6 +4,7 @@
 export type Fixture = (context: object, helpers: never) => unknown;
 
 interface Definition {
+  readonly name: string;
   readonly scope: 'test' | 'file' | 'worker';
   readonly form: 'object' | 'builder';
 }
@@ -13,16 +14,18 @@ export function mapFixtures(
   args: readonly unknown[],
   replace: (fixture: Fixture, definition: Definition) => Fixture,
 ): unknown[] {
-  const replaced = (value: unknown, options: unknown, form: Definition['form']): unknown =>
+  const replaced = (name: string, value: unknown, options: unknown, form: Definition['form']): unknown =>
     typeof value === 'function'
-      ? replace(value as Fixture, { scope: Object(options).scope ?? 'test', form })
+      ? replace(value as Fixture, { name, scope: Object(options).scope ?? 'test', form })
       : value;
   const [first, ...rest] = args;
-  if (typeof first === 'string') return args.map((arg) => replaced(arg, rest[0], 'builder'));
+  if (typeof first === 'string') return args.map((arg) => replaced(first, arg, rest[0], 'builder'));
   if (typeof first !== 'object' || first === null) return [...args];
   const entries = Object.entries(first).map(([name, value]: [string, unknown]) => [
     name,
-    hasOptions(value) ? [replaced(value[0], value[1], 'object'), value[1]] : replaced(value, {}, 'object'),
+    hasOptions(value)
+      ? [replaced(name, value[0], value[1], 'object'), value[1]]
+      : replaced(name, value, {}, 'object'),
   ]);
   return [Object.fromEntries(entries), ...rest];
 }

@@ -18,6 +18,7 @@ export interface JestTest extends Omit<JestBlock, 'hooks'> {
 
 interface JestState {
   readonly rootDescribeBlock: JestBlock & { readonly children: readonly object[] };
+  readonly testTimeout: number;
   readonly currentDescribeBlock: JestBlock;
   readonly currentlyRunningTest: JestTest | null;
 }

@@ -22,6 +22,7 @@ const afterJestFile = new Set<() => Promise<void>>();
 
 // Jest declares `jest` in each file that it loads, so that name is taken.
 export const jestAdapter: RunnerAdapter = {
+  hookTimeoutMs: () => stateOfJest()?.testTimeout,
   files: /[\\/]node_modules[\\/](jest-(circus|runner|worker)|@jest[\\/](reporters|core))[\\/]/,
   startsTimeout: /(^|\.)callAsyncCircusFn$/,
   // The option waitBeforeRetry, for a test and for a whole suite.

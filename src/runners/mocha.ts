@@ -30,6 +30,8 @@ interface MochaSuite {
 }
 
 interface MochaContext {
+  /** That of the running hook. */
+  timeout?(): number;
   /** The hook. */
   readonly test: Runnable;
   readonly currentTest?: Runnable;
@@ -40,6 +42,7 @@ const roots = new WeakSet<MochaSuite>();
 const timed = new WeakSet<object>();
 
 export const mocha: RunnerAdapter = {
+  hookTimeoutMs: () => hookTimeoutMs,
   // With its pool of workers.
   files: /[\\/]node_modules[\\/](mocha[-\d]*[\\/]lib|workerpool)[\\/]/,
   startsTimeout: /(^|\.)resetTimeout$/,
@@ -88,9 +91,13 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
   new Patches().intercept('Runnable.run', timing, prototype);
 }
 
+let hookTimeoutMs: number | undefined;
+
 /** @param context of a beforeEach hook. */
-function mochaTestOf({ currentTest: runnable }: MochaContext): RunningTest | undefined {
+function mochaTestOf(context: MochaContext): RunningTest | undefined {
+  const { currentTest: runnable } = context;
   if (runnable === undefined) return undefined;
+  hookTimeoutMs = context.timeout?.();
   if (latest?.runnable === runnable) return latest.test;
   // A hook of the previous test has failed, and Mocha has skipped ours.
   void latest?.test.end();

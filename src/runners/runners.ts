@@ -21,6 +21,8 @@ const BROWSERS = filesWith('browser');
 const NEAR_FRAMES = 3;
 /** Enough to get from a hook through the functions of this package to the runner. */
 const HOOK_FRAMES = 30;
+/** That of Bun, for a runner that does not tell its own. */
+const USUAL_TIMEOUT_MS = 5000;
 
 /**
  * @param isChild tells whether a test has started this process or thread. It then inherits the signs of node:test, but not those
@@ -47,6 +49,11 @@ export function testOf(self: unknown, context: unknown): RunningTest | undefined
     if (test !== undefined) return test;
   }
   return undefined;
+}
+
+/** The time that the runner gives a hook. 0 means no limit. */
+export function hookTimeoutMs(): number {
+  return ADAPTERS.flatMap((adapter) => adapter.hookTimeoutMs?.() ?? [])[0] ?? USUAL_TIMEOUT_MS;
 }
 
 /** @param sites the callers of our async hook. @returns null for a timer of the test or the application. */

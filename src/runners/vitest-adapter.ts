@@ -57,6 +57,7 @@ const PARALLEL_SETUP =
   "With sequence.setupFiles: 'parallel', another setup file can run before the setup entry, and its clients then reach the real server. Set sequence.setupFiles to 'list'.";
 
 export const vitest: RunnerAdapter = {
+  hookTimeoutMs: () => vitestWorker()?.config.hookTimeout,
   files: /[\\/]node_modules[\\/](@vitest[\\/]runner|vitest[\\/]dist)[\\/]/,
   // The second is for aroundEach() and aroundAll().
   startsTimeout: /(^|\.)(runWithTimeout|createTimeoutPromise)$/,

@@ -8,6 +8,7 @@ export interface VitestWorker {
   readonly current?: unknown;
   readonly config: {
     readonly root: string;
+    readonly hookTimeout?: number;
     readonly isolate?: boolean;
     readonly pool?: string;
     readonly setupFiles?: readonly string[];

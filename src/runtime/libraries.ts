@@ -28,15 +28,17 @@ const IOREDIS = {
   roles: ['client'],
   /** The field of a Cluster that has its seeds. */
   seeds: 'startupNodes',
-  /** The text of the callback that reconnects. A fake timer keeps nothing else that tells who has set it. */
-  retry: /\.reconnectTimeout = null;[\s\S]*\.connect\(\)\.catch\(/,
+  libName: /^io(redis|valkey)/,
+  /** The text of the callbacks that reconnect, send a cluster's commands again, and ask whether a server has finished loading. */
+  retry:
+    /\.reconnectTimeout = null;[\s\S]*\.connect\(\)\.catch\(|this\.execute\(bucket\)|this\._readyCheck\(callback\)/,
 } as const;
 
 export const LIBRARIES = {
   ioredis: IOREDIS,
   iovalkey: IOREDIS,
   redis: { roles: ['client'] },
-  '@redis/client': { roles: ['client'] },
+  '@redis/client': { roles: ['client'], libName: /^node-redis/ },
   '@node-redis/client': { roles: ['client'] },
   '@valkey/client': { roles: ['client'] },
   'redis-client': { roles: ['client'] },
@@ -84,6 +86,10 @@ export const LIBRARIES = {
 
 /** Where ioredis, iovalkey and node-redis create the promise of a command. */
 export const COMMAND_FILES = /[\\/](built[\\/]command|client[\\/]commands-queue)\.js$/i;
+
+/** Where node-redis, and the Sentinel connector of ioredis, sleep before they connect again. node-redis 4 does it in utils.js. */
+export const RETRY_SLEEP_FILES =
+  /[\\/](client[\\/]socket|lib[\\/]utils|sentinel(connector)?[\\/]index)\.js$/i;
 
 export function packagesWith(role: Role): string[] {
   return Object.entries<Library>(LIBRARIES).flatMap(([name, { roles }]) =>

@@ -7,7 +7,7 @@ import { clockOwners } from '../kit/testkit/time/time-control.js';
 import { isHeldBack } from '../kit/topologies/replication.js';
 import { realNowMs } from '../runtime/natives.js';
 import { runningFakeTicks } from '../server/io/fake-timers.js';
-import { fireFakedRetries } from './faked-retries.js';
+import { clientWaitMs } from './client-wait.js';
 import { importsFromReplacedMaster, watchMigrations } from './unfinished-migrations.js';
 
 /** Longer than a failover with the default timeouts, which a restart may have to wait for. */
@@ -77,7 +77,7 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
     completeMoves();
   };
   const repair = async (): Promise<void> => {
-    if (parts.isStopped) return;
+    // End the faults.
     resumeClock();
     if (!handle.hasVirtualTime) {
       // A waiting SHUTDOWN would complete as soon as the faults end.
@@ -99,6 +99,8 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
     // A connection whose client has timed out would take a job of the next test.
     if (wasDisturbed) parts.pump.input(() => parts.network.endHalfOpenClients());
     completeMoves();
+
+    // Bring back the processes, and the connections that stall.
     for (const node of nodes) node.resumeNow();
     const hasRepaired = repairProcesses();
     for (const node of nodes) if (!node.isRunning) await restartWithData(node);
@@ -106,6 +108,8 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
     const hasReleased = [endPauses(), endStalls()].includes(true);
     // The commands that were held back belong to this test, so they run before the next one begins.
     if (hasReleased) await parts.time.settle();
+
+    // Let the nodes recover. Each step needs healthy nodes, and can unsettle them again.
     if (importsFromReplacedMaster(parts)) await endMigrations();
     const isUnsettled = isBusy() || (parts.log.total !== events && currentProblem() !== null);
     if (added.length + nodes.length > 0 || hasRepaired || hasLoaded || isUnsettled) await recover();
@@ -113,10 +117,14 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
     if (await endMigrations()) await recover();
     if (await attachStrays(parts, members)) await recover();
     for (const process of parts.builtIn) if (process.isRunning) process.node.sentinel?.endFailoverDelays();
-    if (parts.log.total !== events) await fireFakedRetries(parts);
     if (problem !== null) onUnhealthy?.(problem);
   };
-  return () => runningFakeTicks(repair());
+  parts.clients.returning.noteKept();
+  return async () => {
+    if (parts.isStopped) return;
+    const plan = { nodes: repair, data: 'keep', rewinds: false, waitMs: clientWaitMs() } as const;
+    await runningFakeTicks(parts.life.betweenTests(plan));
+  };
 }
 
 /** Like 'ok', but the last writes may still be on their way to the replicas. */

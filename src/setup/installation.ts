@@ -1,4 +1,5 @@
 /** What the setup entry puts in place for a file: the guard, the deployments behind it, and the session. */
+import { planOf } from '../api/between-tests-plan.js';
 import { isStrict, suiteOptions } from '../base/strict.js';
 import { within } from '../kit/backends/process/real-time.js';
 import type { Boundary } from '../kit/guard/boundary.js';
@@ -15,6 +16,7 @@ import { nextLoopTurn, outsideVirtualTime, realNowMs } from '../runtime/natives.
 import { warn } from '../runtime/warning.js';
 import { releasePort } from '../server/io/reserved-port.js';
 import { VirtualClock } from '../server/time/virtual-clock.js';
+import { clientWaitMs } from '../session/client-wait.js';
 import { FileTime } from '../session/file-time.js';
 import { repairerOf } from '../session/repair.js';
 import { Session } from '../session/session.js';
@@ -185,9 +187,10 @@ export class Installation {
 
   /** The first test keeps what the import and the hooks have stored. The date never goes back, as the application lives on. */
   async #prepare(how: 'flush' | 'reset'): Promise<void> {
-    if (this.#hasHadTests)
-      for (const handle of this.#running)
-        await (how === 'flush' ? handle.flush() : handle.reset({ waitForClients: true }));
+    const running = this.#hasHadTests ? this.#running : [];
+    // The deployments share the timeout of one hook.
+    for (const handle of running)
+      await handle.betweenTests({ ...planOf(how, clientWaitMs() / running.length), rewinds: false });
     this.#hasHadTests = true;
   }
 

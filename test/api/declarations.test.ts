@@ -88,6 +88,7 @@ type Undeclared =
   | 'toJSON'
   | 'toString'
   | 'stop'
+  | 'betweenTests'
   | 'forgetConnection'
   | 'isDark'
   | 'moveTo'

@@ -39,6 +39,10 @@ const BY_TIME = new RegExp(
   ].join('|'),
 );
 
+/** What counts the clients that stay connected, and what they have subscribed to, watch or wait for. */
+const OF_CLIENTS =
+  /PUBSUB CHANNELS|: ((connected|blocked|pubsub|tracking|watching)_clients|clients_in_timeout_table|total_(blocking|watched)_keys|pubsub(shard)?_(channels|patterns)|tracking_total_prefixes):/;
+
 const SENTINEL_TIMES = /(?:last-[a-z-]+|info-refresh|role-reported-time|slave-repl-offset),\d+/g;
 
 const fresh = new Map();
@@ -47,7 +51,7 @@ export function resetLaw(run) {
   let hasKeptClients = false;
   return async (step, next) => {
     if (step.call !== 'reset') return await next();
-    // Odd steps reset with the clients connected. What these have subscribed to or wait for stays, so that is not compared.
+    // Odd steps reset with the clients connected.
     const keepsClients = step.on % 2 === 1;
     if (!keepsClients) run.disconnect();
     await run.handle.parts.time.settle();
@@ -57,12 +61,12 @@ export function resetLaw(run) {
     // As `await using` would, at the end of a test that called reset().
     for (const move of run.moves) await move[Symbol.asyncDispose]();
     hasKeptClients ||= keepsClients;
-    if (keepsClients) return outcome;
     const [actual, expected] = [await observe(run.handle), await observeFresh(run.setup)];
     // Clients that stayed have used up ids.
     const onlyIn = (one, other, sign) =>
       [...one]
         .filter((line) => !other.has(line) && !(hasKeptClients && line.includes('CLIENT ID')))
+        .filter((line) => !(keepsClients && OF_CLIENTS.test(line)))
         .map((line) => `${sign} ${line}`);
     const differences = [...onlyIn(actual, expected, '+'), ...onlyIn(expected, actual, '-')];
     assert(

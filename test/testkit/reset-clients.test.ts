@@ -1,12 +1,13 @@
 /** Clients that outlive a reset with something that the last test gave them: the end of a stream, or the address of a node. */
 
 import { once } from 'node:events';
+import { connect } from 'node:net';
 import { Redis } from 'ioredis';
-import { createCluster } from 'redis';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { createClient, createCluster } from 'redis';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, startServer } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
-import { retry, timed } from '../virtual-time/helpers.js';
+import { retry, sleep, timed } from '../virtual-time/helpers.js';
 import { freePorts, isListening, startStill } from './testkit.js';
 
 const ignore = (): void => undefined;
@@ -96,12 +97,75 @@ describe('reset({ waitForClients: true })', () => {
   it('waits only for clients that it has disconnected, and gives up after a second', async () => {
     await using server = await startServer({ replicas: 1 });
     await server.inVirtualTime(async () => {
-      await new Redis(server.url, { retryStrategy: null }).on('error', ignore).ping();
+      // Nothing tells whether an unknown client is going to come back.
+      await once(connect(server.port).on('error', ignore).resume(), 'connect');
       expect(await timed(() => reset(server))).toBe(0);
       await server.replicas[0]!.kill();
       const withClient = await timed(() => reset(server));
       await server.replicas[0]!.kill();
       expect(withClient - (await timed(() => reset(server)))).toBe(1000);
+    });
+  });
+
+  it.each<[string, (url: string) => Promise<() => void>]>([
+    [
+      'ioredis',
+      async (url) => {
+        const redis = new Redis(url).on('error', ignore);
+        await redis.ping();
+        return () => redis.disconnect();
+      },
+    ],
+    [
+      'node-redis',
+      async (url) => {
+        const redis = await createClient({ url }).on('error', ignore).connect();
+        return () => redis.destroy();
+      },
+    ],
+  ])('does not wait out the backoff of %s, or for a client that was closed in the outage', async (_name, open) => {
+    await using server = await startServer();
+    await server.inVirtualTime(async () => {
+      const [closeFirst, closeSecond] = [await open(server.url), await open(server.url)];
+      onTestFinished(closeSecond);
+      await reset(server);
+      await server.primary.kill();
+      await server.advance('30s');
+      closeFirst();
+      expect(await timed(() => reset(server))).toBeLessThan(100);
+      expect(server.primary.connectionCount).toBe(1);
+    });
+  });
+
+  it('deletes what a client had queued during the outage, and leaves other timers alone', async () => {
+    await using server = await startServer();
+    const redis = new Redis(server.url, { retryStrategy: () => 3_600_000 }).on('error', ignore);
+    onTestFinished(() => redis.disconnect());
+    await redis.ping();
+    await server.primary.kill();
+    const other = vi.fn();
+    setTimeout(other, 3_600_000).unref();
+    const queued = redis.incr('visits');
+    await reset(server);
+    expect([await queued, await redis.keys('*'), other.mock.calls]).toEqual([1, [], []]);
+  });
+
+  it('waits for an unknown client until it has subscribed again', async () => {
+    await using server = await startServer();
+    await server.inVirtualTime(async () => {
+      const open = () => connect(server.port).on('error', ignore).resume();
+      const first = open().once('close', async () => {
+        await sleep(300);
+        const second = open();
+        await sleep(200);
+        second.write('SUBSCRIBE news\r\n');
+      });
+      first.write('SUBSCRIBE news\r\n');
+      await once(first, 'data');
+      await reset(server);
+      await server.primary.kill();
+      expect(await timed(() => reset(server))).toBeLessThan(600);
+      expect(await server.primary.command('PUBLISH', 'news', 'hi')).toBe(1);
     });
   });
 });

@@ -185,11 +185,18 @@ export const NODE_METHODS = {
       cancel: optional(flag(), 'First end all pending calls, such as waits and armed failovers.'),
       waitForClients: optional(
         flag(),
-        'Wait up to a second for the clients that it disconnects to reconnect.',
+        'Wait up to a second for disconnected clients to reconnect, and delete the data after that.',
       ),
     }),
     allow: ['flush'],
     skipsTime: true,
+  },
+  beforeTest: {
+    summary:
+      'Resets or flushes shared nodes for a hook, and lets the clients reconnect before it deletes the data.',
+    params: () => ({ resets: flag(), waitMs: integer(0, 60_000) }),
+    skipsTime: true,
+    only: 'rpc',
   },
   stop: { summary: 'Stops all nodes and the HTTP API.', only: 'http' },
   info: {

@@ -103,8 +103,8 @@ export interface ResetOptions {
    */
   readonly cancel?: boolean;
   /**
-   * If the reset has to disconnect the clients, as after a failover, it waits up to a second for them to reconnect. The hooks and
-   * fixtures set this. Default false. Since 0.5.0.
+   * Waits up to a second for the clients that a fault or the reset has disconnected, and deletes the data after they have sent their
+   * queued commands. The hooks and fixtures do this by themselves. Default false. Since 0.5.0.
    */
   readonly waitForClients?: boolean;
 }

@@ -309,8 +309,7 @@ export interface UnderWay {
 /** The state of the nodes after the start, to which reset() returns. */
 export interface Baseline {
   /** Called after all faults have ended and the original members are back. */
-  /** @param beforeDisconnect is called if the connections of all clients are about to be closed. */
-  restore(beforeDisconnect: () => void): Promise<void>;
+  restore(): Promise<void>;
 }
 
 export interface BaselineNode {

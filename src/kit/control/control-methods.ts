@@ -1,4 +1,5 @@
 /** Methods that do more for another process than call the handle's method of the same name. */
+import { planOf } from '../../api/between-tests-plan.js';
 import type { ParamsOf } from '../../api/method.js';
 import type { METHODS, MethodName } from '../../api/methods/index.js';
 import type { NodeLike } from '../../api/schema.js';
@@ -80,6 +81,8 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   // Not through the handle, which would write a report each time that the caller's poll times out.
   whenNews: (context, { what: _, ...options }) =>
     context.cluster.parts.time.when(changeDetector(context), options),
+  beforeTest: ({ cluster }, { resets, waitMs }) =>
+    cluster.betweenTests(planOf(resets ? 'reset' : 'flush', waitMs)),
   dispose: ({ handles }, { handle }) => endOf(handles.get('dispose()', handle)),
   'message.deliver': ({ handles }, { number }) => {
     const message = handles.message('deliver()', number);

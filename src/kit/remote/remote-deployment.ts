@@ -1,5 +1,6 @@
 /** What the handles of all topologies in another process have in common. */
 
+import type { BetweenTestsPlan } from '../../api/between-tests-plan.js';
 import type { PendingCalls } from '../../api/calls/pending-calls.js';
 import { checkCalls } from '../../api/check-calls.js';
 import type { HandoverMode, LeaseKind, Welcome } from '../../api/protocol.js';
@@ -36,7 +37,7 @@ export interface ClusterLease extends AsyncDisposable {
 /** Methods that the class implements, or that exist only in process. */
 type NotDerived =
   | (keyof ShownCluster | keyof AsyncDisposable | 'node' | 'advance' | 'waitFor' | 'runUntil' | 'when')
-  | ('Connector' | 'connect' | 'openControl' | 'inVirtualTime' | 'stop');
+  | ('Connector' | 'connect' | 'openControl' | 'inVirtualTime' | 'stop' | 'betweenTests');
 
 export interface RemoteDeployment extends Forwarded<Deployment, NotDerived, 'blockedClients'> {
   /** The active faults of all connections. */
@@ -168,6 +169,12 @@ export abstract class RemoteDeployment extends ShownCluster implements AsyncDisp
   /** All events, oldest first. */
   get events(): Promise<readonly ClusterLogEntry[]> {
     return this.eventsWith({});
+  }
+
+  /** @internal */
+  betweenTests({ nodes, waitMs }: BetweenTestsPlan): Promise<void> {
+    const resets = nodes === 'reset';
+    return this.parts.nodes.send(resets ? 'reset()' : 'flush()', 'beforeTest', { resets, waitMs });
   }
 
   /** @internal */

@@ -83,7 +83,6 @@ export class Kit<Formed extends Topology = Topology> extends Core {
     this.log.clear();
     this.clients.reset();
     this.pushes.reset();
-    this.addresses.restore();
     this.time.restoreFlow();
     if (rewinds) this.time.rewind();
     this.beginRun();

@@ -1,6 +1,7 @@
 /** The methods that all topologies share. Each is one line that hands over to a part. */
 
 import type { Duplex } from 'node:stream';
+import type { BetweenTestsPlan } from '../../api/between-tests-plan.js';
 import { checkCalls } from '../../api/check-calls.js';
 import { ShownCluster } from '../../api/shown.js';
 import type { ConnectionFilter } from '../../api/types/clients.js';
@@ -26,6 +27,7 @@ import type {
   WhenOptions,
 } from '../../api/types/time.js';
 import { asked } from '../../api/user-condition.js';
+import { tracedAsync } from '../../base/call-site.js';
 import type { Duration } from '../../base/duration.js';
 import { type TlsMaterial, tlsMaterialOf } from '../../server/io/tls-material.js';
 import type { Counters } from '../testkit/clients/counters.js';
@@ -618,6 +620,20 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    */
   reset(options: ResetOptions = {}): Promise<void> {
     return this.parts.life.reset(options);
+  }
+
+  /** For hooks and fixtures. It is checked and named like the public call that it stands for. @internal */
+  betweenTests(plan: BetweenTestsPlan): Promise<void> {
+    const { parts } = this;
+    const resets = plan.nodes === 'reset';
+    const call = resets ? 'reset()' : 'flush()';
+    return tracedAsync(call, this.betweenTests, (site) =>
+      parts.calls.run(call, site, () => {
+        parts.calls.beforeChange?.();
+        parts.admit(call, { needs: [], allow: ['flush'], isAsync: resets, worksStopped: false });
+        return parts.life.betweenTests(plan);
+      }),
+    );
   }
 
   /** Stops all nodes and closes their ports and sockets. Calling it again has no effect. */

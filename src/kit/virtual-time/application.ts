@@ -80,6 +80,8 @@ export class Application implements ApplicationParts {
   isActive = false;
   /** Called before the clock moves by at most that much, unless a wait of a handle moves it. */
   beforeAdvance: ((durationMs: number) => void) | undefined;
+  /** Called while bytes move between two scopes. They take more turns than on loopback, and settle() has to wait for them. */
+  onLateTraffic: (() => void) | undefined;
   random = new SeededRandomness(0);
   readonly clock = new ApplicationClock();
   readonly timers: Timers = new Timers(
@@ -261,9 +263,12 @@ export class Application implements ApplicationParts {
   #exchangeWithoutScope(): void {
     if (this.#host !== null || this.#isExchanging || !this.connections.hasPending) return;
     this.#isExchanging = true;
+    this.onLateTraffic?.();
     nextTurn(() => {
       this.#isExchanging = false;
-      if (this.#host === null) this.connections.exchange('nothing');
+      if (this.#host !== null) return;
+      this.onLateTraffic?.();
+      this.connections.exchange('nothing');
     });
   }
 }

@@ -25,6 +25,7 @@ import {
   systemError,
   unsentError,
 } from '../../runtime/net/system-errors.js';
+import { SavedContext } from '../../runtime/saved-context.js';
 import type { NodePorts } from '../../server/io/node-ports.js';
 import type { ClientSocket, ClientTcp, FindSocket } from '../../server/virtual-network/client-tcp.js';
 import { BUFFER_BYTES } from '../../server/virtual-network/socket-buffers.js';
@@ -34,7 +35,6 @@ import type { Address } from '../routing/hosts.js';
 import type { Shuffled } from '../waiting/real-work.js';
 import { ClientBuffers, type ClientPath } from './client-buffers.js';
 import type { EarlyPhases } from './early-phases.js';
-import { SavedContext } from './saved-context.js';
 import type { Transit } from './transit.js';
 
 /** What Node.js reads from a socket at once. */

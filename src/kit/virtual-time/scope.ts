@@ -466,6 +466,7 @@ function applicationOf(kit: Kit): Application {
   if (known !== undefined) return known;
   const application = new Application();
   applications.set(kit, application);
+  application.onLateTraffic = () => void kit.pump.traffic++;
   const end = application.linger();
   kit.life.onStop(async () => end());
   return application;

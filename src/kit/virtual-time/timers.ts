@@ -9,12 +9,12 @@ import { runnerTimerOf } from '../../runners/runners.js';
 import { type CallSites, captureCallSites, detached, stackOf } from '../../runtime/call-sites.js';
 import { beforeNextPoll, DetachedTimeout, RunningTimeout } from '../../runtime/internals/timers.js';
 import { isOwnTimer, nextTurn, outsideVirtualTime } from '../../runtime/natives.js';
+import { SavedContext } from '../../runtime/saved-context.js';
 import { type QueuedTimer, TimerQueue } from '../../server/time/timer-queue.js';
 import type { ApplicationClock } from './application-clock.js';
 import { EarlyPhases } from './early-phases.js';
 import type { KnownCallbacks } from './known-callbacks.js';
 import type { ReconnectTimers } from './reconnect-timers.js';
-import { SavedContext } from './saved-context.js';
 
 /** Frames to keep: enough to get from a client's internals to its caller. */
 const STACK_FRAMES = 16;

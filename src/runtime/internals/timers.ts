@@ -212,10 +212,20 @@ export class RunningTimeout {
     this.#timeout.ref();
   }
 
+  /** It has fired or been cleared. */
+  get hasEnded(): boolean {
+    return this.#timeout._destroyed;
+  }
+
   /** Fires it early. */
   fire(): void {
+    if (this.isPending) this.fireNow();
+  }
+
+  /** The same, also if an application has taken it over. */
+  fireNow(): void {
     const { _onTimeout: callback, _timerArgs: args = [] } = this.#timeout;
-    if (!this.isPending) return;
+    if (this.hasEnded) return;
     this.#timeout.close();
     callback.apply(this.#timeout, args);
   }

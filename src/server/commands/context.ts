@@ -13,6 +13,7 @@ import type { Replication } from '../replication/replication.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { ErrorReply, NoReply, Reply } from '../resp/reply.js';
 import type { LatencyHistogram } from '../structures/latency-histogram.js';
+import type { StreamId } from '../structures/stream-id.js';
 import type { Clock } from '../time/clock.js';
 import type { Random } from '../time/random.js';
 import type { AccessControl } from './acl/access-control.js';
@@ -180,6 +181,8 @@ export interface LatencyEvents {
 }
 
 export interface NodeContext {
+  /** Only the nodes of the test kit have one. */
+  readonly interceptor?: { readonly streamIds?: GeneratedStreamIds } | null;
   /** Its errors name Valkey, not Redis. */
   readonly saysValkey: boolean;
   readonly version: RedisVersion;
@@ -325,4 +328,9 @@ export interface PauseControl {
     readonly mode: 'write' | 'all';
     readonly leftMs: number;
   } | null;
+}
+
+export interface GeneratedStreamIds {
+  /** @returns the id to use in place of the one that XADD has generated. It is never lower. */
+  raise(key: ByteString, id: StreamId, nowMs: number): StreamId;
 }

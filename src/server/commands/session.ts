@@ -26,6 +26,8 @@ export interface Transaction {
 }
 
 export interface Session {
+  /** The client has closed its end of the connection, or has sent QUIT. */
+  isClosedByClient: boolean;
   readonly id: number;
   /** `ip:port` of the other end, `ip:port` of ours. */
   readonly address: string;

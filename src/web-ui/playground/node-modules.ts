@@ -1,6 +1,7 @@
 /** Stubs for the modules of Node.js that the test kit names and nodes without sockets never use. */
 
 export class Duplex {}
+export class AsyncResource {}
 export class StringDecoder {
   readonly #decoder = new TextDecoder();
 

@@ -40,12 +40,11 @@ const CLEAR_STATISTICS = [
 export async function captureServers(host: BaselineHost): Promise<Baseline> {
   const states = await Promise.all(host.nodes.map(capture));
   return {
-    restore: async (beforeDisconnect) => {
+    restore: async () => {
       await host.settle();
       const isCleared = await clearAll(states);
       host.assertRunning();
       if (isCleared) return await host.untilReady();
-      beforeDisconnect();
       await Promise.all(states.map(wipe));
       await host.startNodes();
     },

@@ -66,6 +66,7 @@ export class RelayedConnection {
       },
     });
     session.onHalfClose = () => {
+      session.isClosedByClient = true;
       if (this.isIdle || session.isHeld) return false;
       this.#endLink();
       return true;
@@ -137,7 +138,10 @@ export class RelayedConnection {
           : withServerTimestamps(name, this.#redirected(name, argv), this.#output.aheadMs),
       );
       this.#matcher.expect({ name, argv, sentAtMs: realNowMs(), ...options });
-      if (name === 'quit') this.#stopReading();
+      if (name === 'quit') {
+        this.#session.isClosedByClient = true;
+        this.#stopReading();
+      }
       if (name.endsWith('subscribe')) this.#hasSubscribed = true;
     }
     return refusal === null;

@@ -1,4 +1,5 @@
 /** Makes a shared cluster ready for the next test file, whatever the previous one did and however its process ended. */
+import { planOf, SHORT_WAIT_MS } from '../../../api/between-tests-plan.js';
 import type { HandoverMode } from '../../../api/protocol.js';
 import type { Deployment } from '../../topologies/deployment.js';
 
@@ -29,7 +30,8 @@ export class Handover {
   }
 
   async #repair(mustReset: boolean): Promise<void> {
-    if (mustReset || (await this.#isBroken())) await this.#cluster.reset({ rewind: true });
+    if (mustReset || (await this.#isBroken()))
+      await this.#cluster.betweenTests(planOf('reset', SHORT_WAIT_MS));
   }
 
   async #isBroken(): Promise<boolean> {

@@ -19,6 +19,8 @@ import type { LatestCommand } from '../faults/latest-commands.js';
 import { messageOf } from '../faults/message.js';
 import { framePredicate, withDefaultScope } from '../faults/message-filter.js';
 import type { HazardDetector } from '../hazards/hazard-detector.js';
+import { ReturningClients } from '../lifecycle/returning-clients.js';
+import { StreamIds } from '../lifecycle/stream-ids.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
 import type {
@@ -45,6 +47,8 @@ export class Clients {
   /** Faults on clients, of some nodes or all. */
   readonly faults: ClientFaults;
   readonly glide = new GlideRecovery();
+  readonly returning: ReturningClients;
+  readonly streamIds = new StreamIds();
   readonly #shared: Interception;
   readonly #interceptors = new Map<TestNode, Interceptor>();
   /** Every port that a node has had. */
@@ -55,6 +59,7 @@ export class Clients {
   constructor(kit: Parts) {
     this.#kit = kit;
     this.faults = new ClientFaults(kit);
+    this.returning = new ReturningClients(kit);
     const ledger = new WriteLedger(kit.members, () => TOPOLOGIES[kit.topology.kind].staleMasterCause);
     kit.log.onEvent((entry) => ledger.onEvent(entry));
     this.#shared = {
@@ -63,6 +68,8 @@ export class Clients {
       watchers: new Set(),
       ledger,
       glide: this.glide,
+      returning: this.returning,
+      streamIds: this.streamIds,
       twoClocks: kit.time.twoClocks,
       hazards: null,
       commandCount: 0,
@@ -210,7 +217,13 @@ export class Clients {
   /** Intercepts the bytes of every later client connection, also on nodes that are added later. */
   interceptConnections(interceptorOf: (node: TestNode) => ConnectionInterceptor): void {
     this.#connectionInterceptorOf = interceptorOf;
+    this.returning.isEnabled = false;
     for (const node of this.#kit.members) node.instance.connectionInterceptor = interceptorOf(node);
+  }
+
+  /** Before reset() discards the nodes, whose writes would otherwise all be judged as lost. */
+  forgetWrites(): void {
+    this.#shared.ledger.clear();
   }
 
   /** Forgets counters and lost writes. */

@@ -18,6 +18,8 @@ import type { ClientFaults } from '../faults/client-faults.js';
 import { callOf } from '../faults/command-call.js';
 import { LatestCommands } from '../faults/latest-commands.js';
 import type { HazardDetector } from '../hazards/hazard-detector.js';
+import type { ReturningClients } from '../lifecycle/returning-clients.js';
+import type { StreamIds } from '../lifecycle/stream-ids.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { TwoClocks } from '../time/two-clocks.js';
 import type { CommandCall } from '../types.js';
@@ -34,6 +36,8 @@ export interface Interception {
   readonly watchers: Set<CallWatcher>;
   readonly ledger: WriteLedger;
   readonly glide: GlideRecovery;
+  readonly returning: ReturningClients;
+  readonly streamIds: StreamIds;
   readonly twoClocks: TwoClocks;
   hazards: HazardDetector | null;
   commandCount: number;
@@ -50,6 +54,10 @@ export class Interceptor implements ClientInterceptor {
     this.#shared = shared;
   }
 
+  get streamIds(): StreamIds {
+    return this.#shared.streamIds;
+  }
+
   onConnect(address: string): Welcome {
     const outcome = this.#shared.faults.onConnect(this.#node, address);
     if (outcome !== 'accept') this.counters.refused++;
@@ -62,6 +70,7 @@ export class Interceptor implements ClientInterceptor {
 
   onAccepted(): void {
     this.counters.opened++;
+    this.#shared.returning.onAccepted();
     this.#shared.twoClocks.onClient();
   }
 
@@ -108,6 +117,7 @@ export class Interceptor implements ClientInterceptor {
 
   onClosed(session: Session): void {
     this.#shared.glide.onClosed(this.#node, session);
+    this.#shared.returning.onClosed(session);
     this.counters.closed++;
   }
 

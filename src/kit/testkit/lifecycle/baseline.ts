@@ -9,7 +9,7 @@ import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
 
-type Parts = Core & { readonly time: Time };
+type Parts = Core & { readonly time: Time; readonly clients: { forgetWrites(): void } };
 
 interface NodeBaseline {
   readonly node: TestNode;
@@ -30,7 +30,7 @@ export class BuiltInBaseline implements Baseline {
     this.#takeCheckpoints();
   }
 
-  async restore(beforeDisconnect: () => void): Promise<void> {
+  async restore(): Promise<void> {
     const { pump, log } = this.#kit;
     // What clients have sent already belongs to the previous test.
     if (this.#nodes.some(({ node }) => node.connectionCount > 0)) await this.#kit.time.settle();
@@ -41,17 +41,17 @@ export class BuiltInBaseline implements Baseline {
       });
       return;
     }
-    await this.#replaceNodes(beforeDisconnect);
+    await this.#replaceNodes();
     this.#takeCheckpoints();
   }
 
-  async #replaceNodes(beforeDisconnect: () => void): Promise<void> {
+  async #replaceNodes(): Promise<void> {
     const { pump, members: nodes, topology } = this.#kit;
     // After a topology change, a closed connection is what makes a client refresh its slot map.
     const keepsClients = this.#nodes.every(
       ({ node, position }) => isServing(node) && positionOf(node) === position,
     );
-    if (!keepsClients) beforeDisconnect();
+    this.#kit.clients.forgetWrites();
     pump.input(() => {
       for (const { process } of nodes) process.discard(keepsClients);
     });

@@ -1,5 +1,6 @@
 /** The handle's flush(), reset() and stop(). */
 
+import { type BetweenTestsPlan, SHORT_WAIT_MS } from '../../../api/between-tests-plan.js';
 import { uninterrupted } from '../../../api/calls/cancellation.js';
 import { BY_RESET } from '../../../api/calls/cancelled-error.js';
 import type { ResetOptions } from '../../../api/types/time.js';
@@ -7,22 +8,12 @@ import { RedisTestClusterError } from '../../../base/error.js';
 import { nextLoopTurn } from '../../../runtime/natives.js';
 import { runningFakeTicks } from '../../../server/io/fake-timers.js';
 import type { Baseline, BaselineHost } from '../../backends/backend.js';
-import type { Core } from '../core.js';
-import type { ActiveFaults } from '../faults/active-faults.js';
 import { runOn } from '../nodes/operator.js';
 import type { TestNode } from '../nodes/test-node.js';
-import type { Time } from '../time/time.js';
 import { BuiltInBaseline } from './baseline.js';
+import { type Parts, runBetweenTests } from './between-tests.js';
 import { FormerPorts } from './former-ports.js';
-import { awaitReleasedCommands, markScriptsLost, repairConnections } from './kept-clients.js';
-import { Reconnects } from './reconnects.js';
-
-type Parts = Core & {
-  readonly time: Time;
-  readonly faults: ActiveFaults;
-  readonly hostnames: { remember(): void; clear(): void };
-  clearHistory(rewinds: boolean): void;
-};
+import { awaitReleasedCommands } from './kept-clients.js';
 
 /** Turns of the event loop in which a client reads the end of its socket, closes it and emits `close`. */
 const CLOSE_TURNS = 3;
@@ -30,13 +21,8 @@ const CLOSE_TURNS = 3;
 export class Lifecycle {
   readonly formerPorts: FormerPorts;
   readonly #kit: Parts;
-  readonly #reconnects: Reconnects;
   #stopping: Promise<void> | null = null;
-  #resetting: Promise<void> | null = null;
-  /** Some call that shares the running reset has asked for `rewind`. */
-  #rewinds = false;
-  /** The same for `waitForClients`. */
-  #waitsForClients = false;
+  #resetting: { readonly plan: BetweenTestsPlan; readonly done: Promise<void> } | null = null;
   #resets = 0;
   #baseline: Baseline | null = null;
   readonly #afterUse: (() => void)[] = [];
@@ -45,7 +31,6 @@ export class Lifecycle {
   constructor(kit: Parts) {
     this.#kit = kit;
     this.formerPorts = new FormerPorts(kit);
-    this.#reconnects = new Reconnects(kit);
   }
 
   /** Records what reset() returns to. Called when the cluster is ready. For built-in nodes it is done when the call returns. */
@@ -80,50 +65,32 @@ export class Lifecycle {
     return isInTest ? endedTests + this.#resets : null;
   }
 
-  /** Calls that overlap share one reset. */
   reset({ rewind = false, cancel = false, waitForClients = false }: ResetOptions = {}): Promise<void> {
     if (cancel) this.#kit.calls.cancelAll(BY_RESET);
-    this.#rewinds = rewind || (this.#rewinds && this.#resetting !== null);
-    this.#waitsForClients = waitForClients || (this.#waitsForClients && this.#resetting !== null);
-    this.#resetting ??= uninterrupted(() => this.#reset()).finally(() => {
-      this.#resetting = null;
-    });
-    return this.#resetting;
+    const waitMs = waitForClients ? SHORT_WAIT_MS : 0;
+    return this.betweenTests({ nodes: 'reset', data: 'delete', rewinds: rewind, waitMs });
   }
 
-  async #reset(): Promise<void> {
+  /** Resets that overlap share one run, which does what any of them has asked for. */
+  betweenTests(given: BetweenTestsPlan): Promise<void> {
     const baseline = this.#baseline;
-    if (baseline === null) return;
+    if (baseline === null) return Promise.resolve();
+    if (given.nodes !== 'reset') return runBetweenTests(this.#kit, baseline, given);
+    if (this.#resetting !== null) {
+      const { plan, done } = this.#resetting;
+      Object.assign(plan, {
+        rewinds: plan.rewinds || given.rewinds,
+        waitMs: Math.max(plan.waitMs, given.waitMs),
+      });
+      return done;
+    }
     this.#resets++;
-    // Their last steps may still change the nodes.
-    const unwinding = this.#kit.calls.unwinding();
-    if (unwinding !== null) await unwinding;
-    this.#kit.faults.disposeAll();
-    this.#kit.network.retransmitNow();
-    if (this.#kit.backend.kind !== 'built-in') await awaitReleasedCommands(this.#kit);
-    const forwardFormerPorts = this.formerPorts.beforeReset();
-    this.#kit.hostnames.clear();
-    if (this.#kit.backend.capabilities.has('start-nodes')) await this.#kit.topology.restore();
-    for (const node of this.#kit.members) {
-      node.resumeNow();
-      node.forgetConnection();
-    }
-    await repairConnections(this.#kit);
-    await this.#kit.backend.retainOnly?.(this.#kit.members.map(({ instance }) => instance));
-    // Before the nodes load their files, whose keys may have expired by the later date. Starting can take time, so again after it.
-    if (this.#rewinds) this.#kit.time.rewind();
-    await baseline.restore(() => this.#reconnects.beforeDisconnect());
-    await forwardFormerPorts();
-    markScriptsLost(this.#kit);
-    // Clients have then seen the invalidation of their caches, or the close of their connections.
-    await this.#kit.time.settle();
-    this.#kit.clearHistory(this.#rewinds);
-    if (this.#waitsForClients && this.#reconnects.areExpected) {
-      await this.#reconnects.wait();
-      // Their handshakes, and the time that they took, are no part of the next test.
-      this.#kit.clearHistory(this.#rewinds);
-    }
-    this.#reconnects.afterReset();
+    const plan = { ...given };
+    const done = uninterrupted(() => runBetweenTests(this.#kit, baseline, plan)).finally(() => {
+      this.#resetting = null;
+    });
+    this.#resetting = { plan, done };
+    return done;
   }
 
   async flush(): Promise<void> {
@@ -159,6 +126,7 @@ export class Lifecycle {
 
   /** Its tests have ended. A runner may end the process without an 'exit' event. */
   endUse(): void {
+    this.#kit.clients.returning.forgetLosses();
     for (const run of this.#afterUse) run();
   }
 

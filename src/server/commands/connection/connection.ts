@@ -88,6 +88,7 @@ export const basicCommands = [
     deprecated: { since: '7.2.0', replacedBy: 'just closing the connection' },
     run({ session }) {
       session.closeAfterReply = true;
+      session.isClosedByClient = true;
       return OK;
     },
   },

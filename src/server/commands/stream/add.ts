@@ -55,7 +55,8 @@ function runXadd(context: CommandContext, argv: readonly ByteString[]): Reply {
     }
   }
   if (stream.lastId === MAX_STREAM_ID) return STREAM_IDS_EXHAUSTED;
-  const id = nextId(options.id, stream.lastId, context.nowMs);
+  let id = nextId(options.id, stream.lastId, context.nowMs);
+  if (argv[idPosition] === '*') id = context.node.interceptor?.streamIds?.raise(key, id, context.nowMs) ?? id;
   if (id <= stream.lastId || id > MAX_STREAM_ID) return STREAM_ID_TOO_SMALL;
   if (!append(context, stream, id, argv, idPosition + 1)) return STREAM_ELEMENTS_TOO_LARGE;
   if (produced !== null) stream.producers.remember(produced.producer, produced.name, id);

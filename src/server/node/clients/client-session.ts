@@ -114,6 +114,7 @@ export class ClientSession implements Session {
   subscriptions: Subscriptions | null = null;
   tracking: ClientTracking | null = null;
   closeAfterReply = false;
+  isClosedByClient = false;
   migration: MigrationInput | null = null;
   lastWriteOffset = 0;
   lastCommand = 'NULL';
@@ -472,6 +473,7 @@ export class ClientSession implements Session {
 
   /** The client closed its end, or the connection broke. */
   onConnectionClosed(): void {
+    this.isClosedByClient = true;
     if (this.isHeld) this.#hasLeft = true;
     else if (!this.#closed) this.#end();
   }

@@ -3,6 +3,7 @@
  * Injected faults use it.
  */
 
+import type { GeneratedStreamIds } from '../../commands/context.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { QueuedCommand, Session } from '../../commands/session.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -61,6 +62,7 @@ export interface WriteOutcome {
 }
 
 export interface CommandInterceptor {
+  readonly streamIds?: GeneratedStreamIds;
   readonly onScriptCall?: ((call: ScriptCommand) => void) | undefined;
   /** Called before a client's command is processed. @returns null to run it normally. */
   onCommand(session: Session, argv: readonly ByteString[]): CommandAction | null;

@@ -1,0 +1,27 @@
+/** What hooks, fixtures, the setup entry and shared nodes ask for between two tests. testkit/lifecycle/between-tests carries it out. */
+export interface BetweenTestsPlan {
+  /** A function repairs the nodes. It has seen them before the test, so it can undo only what the test has done. */
+  readonly nodes: 'keep' | 'reset' | (() => Promise<void>);
+  /** A reset always deletes the data. */
+  readonly data: 'keep' | 'delete';
+  /** A reset sets the date back to the present, or to `startTime`. */
+  readonly rewinds: boolean;
+  /** The longest wait for clients to reconnect. */
+  readonly waitMs: number;
+  /** The clock of an application that may outlive the test, for which time must not run backwards. A direct reset() has none. */
+  readonly application?: 'real-time' | 'virtual-time';
+}
+
+/** The plan of a hook or a fixture. */
+export function planOf(how: 'flush' | 'reset', waitMs: number, isVirtual = false): BetweenTestsPlan {
+  return {
+    nodes: how === 'reset' ? 'reset' : 'keep',
+    data: 'delete',
+    rewinds: how === 'reset',
+    waitMs,
+    application: isVirtual ? 'virtual-time' : 'real-time',
+  };
+}
+
+/** The limit of `reset({ waitForClients: true })`. Mocha gives a hook two seconds. */
+export const SHORT_WAIT_MS = 1000;

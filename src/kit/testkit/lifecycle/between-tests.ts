@@ -1,0 +1,93 @@
+/** The one sequence between two tests: end the faults, let the clients return, and delete the data last. */
+
+import type { BetweenTestsPlan } from '../../../api/between-tests-plan.js';
+import { realNowMs } from '../../../runtime/natives.js';
+import type { Baseline } from '../../backends/backend.js';
+import type { Clients } from '../clients/clients.js';
+import type { Core } from '../core.js';
+import type { ActiveFaults } from '../faults/active-faults.js';
+import type { Time } from '../time/time.js';
+import type { FormerPorts } from './former-ports.js';
+import { awaitReleasedCommands, markScriptsLost, repairConnections } from './kept-clients.js';
+
+export type Parts = Core & {
+  readonly time: Time;
+  readonly faults: ActiveFaults;
+  readonly clients: Clients;
+  readonly addresses: { restore(): void };
+  readonly hostnames: { remember(): void; clear(): void };
+  readonly life: { readonly formerPorts: FormerPorts; flush(): Promise<void> };
+  clearHistory(rewinds: boolean): void;
+};
+
+/** @param plan is read at each step, because a reset() that overlaps this one can ask for more. */
+export async function runBetweenTests(kit: Parts, baseline: Baseline, plan: BetweenTestsPlan): Promise<void> {
+  const { returning, streamIds } = kit.clients;
+  const { nodes } = plan;
+  returning.endTest();
+
+  // End the faults. Clients cannot return to nodes that the plan leaves down.
+  if (nodes === 'reset') await resetNodes(kit, baseline, plan);
+  else if (nodes !== 'keep') await nodes();
+  const staysDown = nodes === 'keep' && kit.members.some(({ state }) => state !== 'running');
+
+  // Let the clients return. They subscribe again, and send the commands that they have queued.
+  if (plan.waitMs > 0 && !staysDown) await returning.wait(plan.waitMs);
+
+  // Delete the data, with what those commands have written.
+  if (nodes === 'reset') {
+    if (plan.waitMs > 0 && returning.haveReturned) await restoreBaseline(kit, baseline, plan);
+    streamIds.beginTest(outlivesTest(kit, plan), plan.application !== undefined);
+    kit.clearHistory(rewinds(kit, plan));
+  } else if (plan.data === 'delete') await kit.life.flush();
+  returning.beginTest(staysDown);
+}
+
+async function resetNodes(kit: Parts, baseline: Baseline, plan: BetweenTestsPlan): Promise<void> {
+  // Their last steps may still change the nodes.
+  const unwinding = kit.calls.unwinding();
+  if (unwinding !== null) await unwinding;
+  kit.faults.disposeAll();
+  kit.network.retransmitNow();
+  if (kit.backend.kind !== 'built-in') await awaitReleasedCommands(kit);
+  const forwardFormerPorts = kit.life.formerPorts.beforeReset();
+  kit.hostnames.clear();
+  if (kit.backend.capabilities.has('start-nodes')) await kit.topology.restore();
+  for (const node of kit.members) {
+    node.resumeNow();
+    node.forgetConnection();
+  }
+  await repairConnections(kit);
+  await kit.backend.retainOnly?.(kit.members.map(({ instance }) => instance));
+  await restoreBaseline(kit, baseline, plan, async () => {
+    // Clients that return must not learn the addresses of the last test.
+    kit.addresses.restore();
+    await forwardFormerPorts();
+  });
+}
+
+async function restoreBaseline(
+  kit: Parts,
+  baseline: Baseline,
+  plan: BetweenTestsPlan,
+  afterStart?: () => Promise<void>,
+): Promise<void> {
+  // Before the nodes load their files, whose keys may have expired by the later date. Starting can take time, so again after it.
+  if (rewinds(kit, plan)) kit.time.rewind();
+  await baseline.restore();
+  await afterStart?.();
+  markScriptsLost(kit);
+  // Clients have then seen the invalidation of their caches, or the close of their connections.
+  await kit.time.settle();
+}
+
+/** With `startTime`, each test has asked for the same date and the same stream ids. */
+function outlivesTest({ foundation, clients }: Parts, { application }: BetweenTestsPlan): boolean {
+  return application !== undefined && foundation.startTimeMs == null && clients.returning.mayLiveOn;
+}
+
+/** In virtual time the application reads the nodes' clock, so a rewind would set its Date back. */
+function rewinds(kit: Parts, plan: BetweenTestsPlan): boolean {
+  const sharesClock = plan.application === 'virtual-time' && outlivesTest(kit, plan);
+  return plan.rewinds && !(sharesClock && kit.time.now() > realNowMs());
+}

@@ -1,0 +1,68 @@
+/**
+ * The timers with which ioredis and node-redis in this thread wait to reconnect, or to send a command again. A client that has none is
+ * ready or closed, which no server can tell. Firing them ends a backoff that could outlast the runner's timeout for a hook.
+ */
+import { type AsyncHook, createHook, type HookCallbacks } from 'node:async_hooks';
+import { captureCallSites, isOutsideNode } from '../../../runtime/call-sites.js';
+import { isClientFile } from '../../../runtime/client-files.js';
+import { DetachedTimeout, RunningTimeout } from '../../../runtime/internals/timers.js';
+import { LIBRARIES, RETRY_SLEEP_FILES } from '../../../runtime/libraries.js';
+import { SavedContext } from '../../../runtime/saved-context.js';
+import { type FakeClock, timersOf } from '../../../server/io/fake-timers.js';
+
+/** Enough to get from the async hook through Node.js to the function that sleeps. */
+const STACK_FRAMES = 8;
+
+export class RetryTimers {
+  /** Telling a client's sleep from other sleeps costs a stack trace, so this is set only where such a client can exist. */
+  includesSleeps = false;
+  /** The context decides whether a client reconnects in memory, as it has to in virtual time. */
+  #timers: { readonly timeout: RunningTimeout; readonly context: SavedContext }[] = [];
+  readonly #hook: AsyncHook;
+
+  /** Notes the timers that are set from now on. */
+  constructor() {
+    const init = (_id: number, type: string, _trigger: number, timer: object): void => {
+      if (type !== 'Timeout' || !this.#isRetry(DetachedTimeout.callbackOf(timer), init)) return;
+      this.#timers = this.#timers.filter(({ timeout }) => !timeout.hasEnded);
+      this.#timers.push({ timeout: new RunningTimeout(timer), context: new SavedContext() });
+    };
+    this.#hook = createHook({ init, trackPromises: false } as HookCallbacks).enable();
+  }
+
+  get arePending(): boolean {
+    return this.#timers.some(({ timeout }) => !timeout.hasEnded) || fakeRetries().length > 0;
+  }
+
+  /** Also fires those among the fake timers of sinon, Jest or vitest, which would be lost when the test turns them off. */
+  fire(): void {
+    for (const { timeout, context } of this.#timers.splice(0))
+      context.runInAsyncScope(() => timeout.fireNow());
+    for (const { id, func } of fakeRetries()) {
+      fakeClock().clearTimeout?.(id);
+      func();
+    }
+  }
+
+  stop(): void {
+    this.#hook.disable();
+  }
+
+  #isRetry(callback: unknown, hook: (...args: never[]) => void): boolean {
+    if (typeof callback !== 'function') return false;
+    const source = Function.prototype.toString.call(callback);
+    if (!source.endsWith('[native code] }')) return LIBRARIES.ioredis.retry.test(source);
+    // The function that resolves a promise has no name, unlike a bound one.
+    if (!this.includesSleeps || callback.name !== '') return false;
+    const file = captureCallSites(hook, STACK_FRAMES).find(isOutsideNode)?.getFileName() ?? '';
+    return RETRY_SLEEP_FILES.test(file) && isClientFile(file);
+  }
+}
+
+function fakeClock(): FakeClock {
+  return Object(globalThis.setTimeout).clock ?? {};
+}
+
+function fakeRetries(): ReturnType<typeof timersOf> {
+  return timersOf(fakeClock()).filter(({ func }) => LIBRARIES.ioredis.retry.test(String(func)));
+}

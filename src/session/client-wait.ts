@@ -1,0 +1,12 @@
+/** How long hooks, fixtures and the setup entry may wait for clients to reconnect. */
+import { hookTimeoutMs } from '../runners/runners.js';
+
+/** The longest default backoff is that of ioredis 6, with 5.2 s. */
+const LONGEST_WAIT_MS = 5500;
+/** The rest of the timeout is for the reset itself. */
+const SHARE_OF_TIMEOUT = 0.55;
+
+/** @param timeoutMs of the runner, for the hook or the test that waits. 0 means none. */
+export function clientWaitMs(timeoutMs: number = hookTimeoutMs()): number {
+  return timeoutMs > 0 ? Math.min(LONGEST_WAIT_MS, Math.ceil(SHARE_OF_TIMEOUT * timeoutMs)) : LONGEST_WAIT_MS;
+}
