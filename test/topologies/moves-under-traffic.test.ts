@@ -1,7 +1,7 @@
 // biome-ignore lint/style/noRestrictedImports: these sleeps are in virtual time.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, it } from 'vitest';
-import { type Cluster, keysForSlot } from '../../src/index.js';
+import { describe, expect, it, vi } from 'vitest';
+import { type Cluster, keysForSlot, type TestNode } from '../../src/index.js';
 import { ioredis, nodeRedis } from '../scenarios/cookbook/cookbook.js';
 import { failure, startStill } from '../testkit/testkit.js';
 
@@ -78,5 +78,27 @@ describe.each(Object.entries(MOVES))('%s', (_name, move) => {
       await crash;
     });
     expect(target!.slots[0]![0]).not.toBe(0);
+  });
+});
+
+describe.each(['7.2', 'valkey-9.0'] as const)('the handover of empty slots in %s', (version) => {
+  it('has no moment in which two masters serve a slot, or a heartbeat can take it back', async () => {
+    const cluster = await startStill({ version, nodeTimeout: '2s' });
+    const [to, from] = cluster.masters as [TestNode, TestNode];
+    cluster.delayMessages(20, { scope: ['bus', 'replication'] });
+    let slotsOfSource: TestNode['slots'] | undefined;
+    const { pump } = cluster.parts;
+    const input = pump.input.bind(pump);
+    vi.spyOn(pump, 'input').mockImplementation((run) => {
+      if (!pump.isHandling && slotsOfSource === undefined && to.slots[0]![1] > 5460) {
+        slotsOfSource = from.slots;
+        pump.jumpTo(pump.clock.nowMs() + 1500);
+      }
+      input(run);
+    });
+    await cluster.reshard({ from, to, slots: 100 });
+    await cluster.waitFor('ok');
+    expect(slotsOfSource).toEqual([[5561, 10_922]]);
+    expect(to.slots).toEqual([[0, 5560]]);
   });
 });

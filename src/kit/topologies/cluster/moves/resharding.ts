@@ -2,13 +2,12 @@
 
 import { assertNotCancelled, isCancelled, uninterrupted } from '../../../../api/calls/cancellation.js';
 import { RedisTestClusterError } from '../../../../base/error.js';
-import { nextLoopTurn, realNowMs } from '../../../../runtime/natives.js';
-import { SlotBitmap, slotsIn } from '../../../../server/cluster/slots/slot-bitmap.js';
-import { isSince } from '../../../../server/releases/since.js';
+import { nextLoopTurn } from '../../../../runtime/natives.js';
+import { slotsIn } from '../../../../server/cluster/slots/slot-bitmap.js';
 import type { Kit } from '../../../testkit/kit.js';
-import { pipelineOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { stateOf } from '../cluster-state-of.js';
+import { handOverEmptySlots } from './empty-slots.js';
 import { hearsOfMove } from './membership.js';
 import { assertCanGiveKeys, keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
 import { DEFAULT_BATCH, Pace } from './pace.js';
@@ -23,8 +22,6 @@ export interface PlannedMove {
 const GROUP_SIZE = 16;
 /** Empty ones: they are over before a client could ask for one. */
 const EMPTY_GROUP_SIZE = 4096;
-/** Real time to wait for real servers to learn of a new owner by gossip. */
-const GOSSIP_MS = 2000;
 
 /**
  * Migrates slots in groups, sending each step for all slots of a group together, so that a node saves nodes.conf and
@@ -47,13 +44,7 @@ export async function moveSlots(kit: Kit, moves: readonly PlannedMove[]): Promis
     const slots = candidates.slice(0, end < 0 ? undefined : end).slice(0, isEmpty ? undefined : GROUP_SIZE);
     kit.assertRunning();
     assertNotCancelled();
-    if (!isEmpty) await moveGroup(kit, pace, from, to, slots);
-    else if (from.instance.builtIn === null) await moveEmptyGroupOnServers(kit, pace, from, to, slots);
-    else {
-      await claim(kit, from, to, slots);
-      await pace.settleStep();
-      await tellOthers(kit, from, to, slots);
-    }
+    await (isEmpty ? moveEmptyGroup : moveGroup)(kit, pace, from, to, slots);
     first += slots.length;
     await nextLoopTurn();
   }
@@ -115,56 +106,20 @@ async function moveGroup(
   await tellOthers(kit, from, to, slots);
 }
 
-/** On real servers, clients can write between any two commands. The source holds their writes until it knows the new owner. */
-async function moveEmptyGroupOnServers(
+async function moveEmptyGroup(
   kit: Kit,
   pace: Pace,
   from: TestNode,
   to: TestNode,
   slots: readonly number[],
 ): Promise<void> {
-  const moved = new Set<number>();
-  await from.instance.whileWritesPaused?.(async () => {
-    const filled = await from.instance.filledSlots(slots);
-    const empty = slots.filter((slot) => !filled.has(slot));
-    const last = empty.at(-1);
-    if (last === undefined) return;
-    // Without a higher epoch, the source's next heartbeat would take the ranges back.
-    await pipelineOn(to, kit.pump, [['CLUSTER', 'BUMPEPOCH']]);
-    await claim(kit, from, to, empty);
-    await pace.settleStep();
-    const isUnaware = ({ state, instance }: TestNode): boolean =>
-      state === 'running' && instance.node.cluster?.state.slots.ownerOf(last)?.id !== to.id;
-    for (const endMs = realNowMs() + GOSSIP_MS; kit.members.some(isUnaware) && realNowMs() < endMs; )
-      await kit.time.advance(0);
-    for (const slot of empty) moved.add(slot);
-  });
+  const moved = new Set(await handOverEmptySlots(kit, from, to, slots));
   await tellOthers(kit, from, to, [...moved]);
+  // One of these may be importing already, so they move before a cancelled call ends.
   const rest = slots.filter((slot) => !moved.has(slot));
   for (let first = 0; first < rest.length; first += GROUP_SIZE)
     await moveGroup(kit, pace, from, to, rest.slice(first, first + GROUP_SIZE));
-}
-
-/**
- * No client can get ASK for an empty slot, so the new owner takes whole ranges. Only the last slot is migrated, which gives
- * the new owner its epoch and makes it announce all of them.
- */
-async function claim(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<void> {
-  const last = slots.slice(-1);
-  const others = new SlotBitmap();
-  for (const slot of slots.slice(0, -1)) others.addRange(slot, slot);
-  const ranges = others.ranges.flat();
-  await setSlots(kit.pump, to, last, 'IMPORTING', from.id);
-  if (ranges.length > 0) {
-    const [form, numbers] = isSince(to.version, '7.0')
-      ? ['SLOTSRANGE', ranges]
-      : ['SLOTS', slots.slice(0, -1)];
-    await pipelineOn(to, kit.pump, [
-      ['CLUSTER', `DEL${form}`, ...numbers],
-      ['CLUSTER', `ADD${form}`, ...numbers],
-    ]);
-  }
-  await setSlots(kit.pump, to, last, 'NODE', to.id);
+  await pace.settleStep();
 }
 
 /** First the source, then all other masters that do not know the new owner yet. */

@@ -1,0 +1,115 @@
+/**
+ * No client can get ASK for an empty slot, so the new owner takes whole ranges. Only the last slot is migrated, which gives
+ * the new owner its epoch and makes it announce all of them.
+ *
+ * That is outside of Redis's protocol. Until the target has its epoch, a heartbeat of the source takes the ranges back. Until the
+ * source knows the new owner, it acknowledges writes that it then deletes.
+ */
+
+import type { CommandArgument } from '../../../../api/types/nodes.js';
+import { realNowMs } from '../../../../runtime/natives.js';
+import { SlotBitmap } from '../../../../server/cluster/slots/slot-bitmap.js';
+import { isSince } from '../../../../server/releases/since.js';
+import type { Kit } from '../../../testkit/kit.js';
+import { pipelineOn } from '../../../testkit/nodes/operator.js';
+import type { TestNode } from '../../../testkit/nodes/test-node.js';
+import { stateOf } from '../cluster-state-of.js';
+import { hearsOfMove } from './membership.js';
+import { keysOfSlot, setSlots } from './node-commands.js';
+
+/** Real time to wait for real servers to learn of a new owner by gossip. */
+const GOSSIP_MS = 2000;
+
+/** @returns the slots that were handed over. The others have got a key meanwhile, and need a migration. */
+export async function handOverEmptySlots(
+  kit: Kit,
+  from: TestNode,
+  to: TestNode,
+  slots: readonly number[],
+): Promise<readonly number[]> {
+  if (from.instance.builtIn === null) return await handOverOnServers(kit, from, to, slots);
+  const isEmpty = (slot: number): boolean => keysOfSlot(from, slot, 1).length === 0;
+  let empty = slots;
+  const replies: Promise<unknown>[] = [];
+  while (empty.length > 0 && replies.length === 0) {
+    const last = empty.at(-1) as number;
+    await setSlots(kit.pump, to, [last], 'IMPORTING', from.id);
+    kit.assertRunning();
+    // Within one input, no time passes and no socket is read.
+    kit.pump.input(() => {
+      empty = empty.filter(isEmpty);
+      if (empty.at(-1) === last) replies.push(...sendHandover(kit, from, to, empty));
+    });
+  }
+  await Promise.all(replies);
+  return empty;
+}
+
+/** Built-in nodes run these commands before this function returns. @returns their replies. */
+function sendHandover(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<unknown>[] {
+  const { pump, members, links } = kit;
+  const replies = claimPipelines(to, slots).map((commands) => pipelineOn(to, pump, commands));
+  const tell = (node: TestNode, told: readonly number[], form: 'pipeline' | 'transaction'): void => {
+    // Over links without a delay, the nodes learn of it by themselves.
+    pump.clock.runDue();
+    if (node.state !== 'running' || node.role !== 'master') return;
+    const commands = told
+      .filter((slot) => !seesOwner(node, slot, to))
+      .map((slot) => ['CLUSTER', 'SETSLOT', slot, 'NODE', to.id]);
+    if (commands.length > 0)
+      replies.push(
+        pipelineOn(node, pump, form === 'pipeline' ? commands : [['MULTI'], ...commands, ['EXEC']]),
+      );
+  };
+  // Valkey applies each SETSLOT only when the replicas have it. In a transaction it does not wait, and they learn of it from the bus.
+  tell(to, slots.slice(-1), 'transaction');
+  const taken = slots.filter((slot) => seesOwner(to, slot, to));
+  const others = members.filter((node) => node.isRunning && hearsOfMove(kit, node, from, to));
+  for (const node of new Set([from, ...others])) {
+    const hasSlowReplica = node.replicas.some((replica) => links.disturbs('replication', node, replica));
+    if (!hasSlowReplica) tell(node, taken, 'pipeline');
+    tell(node, taken, 'transaction');
+  }
+  return replies;
+}
+
+/** Clients can write between any two commands, so the source holds their writes until it knows the new owner. */
+async function handOverOnServers(
+  kit: Kit,
+  from: TestNode,
+  to: TestNode,
+  slots: readonly number[],
+): Promise<readonly number[]> {
+  let empty: number[] = [];
+  await from.instance.whileWritesPaused?.(async () => {
+    const filled = await from.instance.filledSlots(slots);
+    empty = slots.filter((slot) => !filled.has(slot));
+    const last = empty.at(-1);
+    if (last === undefined) return;
+    await pipelineOn(to, kit.pump, [['CLUSTER', 'BUMPEPOCH']]);
+    await setSlots(kit.pump, to, [last], 'IMPORTING', from.id);
+    for (const commands of claimPipelines(to, empty)) await pipelineOn(to, kit.pump, commands);
+    await kit.time.advance(0);
+    const isUnaware = (node: TestNode): boolean => node.state === 'running' && !seesOwner(node, last, to);
+    for (const endMs = realNowMs() + GOSSIP_MS; kit.members.some(isUnaware) && realNowMs() < endMs; )
+      await kit.time.advance(0);
+  });
+  return empty;
+}
+
+/** The commands by which a master takes the slots, once it is importing the last one. */
+function claimPipelines(to: TestNode, slots: readonly number[]): CommandArgument[][][] {
+  const others = slots.slice(0, -1);
+  const takeLast = [['CLUSTER', 'SETSLOT', ...slots.slice(-1), 'NODE', to.id]];
+  if (others.length === 0) return [takeLast];
+  const bitmap = new SlotBitmap();
+  for (const slot of others) bitmap.addRange(slot, slot);
+  const [form, numbers] = isSince(to.version, '7.0')
+    ? ['SLOTSRANGE', bitmap.ranges.flat()]
+    : ['SLOTS', others];
+  return [['DEL', 'ADD'].map((verb) => ['CLUSTER', verb + form, ...numbers]), takeLast];
+}
+
+function seesOwner(viewer: TestNode, slot: number, owner: TestNode): boolean {
+  return stateOf(viewer)?.slots.ownerOf(slot)?.id === owner.id;
+}
