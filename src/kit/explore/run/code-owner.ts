@@ -20,8 +20,10 @@ export class CodeOwner {
   readonly onStray: (failure: RunFailure) => void;
   readonly #parent: CodeOwner | null;
   readonly #now: () => number;
-  /** With the step at which each one was set. */
-  readonly #timers = new Map<object, number>();
+  /** Node.js keeps those that are pending. One that has ended must not keep its callback in memory, and with it a closed socket. */
+  readonly #timers: WeakRef<object>[] = [];
+  /** The step at which each timer was set. */
+  readonly #steps = new WeakMap<object, number>();
   #isStopped = false;
 
   /** @param now the step of the run. */
@@ -47,13 +49,13 @@ export class CodeOwner {
 
   /** 0 if it is not one of its timers. */
   stepOf(timer: object): number {
-    return this.#timers.get(timer) ?? 0;
+    return this.#steps.get(timer) ?? 0;
   }
 
   /** Its timers never fire, also those that it sets later, and its errors are ignored. */
   stop(): void {
     this.#isStopped = true;
-    for (const timer of this.#timers.keys()) drop(timer);
+    for (const timer of this.#timers) drop(timer.deref());
   }
 
   /** As stop(), but it may still finish while the exploration lasts. */
@@ -65,12 +67,15 @@ export class CodeOwner {
     this.#parent?.onTimer(timer);
     // Node.js has not started the timer yet.
     if (this.#isStopped) queueMicrotask(() => drop(timer));
-    else this.#timers.set(timer, this.#now());
+    else {
+      if (!this.#steps.has(timer)) this.#timers.push(new WeakRef(timer));
+      this.#steps.set(timer, this.#now());
+    }
   }
 }
 
-function drop(timer: object): void {
-  if (!isOwnTimer(timer)) clearRealTimer(timer);
+function drop(timer: object | undefined): void {
+  if (timer !== undefined && !isOwnTimer(timer)) clearRealTimer(timer);
 }
 
 export async function watchingOwners<T>(work: () => Promise<T>): Promise<T> {

@@ -37,7 +37,9 @@ export class Recorder {
   readonly #stage: Stage;
   readonly #secrets: Secrets;
   readonly #known: ReadonlySet<string> | null;
-  readonly #lives = new Map<InterceptedConnection, ConnectionLife>();
+  readonly #lives: ConnectionLife[] = [];
+  /** A closed connection is left out, because it would keep its sockets in memory. */
+  readonly #open = new Map<InterceptedConnection, ConnectionLife>();
   /** For each connection, the place of its latest command. */
   readonly #places = new WeakMap<InterceptedConnection, string>();
   readonly #counts = new Map<string, number>();
@@ -52,16 +54,13 @@ export class Recorder {
 
   /** As they are now. */
   get connections(): ConnectionLife[] {
-    return [...this.#lives].map(([{ silenced, selected }, life]) => ({
-      ...life,
-      silence: silenced,
-      selected,
-    }));
+    for (const [connection, life] of this.#open) copyState(connection, life);
+    return this.#lives.map((life) => ({ ...life }));
   }
 
   onOpened(connection: InterceptedConnection): void {
-    if (this.#lives.size >= MAX_ENTRIES) return;
-    this.#lives.set(connection, {
+    if (this.#lives.length >= MAX_ENTRIES) return;
+    const life: ConnectionLife = {
       number: connection.number,
       isOnSentinel: this.#stage.isSentinel(connection.node),
       isFromSetup: this.phase === 'before',
@@ -70,7 +69,9 @@ export class Recorder {
       waitedIn: null,
       silence: null,
       selected: null,
-    });
+    };
+    this.#lives.push(life);
+    this.#open.set(connection, life);
   }
 
   /** @param lost its commands that never ran. */
@@ -80,8 +81,10 @@ export class Recorder {
     // A client can be back before the fault has written its note, and before this is called.
     const at = this.entries.findLastIndex((entry) => !('note' in entry)) + 1;
     for (const request of lost) this.lose(connection, request);
-    const life = this.#lives.get(connection);
-    if (life?.closed !== null) return;
+    const life = this.#open.get(connection);
+    if (life === undefined) return;
+    this.#open.delete(connection);
+    copyState(connection, life);
     if (closedBy === 'node') this.disruptedAtMs = nowMs;
     life.closed = { at, noticedAt, by: closedBy ?? 'node' };
     const waiting = [blocked, lost[0]].find((request) => BLOCKS.test(request?.facts.name ?? ''));
@@ -118,7 +121,7 @@ export class Recorder {
     if (exchange === undefined || exchange.id !== null || exchange.role !== 'command') return null;
     const index = this.entries.indexOf(exchange);
     if (index >= 0) this.entries.splice(index, 1);
-    for (const life of index < 0 ? [] : this.#lives.values())
+    for (const life of index < 0 ? [] : this.#lives)
       if (life.openedAt > index) Object.assign(life, { openedAt: life.openedAt - 1 });
     Object.assign(exchange, waitingFacts(exchange), {
       phase: 'during',
@@ -283,4 +286,8 @@ export class Recorder {
     };
     return request.exchange;
   }
+}
+
+function copyState({ silenced, selected }: InterceptedConnection, life: ConnectionLife): void {
+  Object.assign(life, { silence: silenced, selected });
 }
