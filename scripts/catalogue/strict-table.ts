@@ -8,8 +8,9 @@ export function withStrictTable(page: string): string {
   const [before, after] = page.split(MARK);
   if (after === undefined) throw new Error(`${STRICT_PAGE} lacks the line ${MARK}`);
   const rows = STRICT_EFFECTS.map(
-    ({ subject, byDefault, withStrict }) => `| ${subject} | ${byDefault} | ${withStrict} |\n`,
+    ({ subject, byDefault, withStrict, needsLatest }) =>
+      `| ${subject} | ${byDefault} | ${withStrict} | ${needsLatest ? 'No' : 'Yes'} |\n`,
   );
-  const table = `| | By default | With \`strict\` |\n| --- | --- | --- |\n${rows.join('')}`;
+  const table = `| | By default | With \`'latest'\` | Also with \`true\` |\n| --- | --- | --- | --- |\n${rows.join('')}`;
   return before + MARK + table + after.replace(/^(\|.*\n)*/, '');
 }

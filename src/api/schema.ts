@@ -48,6 +48,8 @@ export const optional = <T>(schema: Schema<T>, about = '') => noted(v.optional(s
 export const nullish = <T>(schema: Schema<T>, about = '') => noted(v.nullish(schema), { about });
 export const named = <T>(name: string, schema: Schema<T>): Schema<T> => noted(schema, { name });
 export const flag = (): Schema<boolean> => noted(v.boolean(), { expects: 'true or false' });
+export const flagOrLatest = (): Schema<boolean | 'latest'> =>
+  noted(v.union([flag(), oneOf('latest')]), { expects: "true or false, or 'latest'" });
 export const text = (): Schema<string> => noted(v.string(), { expects: 'a string' });
 
 export function integer(min: number, max = Number.MAX_SAFE_INTEGER): Schema<number> {

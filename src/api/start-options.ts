@@ -10,6 +10,7 @@ import {
   callback,
   duration,
   flag,
+  flagOrLatest,
   integer,
   list,
   nonEmpty,
@@ -69,7 +70,10 @@ export const startOptions = () => ({
   ),
   startTime: optional(time(), 'Virtual time at the start: Unix milliseconds or an ISO date.'),
   seed: nullish(integer(0), 'Seed of all randomness.'),
-  strict: nullish(flag(), 'Turn off the defaults that are kinder than production.'),
+  strict: nullish(
+    flagOrLatest(),
+    'Turn off the defaults that are kinder than production. --strict=latest turns off more of them.',
+  ),
   bus: nullish(oneOf('memory', 'tcp'), 'Transport of the cluster bus. Default memory.'),
   formed: nullish(flag(), 'Start the nodes without knowing each other. The default is --formed.'),
   password: nullish(

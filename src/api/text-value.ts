@@ -56,7 +56,8 @@ function fromText(call: string, name: string, schema: Schema, text: string): unk
   if (/^\{\s*"\$(?:bytes|regexp)"/.test(text) && accepts('key', 'pattern'))
     return parseJson(call, name, text);
   if (accepts('number', 'time') && NUMBER.test(text)) return Number(text);
-  if (accepts('boolean', 'literal')) return readSwitch(text) ?? text;
+  const word = wordsOf(schema).find((each) => each.toLowerCase() === text.toLowerCase()) ?? text;
+  if (accepts('boolean', 'literal')) return readSwitch(text) ?? word;
   if (accepts('time') && ISO_DATE.test(text)) return Date.parse(text) || text;
-  return wordsOf(schema).find((word) => word.toLowerCase() === text.toLowerCase()) ?? text;
+  return word;
 }

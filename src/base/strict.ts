@@ -2,6 +2,9 @@
 import { invalid, show } from './arguments.js';
 import { readSwitch, variable } from './environment.js';
 
+/** `true` keeps the effects that it was released with. New ones go to `'latest'`. */
+export type Strict = boolean | 'latest';
+
 export const STRICT_VARIABLE = 'REDIS_TEST_CLUSTER_STRICT';
 
 /**
@@ -11,7 +14,12 @@ export const STRICT_VARIABLE = 'REDIS_TEST_CLUSTER_STRICT';
 export const STRICT_ROUND_TRIP_MS = 0.5;
 
 /** Everything that `strict` changes, in Markdown. The table in the manual is generated from this one. */
-export const STRICT_EFFECTS: readonly { subject: string; byDefault: string; withStrict: string }[] = [
+export const STRICT_EFFECTS: readonly {
+  subject: string;
+  byDefault: string;
+  withStrict: string;
+  needsLatest?: true;
+}[] = [
   {
     subject: 'Order of `KEYS`, and of sets and hashes in a hash table',
     byDefault: 'Insertion order',
@@ -32,21 +40,43 @@ export const STRICT_EFFECTS: readonly { subject: string; byDefault: string; with
     byDefault: 'Arrives at once',
     withStrict: "Waits for TCP's next retransmission",
   },
+  {
+    subject: 'Replies and messages on different connections, in virtual time',
+    byDefault: 'Arrive in the order in which they were sent',
+    withStrict: 'Overtake each other, because a round trip takes up to twice as long',
+    needsLatest: true,
+  },
+  {
+    subject: 'An expired key that nobody reads, among more than 20 keys with a TTL',
+    byDefault: 'Is removed on time',
+    withStrict: 'Is removed, with its `expired` event, out of order and up to 5 s late per 1,000 such keys',
+    needsLatest: true,
+  },
+  {
+    subject: 'A page of `SCAN`, `HSCAN`, `SSCAN` or `ZSCAN`',
+    byDefault: 'Has at most `COUNT` items, except for a compact encoding',
+    withStrict: 'Can have more',
+    needsLatest: true,
+  },
 ];
 
 /** `strict` among the options of the setup entry. It also applies to the nodes that the file's own code starts. */
-export const suiteOptions: { strict: boolean | undefined } = { strict: undefined };
+export const suiteOptions: { strict: Strict | undefined } = { strict: undefined };
 
 /**
  * @param given the option of one call. It overrides that of the setup entry, which overrides the variable.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
-export function isStrict(given?: boolean): boolean {
+export function resolveStrict(given?: Strict): Strict {
   const text = variable(STRICT_VARIABLE) ?? '0';
   return (
     given ??
     suiteOptions.strict ??
-    readSwitch(text) ??
-    invalid(STRICT_VARIABLE, `must be 1 or 0, got ${show(text)}`)
+    (text.toLowerCase() === 'latest' ? 'latest' : readSwitch(text)) ??
+    invalid(STRICT_VARIABLE, `must be 1 or 0, or latest, got ${show(text)}`)
   );
+}
+
+export function isStrict(): boolean {
+  return resolveStrict() !== false;
 }

@@ -54,9 +54,9 @@ function takeValue(name: string, schema: Schema, rest: string[]): string {
   if (isSwitch(schema)) {
     // In `start --modules 3 1`, the numbers are not its value.
     if (name === 'modules') return /^[a-z[]/i.test(next) ? (rest.shift() as string) : 'true';
+    const takesData = formsOf(schema).length > 1 && name !== 'strict';
     // Output switches never take a value: in `command 7000 SET key --json true`, true is data.
-    const isValue =
-      name !== 'json' && (formsOf(schema).length > 1 ? /^(?:true$|\{|\d+$)/ : /^(?:true|false)$/i).test(next);
+    const isValue = name !== 'json' && (takesData ? /^(?:true$|\{|\d+$)/ : /^(?:true|false)$/i).test(next);
     return isValue ? (rest.shift() as string) : 'true';
   }
   if (next.startsWith('--'))

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { checkFields } from '../api/check-value.js';
 import { fileTimeOptions } from '../api/file-time-options.js';
-import { flag, integer, list, nonEmpty, noted, oneOf, optional, text } from '../api/schema.js';
+import { flag, flagOrLatest, integer, list, nonEmpty, noted, oneOf, optional, text } from '../api/schema.js';
 import { SOCKET_PATH } from '../kit/addresses/address-book.js';
 
 const MAX_SERVERS = 100;
@@ -38,7 +38,7 @@ function setupOptions() {
       unreachable: addresses,
       passThrough: addresses,
       betweenTests: optional(oneOf('repair', 'flush', 'reset', 'nothing')),
-      strict: optional(flag()),
+      strict: optional(flagOrLatest()),
       virtualTime: optional(flag()),
       // `run --explore` checks the rest.
       explore: optional(v.looseObject({})),

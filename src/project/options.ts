@@ -64,7 +64,7 @@ export interface SetupOptions extends FileTimeOptions {
    * environment variable REDIS_TEST_CLUSTER_STRICT, else false.
    * @since 0.5.0
    */
-  readonly strict?: boolean;
+  readonly strict?: boolean | 'latest';
   /** With false, timers and clocks stay real, and only the addresses are redirected. Default true, and false on an engine. */
   readonly virtualTime?: boolean;
   /**

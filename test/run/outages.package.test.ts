@@ -87,11 +87,14 @@ describe('the other effects of strict', LONG, () => {
     expect(await other.primary.command('GET', 'writes')).toBe(stored);
   });
 
-  it("scrambles KEYS on the launcher's nodes and on a stand-in", async () => {
+  it.each([
+    ['--strict', false],
+    ['--strict=latest', true],
+  ])("%s applies to the launcher's nodes and to a stand-in", async (flag, exceedsCount) => {
     // An installed redis-server must not be found.
     const env = { OTHER: String(await freePort()), PATH: '/nonexistent' };
-    const { result } = await project.run('strict.cjs', 'standIn', { flags: ['--strict'], env });
+    const { result } = await project.run('strict.cjs', 'standIn', { flags: [flag], env });
     const scrambled = expect.stringMatching(/^(?!abcdefghijkl)[a-l]{12}$/);
-    expect(result).toEqual([scrambled, scrambled]);
+    expect(result).toEqual([scrambled, exceedsCount, scrambled, exceedsCount]);
   });
 });

@@ -4,6 +4,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { parseStartArguments } from '../../src/cli/start-arguments.js';
 import { startCluster, startSentinel, startServer } from '../../src/index.js';
 import { resolveClusterOptions } from '../../src/kit/start/cluster-options.js';
+import { parseRunArguments } from '../../src/run/launcher/arguments.js';
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -27,6 +28,34 @@ describe('the option strict', () => {
       expect(server.parts.events.repeatLine.includes('strict: true')).toBe(isOn);
     },
   );
+
+  it.each([
+    ['latest', {}, 'latest'],
+    ['1', { strict: 'latest' }, 'latest'],
+    ['latest', { strict: true }, true],
+  ] as const)('with the variable "%s" and %j has the value %s', async (text, options, value) => {
+    vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', text);
+    await using server = await startServer(options);
+    expect(server.parts.foundation.strict).toBe(value);
+    expect(server.parts.events.repeatLine.includes("strict: 'latest'")).toBe(value === 'latest');
+  });
+
+  it('refuses another word', async () => {
+    await expect(startServer({ strict: 'newest' as never })).rejects.toThrow(
+      /strict.*true or false, or 'latest'/,
+    );
+  });
+
+  it.each([
+    ['--strict', true],
+    ['--strict false', false],
+    ['--no-strict', false],
+    ['--strict=latest', 'latest'],
+    ['--strict=Latest', 'latest'],
+  ])('reads %s as %s in start and run', (line, strict) => {
+    expect(parseStartArguments([...line.split(' '), '3']).cluster).toEqual({ strict, masters: 3 });
+    expect(parseRunArguments([...line.split(' '), '--', 'node']).strict).toBe(strict);
+  });
 
   it('refuses a variable that is neither on nor off', async () => {
     vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', 'ture');

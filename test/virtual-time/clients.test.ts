@@ -203,3 +203,23 @@ describe('clients inside inVirtualTime()', () => {
     },
   );
 });
+
+it('fails requests of node-redis during a graceful failover, as real servers do', async () => {
+  const nodes = await cluster({ strict: true });
+  const errors = new Set<string>();
+  await nodes.inVirtualTime(async () => {
+    const redis = await createCluster({ rootNodes: nodes.rootNodes })
+      .on('error', () => undefined)
+      .connect();
+    for (const key of ['a', 'b', 'c']) {
+      const visitors = setInterval(() => redis.incr(key).catch(({ message }) => errors.add(message)), 1);
+      await sleep(20);
+      await nodes.failover(nodes.nodeForKey(key));
+      await sleep(20);
+      clearInterval(visitors);
+      await nodes.waitFor('ok');
+    }
+    redis.destroy();
+  });
+  expect([...errors]).toEqual(['Disconnects client']);
+});

@@ -54,7 +54,7 @@ export interface VirtualTimeOptions {
   /**
    * Virtual time from sending a command to its reply, half of it in each direction. Fractions of a millisecond add up. Set it if
    * the code expects two timestamps around a command to differ. It also passes while `hold()` stops the clock. Default 0,
-   * or 0.5 ms with `strict`.
+   * or 0.5 ms with `strict`. With `strict: 'latest'`, each one takes between this time and twice as long.
    */
   readonly roundTrip?: Duration;
   /**

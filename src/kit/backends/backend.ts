@@ -2,6 +2,7 @@
 
 import type { Abilities, TopologyKind } from '../../api/capabilities.js';
 import type { LogLine } from '../../api/types/events.js';
+import type { Strict } from '../../base/strict.js';
 import type { BusMessage } from '../../server/cluster/bus/message.js';
 import type { ClusterState } from '../../server/cluster/cluster-state.js';
 import type { AdvertisedAddresses } from '../../server/cluster/describe/endpoint.js';
@@ -72,7 +73,7 @@ export interface BackendOptions {
   /** Of the first node; null: free ports. */
   readonly port: number | null;
   readonly seed: number;
-  readonly strict?: boolean;
+  readonly strict?: Strict;
   readonly tls: boolean;
   readonly version: RedisVersion;
   readonly modules?: readonly ModuleName[];

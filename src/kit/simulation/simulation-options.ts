@@ -18,7 +18,7 @@ import { invalid } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { variable } from '../../base/environment.js';
 import { configOf } from '../../base/password-option.js';
-import { isStrict } from '../../base/strict.js';
+import { resolveStrict } from '../../base/strict.js';
 import { Random } from '../../server/time/random.js';
 import type { ClusterOptions } from '../start/cluster-options.js';
 import { hasSecrets } from '../start/repeat-line.js';
@@ -143,13 +143,14 @@ export function planRuns(options: SimulateOptions, hasWorkload = false): RunPlan
   checkFields(CALL, simulateOptions(), options);
   const masters = range('masters', options.masters ?? 3);
   const replicas = range('replicas', options.replicas ?? 1);
+  const strict = resolveStrict(options.cluster?.strict);
   const shared = {
     hasWorkload,
     steps: options.steps ?? 14,
     faults: options.faults?.map((kind) => (kind === 'migration' ? 'migrate' : kind)) ?? USUAL_FAULTS,
     nodeTimeoutMs: toMilliseconds(options.nodeTimeout ?? '2s', 'nodeTimeout'),
     boundMs: toMilliseconds(options.bound ?? '120s', 'bound'),
-    cluster: { ...options.cluster, ...(isStrict(options.cluster?.strict) && { strict: true }) },
+    cluster: { ...options.cluster, ...(strict && { strict }) },
     ...(options.report === undefined ? {} : { report: options.report }),
   };
   return seedsOf(options.seeds).map((seed) => {

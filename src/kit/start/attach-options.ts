@@ -7,7 +7,7 @@ import { checkFields } from '../../api/check-value.js';
 import { attachOptions } from '../../api/start-options.js';
 import type { AddressMap } from '../../api/types/nodes.js';
 import { invalid, show } from '../../base/arguments.js';
-import { isStrict } from '../../base/strict.js';
+import { resolveStrict, type Strict } from '../../base/strict.js';
 import type { AttachSettings } from '../backends/attached/first-contact.js';
 import type { Address } from '../backends/attached/node-place.js';
 import { type LogListener, logListenerOfEnvironment } from '../testkit/events/logging.js';
@@ -62,13 +62,13 @@ export interface AttachOptions {
    * As in startCluster(). It changes nothing on the servers themselves.
    * @since 0.5.0
    */
-  readonly strict?: boolean;
+  readonly strict?: boolean | 'latest';
 }
 
 export interface ResolvedAttachOptions extends AttachSettings {
   readonly onLog: LogListener | null;
   readonly hazards: boolean;
-  readonly strict: boolean;
+  readonly strict: Strict;
 }
 
 const CALL = 'attachCluster()';
@@ -96,7 +96,7 @@ export function resolveAttachOptions(
       return (typeof natMap === 'function' ? natMap(key) : natMap[key]) ?? announced;
     },
     hazards: options.hazards ?? false,
-    strict: isStrict(options.strict),
+    strict: resolveStrict(options.strict),
     allowed: new Set(options.allow),
     host: options.host ?? '127.0.0.1',
     onLog: options.onLog ?? logListenerOfEnvironment(),

@@ -9,7 +9,7 @@ import { checkOptions, isPlainObject, show } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { configOf } from '../../base/password-option.js';
-import { isStrict } from '../../base/strict.js';
+import { resolveStrict, type Strict } from '../../base/strict.js';
 import type { ConfigValue } from '../../server/config/config.js';
 import { DIRECTIVES } from '../../server/config/directives.js';
 import { chooseVersion } from '../../server/io/choose-version.js';
@@ -58,10 +58,11 @@ export interface ClusterOptions {
   readonly seed?: number;
   /**
    * Turns off the defaults that are kinder than production, such as KEYS in insertion order and a heal() that delivers at once.
+   * `'latest'` also varies round trips, the removal of expired keys and the pages of SCAN, and can gain effects in later releases.
    * Default: `strict` in the options of the setup entry, else the environment variable REDIS_TEST_CLUSTER_STRICT, else false.
    * @since 0.5.0
    */
-  readonly strict?: boolean;
+  readonly strict?: boolean | 'latest';
   /** How nodes of this cluster talk to each other: in memory (default), or over TCP on their bus ports. */
   readonly bus?: 'memory' | 'tcp';
   /** False: nodes are started empty and do not know each other, for CLUSTER MEET or redis-cli --cluster create. Default true. */
@@ -158,7 +159,7 @@ export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>
   readonly given: ClusterOptions;
   readonly clock: ClockMode | 'skipping';
   readonly startTimeMs: number | null;
-  readonly strict: boolean;
+  readonly strict: Strict;
   readonly hazards: boolean;
   readonly ownAddresses: boolean;
   readonly addressBlock: number;
@@ -259,7 +260,7 @@ export function resolveClusterOptions(
     clock: options.clock ?? 'flowing',
     startTimeMs: options.startTime === undefined ? null : startTimeOf(call, options.startTime),
     seed: options.seed ?? randomSeed(),
-    strict: isStrict(options.strict),
+    strict: resolveStrict(options.strict),
     bus: options.bus ?? 'memory',
     formed,
     tls: options.tls ?? false,

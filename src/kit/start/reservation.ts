@@ -4,7 +4,7 @@
  */
 import { launchers } from '../../api/launcher.js';
 import { variable } from '../../base/environment.js';
-import { isStrict } from '../../base/strict.js';
+import { resolveStrict, type Strict } from '../../base/strict.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { type ReservedPort, reservePort } from '../../server/io/reserved-port.js';
 import { servingVersion } from '../../server/releases/read-version.js';
@@ -14,7 +14,7 @@ import type { ServerOptions } from './start-server.js';
 export interface Reservation {
   readonly port: ReservedPort;
   readonly seed: number;
-  readonly strict: boolean;
+  readonly strict: Strict;
   readonly options: Pick<ServerOptions, 'version'>;
 }
 
@@ -26,6 +26,6 @@ export async function reserveServer(options: ServerOptions): Promise<Reservation
   if (!isPlain || variable('REDIS_TEST_CLUSTER_ENGINE') !== undefined) return null;
   assertSocketsCanWork('startServer()');
   launchers[0]?.noteOwnNodes();
-  const strict = isStrict();
+  const strict = resolveStrict();
   return { strict, port: await reservePort('127.0.0.1'), seed: randomSeed(), options };
 }

@@ -5,6 +5,7 @@ import type { NodeDirectory } from '../../api/node-directory.js';
 import { TOPOLOGIES } from '../../api/topologies.js';
 import type { ClusterLogEntry } from '../../api/types/events.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import type { Strict } from '../../base/strict.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
 import type { Network } from '../../server/virtual-network/network.js';
 import type { Backend } from '../backends/backend.js';
@@ -16,7 +17,7 @@ import type { Topology } from './topology.js';
 export interface Foundation {
   readonly seed: number;
   /** The option `strict`, or its default. */
-  readonly strict?: boolean;
+  readonly strict?: Strict;
   /** The option `seed` was set, so the user expects the same run each time. */
   readonly isSeedGiven?: boolean;
   /** The call that starts the same nodes again; absent for nodes that we did not start. */
@@ -55,7 +56,7 @@ export abstract class Core {
     this.backend = foundation.backend;
     this.pump = this.backend.pump;
     this.network = this.backend.network;
-    this.network.isStrict = foundation.strict === true;
+    this.network.strict = foundation.strict ?? false;
     this.log = foundation.log;
   }
 

@@ -101,7 +101,8 @@ export class Connections {
     },
     last: (context, run) => this.#phases.afterImmediates((next) => this.#scheduler.later(context, next), run),
     onReady: (end) => {
-      if (!this.#ready.has(end)) this.#ready.set(end, this.transit.nowUs);
+      if (!this.#ready.has(end))
+        this.#ready.set(end, end.isConnectedClient ? this.transit.nextReplyUs() : this.transit.nowUs);
       this.#onReady();
     },
     onWrite: () => {
@@ -137,8 +138,13 @@ export class Connections {
 
   /** Call it only with something pending. */
   get msToNextArrival(): number {
-    const [sentUs = 0] = this.#ready.values();
-    return this.transit.msToArrival(sentUs);
+    const [first] = this.#byArrival();
+    return this.transit.msToArrival(first?.[1] ?? 0);
+  }
+
+  #byArrival(): Iterable<[End, number]> {
+    const varies = this.transit.drawDelay !== null && this.#ready.size > 1;
+    return varies ? [...this.#ready].sort((one, other) => one[1] - other[1]) : this.#ready;
   }
 
   /** The connections that a node has accepted and not closed. */
@@ -210,7 +216,7 @@ export class Connections {
   exchange(shuffled: Shuffled): void {
     this.deliverSetAside();
     const ends: End[] = [];
-    for (const [end, sentUs] of this.#ready) {
+    for (const [end, sentUs] of this.#byArrival()) {
       if (this.transit.msToArrival(sentUs) > 0) break;
       this.transit.onArrival(sentUs);
       this.#ready.delete(end);
@@ -337,6 +343,10 @@ class End implements SocketDriver, ClientSocket {
   /** The peer sends nothing more, although some of its bytes may be unread. */
   get hasEnded(): boolean {
     return this.#hasEnded;
+  }
+
+  get isConnectedClient(): boolean {
+    return this.#buffers !== null;
   }
 
   /** The node's end has a peer from its start. */

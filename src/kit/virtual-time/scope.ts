@@ -3,7 +3,7 @@ import { assertNotCancelled, onCancel, refuseCallsOf } from '../../api/calls/can
 import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
 import { isCancellation, RedisTestClusterError } from '../../base/error.js';
-import { STRICT_ROUND_TRIP_MS } from '../../base/strict.js';
+import { STRICT_ROUND_TRIP_MS, type Strict } from '../../base/strict.js';
 import { assertKnownRuntime } from '../../runtime/internals/check.js';
 import { areTimersFaked, holdProcessFor } from '../../runtime/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
@@ -53,7 +53,7 @@ export interface ScopeOptions extends Omit<VirtualTimeOptions, 'timeout'> {
 export interface ComingNodes {
   readonly clock: VirtualClock;
   readonly seed: number;
-  readonly strict?: boolean;
+  readonly strict?: Strict;
 }
 
 interface Action {
@@ -191,7 +191,9 @@ export class Scope implements DriverHost {
       const random = isStarted ? first.faults.random : faultRandomOf(first.seed);
       const seed = application === undefined ? nextSeedOf(this.#kit) : random.nextUint32();
       this.application.enter(this.#host(seed, isFixed ? (first.foundation.startTimeMs ?? null) : null));
-      this.application.clock.isStrict = strict;
+      this.application.clock.isStrict = strict !== false;
+      this.application.connections.transit.drawDelay =
+        strict === 'latest' ? (limitUs) => this.application.random.delayBelow(limitUs) : null;
       this.application.connections.transit.restart();
     } catch (error) {
       this.#returnClocks();

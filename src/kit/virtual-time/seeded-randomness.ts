@@ -27,7 +27,7 @@ export function repeatHint({ foundation }: Kit, { hasDrawn, seed }: SeededRandom
   return `To repeat its random values, start the nodes with { seed: ${foundation.seed} }, and give inVirtualTime() or virtualTime the option { seed: ${seed} }.`;
 }
 
-/** Math.random() and node:crypto draw from separate sequences, so that one more jitter does not change every id. */
+/** Math.random(), node:crypto and round trips draw from separate sequences, so that one more jitter does not change every id. */
 export class SeededRandomness {
   readonly seed: number;
   hasDrawn = false;
@@ -35,12 +35,20 @@ export class SeededRandomness {
   successor: SeededRandomness | null = null;
   readonly #numbers: Random;
   readonly #bytes: Random;
+  readonly #delays: Random;
 
   constructor(seed: number) {
     this.seed = seed;
     this.#numbers = new Random(seed);
     this.#bytes = new Random(seed);
     this.#bytes.restart(1);
+    this.#delays = new Random(seed);
+    this.#delays.restart(2);
+  }
+
+  delayBelow(limit: number): number {
+    this.hasDrawn = true;
+    return this.#delays.below(limit);
   }
 
   /** With 53 bits. */

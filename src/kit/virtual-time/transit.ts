@@ -3,6 +3,8 @@ import type { ApplicationClock } from './application-clock.js';
 
 export class Transit {
   roundTripMs = 0;
+  /** Draws a whole number below the limit. Null: round trips do not vary. */
+  drawDelay: ((limitUs: number) => number) | null = null;
   readonly #clock: ApplicationClock;
   /** The latest arrival, in microseconds of the monotonic clock. */
   #arrivedUs = 0;
@@ -30,6 +32,15 @@ export class Transit {
   /** At real speed, bytes that follow a computation must not get the time from before it. */
   beforeSend(): void {
     this.#clock.syncWithRealTime();
+  }
+
+  /**
+   * When a reply or message that a node writes now leaves it. Only this direction varies, because a local server also gets
+   * the commands of one process in the order in which they were sent.
+   */
+  nextReplyUs(): number {
+    if (this.drawDelay === null || this.roundTripMs === 0) return this.nowUs;
+    return this.nowUs + this.drawDelay(Math.ceil(this.roundTripMs * 1000));
   }
 
   /** Whole milliseconds until the arrival of what was sent then. */

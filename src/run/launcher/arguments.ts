@@ -1,8 +1,9 @@
 /** The arguments of `redis-test-cluster run`. */
 
 import { unaccepted } from '../../api/hazard-report.js';
-import { duration, type Entries, flag, list, optional, text } from '../../api/schema.js';
+import { duration, type Entries, flag, flagOrLatest, list, optional, text } from '../../api/schema.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
+import type { Strict } from '../../base/strict.js';
 import { CommandLineError, UsageError } from '../../cli/command-line-error.js';
 import { splitArguments } from '../../cli/flags.js';
 import { acceptedOf, flagValues } from '../../cli/start-arguments.js';
@@ -14,7 +15,7 @@ export interface RunArguments {
   /** The program and its arguments. */
   readonly command: readonly [string, ...string[]];
   readonly realTime: boolean;
-  readonly strict: boolean | undefined;
+  readonly strict: Strict | undefined;
   readonly quiet: boolean;
   readonly hazards: boolean;
   readonly isUnaccepted: ReturnType<typeof unaccepted>;
@@ -34,7 +35,10 @@ export interface RunArguments {
 export function runFlags(): Entries {
   return {
     realTime: optional(flag(), 'Skip no time. The nodes and the redirects stay.'),
-    strict: optional(flag(), 'Turn off the defaults that are kinder than production.'),
+    strict: optional(
+      flagOrLatest(),
+      'Turn off the defaults that are kinder than production. --strict=latest turns off more of them.',
+    ),
     hazards: optional(flag(), 'Record what clients do that breaks on a cluster, and print it at the end.'),
     accept: optional(
       list(text()),
@@ -81,7 +85,7 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
     words: args,
     command: [program, ...rest],
     realTime: realTime === true,
-    strict: strict as boolean | undefined,
+    strict: strict as Strict | undefined,
     quiet: quiet === true,
     hazards: hazards === true,
     isUnaccepted: unaccepted('--accept', ((accept ?? []) as string[]).map(acceptedOf)),

@@ -25,7 +25,8 @@ export async function runCommand(args: readonly string[]): Promise<number> {
   const options = optionsOf(given, composition);
   const strict = given.strict ?? options.strict;
   // The variable reaches the nodes of the launcher, and those that the command starts itself.
-  if (strict !== undefined) process.env[STRICT_VARIABLE] = strict ? '1' : '0';
+  if (strict !== undefined)
+    process.env[STRICT_VARIABLE] = strict === 'latest' ? strict : String(Number(strict));
   // A reader that has gone, as after `| head`, must not end the nodes or change the exit code.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const summary = new Summary((text) => process.stderr.write(text));

@@ -23,6 +23,12 @@ export function inOrderOf(
   return value.encoding === 'hashtable' ? inTableOrder(context, names) : names;
 }
 
+/** Redis ends a page of SCAN only at the end of a bucket, so with `strict: 'latest'` half of the pages exceed COUNT by one or two. */
+export function pageSize({ node }: CommandContext, cursor: number, count: number): number {
+  const { samplingSeed = null } = node.keyspace.host;
+  return samplingSeed === null ? count : count + Math.max(0, (scanHash(`${samplingSeed} ${cursor}`) % 4) - 1);
+}
+
 export function membersOf(context: CommandContext, set: SetValue): ByteString[] {
   return inOrderOf(context, set, set.toArray());
 }

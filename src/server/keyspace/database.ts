@@ -20,6 +20,7 @@ import { KeySizes, NO_BIN, sizeBinOf } from './key-sizes.js';
 import { KeyEntry, KeyTable } from './key-table.js';
 import { EXPIRY_BYTES, piecesOf, storedBytes } from './memory-size.js';
 import type { OwnExpiries } from './own-expiries.js';
+import { SampledExpiryTable } from './sampled-expiry-table.js';
 import type { SlotPlace, SlotScan } from './slot-index.js';
 import type { HashValue } from './values/hash-value.js';
 import { type StoredValue, typeOfValue } from './values/stored-value.js';
@@ -74,7 +75,11 @@ export class Database implements WatchedData {
   constructor(owner: DatabaseOwner, index: number) {
     this.#owner = owner;
     this.index = index;
-    this.#expiry = new ExpiryTable(owner.hidden);
+    const { samplingSeed = null } = owner.host;
+    this.#expiry =
+      samplingSeed === null
+        ? new ExpiryTable(owner.hidden)
+        : new SampledExpiryTable(owner.hidden, samplingSeed);
     this.#fieldExpiry = new ExpiryTable(owner.hidden);
   }
 
@@ -176,10 +181,9 @@ export class Database implements WatchedData {
     return nowMs >= atMs && !this.#isKept(key, nowMs);
   }
 
-  /** The key that expires first is due, but lives through this millisecond. */
+  /** The next key of the expiry cycle is due, but lives through this millisecond. */
   keepsDueKey(nowMs: number): boolean {
-    const key = this.firstExpired(nowMs);
-    return key !== null && this.#isKept(key, nowMs);
+    return this.#expiry.nextCycleAtMs === nowMs && this.#owner.host.isClockRunning?.() === true;
   }
 
   #isKept(key: ByteString, nowMs: number): boolean {
@@ -421,14 +425,20 @@ export class Database implements WatchedData {
     return this.#expiry.firstDueAt(nowMs);
   }
 
+  /** The expired keys that the expiry cycle finds now. The caller deletes each one before it takes the next. */
+  keysToRemove(nowMs: number): Iterable<ByteString> {
+    if (this.#expiry.size === 0) return [];
+    return this.#expiry.keysToRemove(this.#owner.host.isClockRunning?.() === true ? nowMs - 1 : nowMs);
+  }
+
   /** The hash whose field expires first, if that field has expired. */
   firstWithExpiredFields(nowMs: number): ByteString | null {
     return this.#fieldExpiry.firstDueAt(nowMs);
   }
 
-  /** Unix ms: when the next key or field expires; null when none ever does. */
+  /** Unix ms: when the next key or field expires, or an expired key is found; null if that never happens. */
   get nextExpiryAtMs(): number | null {
-    const keyAtMs = this.#expiry.nextDueAtMs;
+    const keyAtMs = this.#expiry.nextCycleAtMs;
     const fieldAtMs = this.#fieldExpiry.nextDueAtMs;
     if (keyAtMs === null || fieldAtMs === null) return keyAtMs ?? fieldAtMs;
     return Math.min(keyAtMs, fieldAtMs);

@@ -76,6 +76,16 @@ export class ExpiryTable {
     return dueAtMs === null || dueAtMs > nowMs ? null : (this.#due?.nextName ?? null);
   }
 
+  /** When the expiry cycle next has work here; null if it never has. */
+  get nextCycleAtMs(): number | null {
+    return this.nextDueAtMs;
+  }
+
+  /** The keys that the expiry cycle finds up to that time. The caller deletes each one before it takes the next. */
+  *keysToRemove(untilMs: number): Generator<ByteString> {
+    for (let key = this.firstDueAt(untilMs); key !== null; key = this.firstDueAt(untilMs)) yield key;
+  }
+
   /** Any key of the table, about as likely as the others; null when it is empty. */
   drawKey(random: Random): ByteString | null {
     const due = this.#due;

@@ -34,6 +34,8 @@ export interface KeyspaceObserver {
 
 export interface KeyspaceHost {
   readonly random: Random;
+  /** Decides when sampling finds an expired key, and how far a page of SCAN exceeds COUNT. Default: both are exact. */
+  readonly samplingSeed?: number | null;
   /** Unix ms, constant while the node handles one command or transaction. */
   nowMs(): number;
   /** See `isRunning` of the clock. */

@@ -149,7 +149,7 @@ export class Keyspace implements DatabaseOwner {
   }
 
   /**
-   * Deletes keys whose time has passed, earliest first, at most `limit`. Does nothing on a replica and during a pause.
+   * Deletes keys whose time has passed, at most `limit`. Does nothing on a replica and during a pause.
    * @returns how many were deleted.
    */
   activeExpireCycle(nowMs: number, limit = Number.POSITIVE_INFINITY): number {
@@ -158,11 +158,9 @@ export class Keyspace implements DatabaseOwner {
     for (let turn = this.databases.length; turn > 0 && deleted < limit; turn--) {
       const database = this.databases[this.#nextToExpire] as Database;
       this.#nextToExpire = (this.#nextToExpire + 1) % this.databases.length;
-      while (deleted < limit) {
-        const key = database.firstExpired(nowMs);
-        if (key === null || database.keepsDueKey(nowMs)) break;
+      for (const key of database.keysToRemove(nowMs)) {
         database.deleteExpired(key);
-        deleted++;
+        if (++deleted >= limit) break;
       }
       while (deleted < limit) {
         const key = database.firstWithExpiredFields(nowMs);

@@ -70,6 +70,8 @@ export interface NodeHost {
   readonly random: Random;
   /** Scrambles the order of hash tables. Default: they keep insertion order. */
   readonly hashSeed?: number | null;
+  /** As in `KeyspaceHost`. */
+  readonly samplingSeed?: number | null;
   /** For heartbeats and elections, so that they and commands such as SPOP do not change each other. Default: `random`. */
   readonly timing?: Random;
   /** The IP address of a node that has a machine of its own. */

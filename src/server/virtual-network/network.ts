@@ -1,5 +1,6 @@
 /** The network between the nodes of one process: listeners by address, connections made of two directed pipes, and rules that decide over every frame. Pure: it lives on the cluster's clock. */
 
+import type { Strict } from '../../base/strict.js';
 import type { Clock, Timer } from '../time/clock.js';
 import { CONNECT_TIMEOUT_MS, shakeHands } from './client-handshake.js';
 import {
@@ -67,7 +68,7 @@ export class Network implements ConnectionNetwork {
   /** Client connections on which a fault is active, or has left something behind. */
   readonly disturbedClients = new Set<DisturbedClient>();
   /** The option `strict`: a client's lost data wait for their retransmission after a heal, and nodes scramble their hash tables. */
-  isStrict = false;
+  strict: Strict = false;
   /** Null: nodes know only real addresses. */
   resolver: Resolver | null = null;
   /** Null unless addresses are redirected to these nodes. */
@@ -102,6 +103,10 @@ export class Network implements ConnectionNetwork {
 
   constructor(clock: Clock) {
     this.clock = clock;
+  }
+
+  get isStrict(): boolean {
+    return this.strict !== false;
   }
 
   /** One-way latency of every frame, ms. */

@@ -255,6 +255,10 @@ export class NodeProcess implements NodeHost {
     return this.#inputs?.frozenUntilMs ?? 0;
   }
 
+  get samplingSeed(): number | null {
+    return this.network.strict === 'latest' ? this.random.seed : null;
+  }
+
   get hashSeed(): number | null {
     return this.network.isStrict ? this.random.seed : null;
   }

@@ -24,12 +24,15 @@ main({
   async standIn() {
     const server = spawn('redis-server', ['--port', process.env.OTHER]);
     await new Promise((ready) => server.stdout.on('data', (text) => /Ready/.test(text) && ready()));
-    const orders = [];
+    const seen = [];
     for (const redis of [connect(), other()]) {
       for (const key of 'abcdefghijkl') await redis.set(key, 1);
-      orders.push((await redis.keys('*')).join(''));
+      seen.push((await redis.keys('*')).join(''));
+      await redis.mset(Array.from({ length: 1000 }, (_, index) => index));
+      const pages = await redis.scanStream({ count: 10 }).toArray();
+      seen.push(pages.some((page) => page.length > 10));
     }
     server.kill('SIGKILL');
-    return orders;
+    return seen;
   },
 });

@@ -1,6 +1,6 @@
 /** Runs the servers that stand in for programs and containers. They have one clock, and reach each other in memory. */
 
-import { isStrict } from '../../../base/strict.js';
+import { resolveStrict } from '../../../base/strict.js';
 import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
 import { hasWaitingClient } from '../../../kit/virtual-time/node-clocks.js';
 import { realNowMs } from '../../../runtime/natives.js';
@@ -60,7 +60,7 @@ export class Host {
     this.pump = new RealTimePump(clock, 'flowing');
     this.pump.creditRealTime(skippedMs, 0);
     this.network = new Network(clock);
-    this.network.isStrict = isStrict();
+    this.network.strict = resolveStrict();
   }
 
   get nowMs(): number {

@@ -20,6 +20,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { keysThatMatch } from '../generic/scan.js';
 import { parseScanOptions } from '../generic/scan-arguments.js';
+import { pageSize } from '../table-order.js';
 import { wordAt } from '../word-at.js';
 import { inClusterMode, isError, slotOrError } from './subcommand.js';
 
@@ -54,7 +55,11 @@ function runClusterScan(
   const fingerprint = fingerprintOf(context.node.runId);
   const position = cursor[1] === fingerprint ? Math.floor(Number(cursor[3]) / 2 ** SLOT_BITS) : 0;
   const last = only ?? lastOfRun(cluster, slot);
-  const step = context.db.scanSlots({ slot, position }, last, options.count);
+  const step = context.db.scanSlots(
+    { slot, position },
+    last,
+    pageSize(context, slot + position, options.count),
+  );
   const found = keysThatMatch(context, step.keys, options);
   if (step.next !== null) {
     const place = step.next.position * 2 ** SLOT_BITS + step.next.slot;
