@@ -50,7 +50,7 @@ export class FileTime {
   /** @param handles of this process. @param coming in place of them, a deployment that will join() later. */
   async open(handles: readonly WithCalls[], coming?: ComingNodes): Promise<void> {
     const { FileScope } = await import('../kit/virtual-time/file-scope.js');
-    const { timeouts, roundTrip, timeout, maxHold, outsidePeers = 'databases' } = this.#options;
+    const { timeouts, roundTrip, timeout, maxHold, outsidePeers } = this.#options;
     const given = Object.entries({ timeouts, roundTrip, timeout, maxHold, outsidePeers });
     const kits = handles.map(({ parts }) => parts) as [Kit, ...Kit[]];
     const options = Object.fromEntries(given.filter(([, value]) => value !== undefined));

@@ -1,11 +1,14 @@
 /** The options of virtual time as the driver reads them. */
 import type { OutsidePeers, VirtualTimeOptions } from '../../api/types/time.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
+import { MAX_HOLD_MS } from '../waiting/advances.js';
 
 export interface DriverOptions {
   /** Real time for which real work stops the clock. After it, time flows at real speed. */
   readonly maxHoldMs: number;
   readonly outsidePeers: OutsidePeers;
+  /** The user has set `outsidePeers`, so advance() follows it too. */
+  readonly hasChosenPeers: boolean;
   readonly roundTripMs: number;
   /** Child processes and workers do not stop the clock, and at real speed it also moves within a turn of the event loop. */
   readonly isWholeFile: boolean;
@@ -14,8 +17,9 @@ export interface DriverOptions {
 }
 
 export const DEFAULTS: DriverOptions = {
-  maxHoldMs: 2000,
+  maxHoldMs: MAX_HOLD_MS,
   outsidePeers: 'real-time',
+  hasChosenPeers: false,
   roundTripMs: 0,
   isWholeFile: false,
   isExploration: false,
@@ -28,7 +32,8 @@ export function withOptions(
   return {
     ...base,
     ...(maxHold !== undefined && { maxHoldMs: toMilliseconds(maxHold, 'maxHold') }),
-    ...(outsidePeers !== undefined && { outsidePeers }),
+    ...(base.isWholeFile && !base.hasChosenPeers && { outsidePeers: 'databases' }),
+    ...(outsidePeers !== undefined && { outsidePeers, hasChosenPeers: true }),
     ...(roundTrip !== undefined && { roundTripMs: roundTripMsOf(roundTrip) }),
   };
 }

@@ -10,6 +10,7 @@ import type { DriverOptions } from './driver-options.js';
 import type { DriverState, Obstacles } from './driver-state.js';
 import { LateTimers } from './late-timers.js';
 import type { NodeClocks } from './node-clocks.js';
+import { OtherPrograms } from './other-programs.js';
 import { RECONNECT_MS } from './reconnect-timers.js';
 import { LONG_SCRIPT, SELF_ADVANCING_TIMERS, type SlowCause } from './speed/causes.js';
 import { SpeedObserver } from './speed/observer.js';
@@ -93,6 +94,7 @@ export class Driver implements DriverState {
   readonly #application: Application;
   readonly #host: DriverHost;
   readonly #hold = new WorkHold();
+  readonly #otherPrograms: OtherPrograms;
   readonly #series: WorkSeries;
   /** Null unless a whole file is in virtual time. */
   readonly #lateTimers: LateTimers | null;
@@ -114,6 +116,7 @@ export class Driver implements DriverState {
     this.#nodes = nodes;
     this.#application = application;
     this.#host = host;
+    this.#otherPrograms = new OtherPrograms(nodes, application);
     this.observer = new SpeedObserver(nodes, application, this);
     this.#lateTimers = host.options.isWholeFile ? new LateTimers(application, this, MAX_TURNS) : null;
     this.#series = new WorkSeries(nodes, application, (deliver) => {
@@ -296,8 +299,7 @@ export class Driver implements DriverState {
 
   #findObstacles(quiet: number, script: NodeClocks['script']): Obstacles {
     const { isWholeFile, maxHoldMs } = this.options;
-    const { work, peers } = this.#application.sockets.inspect();
-    work.push(...this.#application.work.pending);
+    const { work, peers } = this.#otherPrograms.inspect(this.options);
     if (script === 'running') work.push({ ...LONG_SCRIPT, isSelfContained: false });
     // A script that has made its node BUSY may end only when a client kills it.
     if (script === 'busy') peers.push(LONG_SCRIPT);

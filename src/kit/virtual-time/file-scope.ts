@@ -267,7 +267,7 @@ export class FileScope implements FileClockPolicy {
     if (scope?.isOutermostCall !== true) return null;
     const { application } = this;
     const { random } = application;
-    const { maxHold, outsidePeers } = this.#scopeOptions;
+    const { maxHold } = this.#scopeOptions;
     const kits = this.#kits;
     const kept = application.keep();
     application.timers.known = null;
@@ -277,7 +277,7 @@ export class FileScope implements FileClockPolicy {
       application,
       others: kits.filter((kit) => kit !== replaced && !kit.isStopped),
       ...(maxHold !== undefined && { maxHold }),
-      ...(outsidePeers !== undefined && { outsidePeers }),
+      outsidePeers: scope.options.outsidePeers,
       end: async () => {
         for (const { pump } of kits) pump.shift(Math.max(0, application.clock.dateMs - pump.clock.nowMs()));
         try {

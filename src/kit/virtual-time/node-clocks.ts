@@ -60,6 +60,10 @@ export class NodeClocks {
     return this.#parts.map(({ waits }) => waits);
   }
 
+  get kits(): Kit[] {
+    return this.#parts.map(({ kit }) => kit);
+  }
+
   get steadyMs(): number {
     return this.clock.steadyMs();
   }

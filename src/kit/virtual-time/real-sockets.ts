@@ -3,11 +3,12 @@ import type { Socket } from 'node:net';
 import type { OutsidePeers } from '../../api/types/time.js';
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { hasHttpRequest } from '../../runtime/internals/http.js';
-import { isMocked, wireStateOf } from '../../runtime/internals/sockets.js';
+import { bytesOfWrite, isMocked, wireStateOf } from '../../runtime/internals/sockets.js';
 import { LIBRARIES } from '../../runtime/libraries.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
 import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
 import type { Patches } from '../../runtime/patches.js';
+import { beginsCommand } from '../guard/clients.js';
 import { Databases, type DatabaseUser } from '../waiting/databases/databases.js';
 import type { RealWork, Work } from '../waiting/real-work.js';
 import {
@@ -44,11 +45,16 @@ interface Tracked {
   contactBytes: number;
 }
 
+interface Peer extends SlowCause {
+  /** It owes nothing, and has no clock that the test is known to depend on. */
+  readonly isIdle?: boolean;
+}
+
 export interface SocketWork {
   /** Bytes that are on their way, and replies that are awaited. */
   readonly work: Work<SlowKind>[];
   /** Reasons for real speed: peers outside that can send at any time. */
-  readonly peers: SlowCause[];
+  readonly peers: Peer[];
 }
 
 const UNREAD: Work<SlowKind> = { ...IN_FLIGHT, isSelfContained: true };
@@ -63,7 +69,7 @@ export function patchOutsidePeers(
 ): void {
   patchTlsUpgrades(patches);
   patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
-    for (const { sockets } of active) sockets.onWriteAnywhere(self as Socket);
+    for (const { sockets } of active) sockets.onWriteAnywhere(self as Socket, args);
     return real.apply(self, args);
   });
 }
@@ -77,6 +83,8 @@ export class RealSockets {
   hasResponded = false;
   readonly contacts = new RecentContacts();
   readonly #sockets = new Map<Socket, Tracked>();
+  /** Whether the first write that was seen on a socket was a Redis command. */
+  readonly #speaksRedis = new WeakMap<Socket, boolean>();
   readonly #databases: Databases;
   readonly #application: SocketUser;
   readonly #unixSockets = new UnixSockets();
@@ -100,7 +108,8 @@ export class RealSockets {
   onConnect(socket: Socket, path: unknown): void {
     this.add(socket, false);
     if (typeof path === 'string') this.#unixSockets.onConnect(socket, path);
-    if (this.rule === 'databases') this.#databases.follow(socket);
+    // With 'real-time', only advance() asks whether a database is idle.
+    if (this.rule === 'databases' || this.rule === 'real-time') this.#databases.follow(socket);
   }
 
   add(socket: Socket, isAccepted: boolean): Tracked {
@@ -149,7 +158,9 @@ export class RealSockets {
   }
 
   /** A driver sends a queued request from the handler of a reply, which runs outside if the socket was opened there. */
-  onWriteAnywhere(socket: Socket): void {
+  onWriteAnywhere(socket: Socket, write: readonly unknown[]): void {
+    if (!this.#speaksRedis.has(socket))
+      this.#speaksRedis.set(socket, bytesOfWrite(write).some(beginsCommand));
     if (this.rule === 'replies-only' && this.#sockets.get(socket)?.readAtLastWrite != null)
       this.onWrite(socket);
   }
@@ -167,7 +178,7 @@ export class RealSockets {
     const abandoned = this.#databases.abandonedStatement();
     if (this.rule === 'databases' && abandoned !== null)
       result.peers.push({ kind: 'database', what: abandoned });
-    if (this.remoteClients.areConnected) result.peers.push(REMOTE_CLIENT);
+    if (this.remoteClients.areConnected) result.peers.push({ ...REMOTE_CLIENT, isIdle: true });
     if (this.#sockets.size === 0) return result;
     for (const ends of this.#connections(result.work)) {
       const [one] = ends as [End];
@@ -221,7 +232,12 @@ export class RealSockets {
       const kind = isPipe ? 'worker' : cause.kind;
       if (cause.kind === 'reply')
         work.push({ kind, what: `a reply from ${cause.what}`, isSelfContained: false, hasOwnClock });
-      else peers.push({ kind, what: `an open connection to ${cause.what}` });
+      else
+        peers.push({
+          kind,
+          what: `an open connection to ${cause.what}`,
+          isIdle: !isOwed && !ends.some((end) => this.#needsRealTime(end.socket)),
+        });
     }
     if (
       isPipe ||
@@ -231,6 +247,13 @@ export class RealSockets {
       return;
     tracked.contactBytes = state.read + state.written;
     this.contacts.add(tracked, contactOf(state, this.rule, realMonotonicMs()));
+  }
+
+  /** Whether the peer is a Redis server, or a database that is active or whose clock is in use. */
+  #needsRealTime(socket: Socket): boolean {
+    const why = this.#databases.whyActive(socket);
+    if (why === undefined) return this.#speaksRedis.get(socket) === true;
+    return why !== null || this.#databases.clockInUse !== null;
   }
 
   /** @param work gets the sockets that are still connecting and have something to send. */

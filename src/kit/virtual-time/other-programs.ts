@@ -1,0 +1,32 @@
+/** Decides when advance() stops waiting for child processes and idle sockets. waiting/advances.ts has the reason. */
+import { Advances } from '../waiting/advances.js';
+import type { Application } from './application.js';
+import type { DriverOptions } from './driver-options.js';
+import type { NodeClocks } from './node-clocks.js';
+import type { SocketWork } from './real-sockets.js';
+
+export class OtherPrograms {
+  readonly #advances = new Advances();
+  readonly #nodes: NodeClocks;
+  readonly #application: Application;
+
+  constructor(nodes: NodeClocks, application: Application) {
+    this.#nodes = nodes;
+    this.#application = application;
+  }
+
+  /** The application's real work and its peers outside, without those that advance() has waited for long enough. */
+  inspect({ maxHoldMs, hasChosenPeers, isExploration }: DriverOptions): SocketWork {
+    const found = this.#application.sockets.inspect();
+    found.work.push(...this.#application.work.pending);
+    // An exploration calls advance() by itself.
+    if (found.work.length + found.peers.length === 0 || isExploration) return found;
+    // A child that a timer starts during the call gets its own time.
+    const work = found.work.filter(
+      (one) => !((one.kind === 'child' || one.kind === 'pipe') && this.#advances.hasLasted(one, maxHoldMs)),
+    );
+    const isOverdue = this.#advances.isOverdue(this.#nodes.kits, maxHoldMs);
+    if (!isOverdue || !Number.isFinite(this.#nodes.msToNextWait)) return found;
+    return { work, peers: found.peers.filter(({ isIdle }) => hasChosenPeers || isIdle !== true) };
+  }
+}
