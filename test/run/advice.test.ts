@@ -42,6 +42,14 @@ it('keeps the present options, and moves an address to the topology that its cli
 });
 
 it.each([
+  ['a cluster and Sentinels', [visit('cluster', 7000), visit('sentinel', 5000)], {}],
+  ['a cluster beside present Sentinels', [visit('cluster', 7000)], { sentinel: {} }],
+  ['Sentinels beside its listed address', [visit('sentinel', 5000)], { addresses: ['localhost:6380'] }],
+])('keeps a server for a plain client when it adds %s', (_, unmet, present) => {
+  expect(settingFor([visit('server', 6380, 'server'), ...unmet], present, isFree).server).toEqual({});
+});
+
+it.each([
   ['$CACHE_REDIS_IMAGE', { CACHE_REDIS_IMAGE: 'redis' }],
   ['redis:$CACHE_TAG', { CACHE_TAG: 'latest' }],
   ['redis', {}],

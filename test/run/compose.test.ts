@@ -371,6 +371,8 @@ describe('a service that is built on an image of Redis', () => {
       'redis/Dockerfile': `ARG TAG=7.2\n# The base\nFROM redis:\${TAG}\n${lines}`,
       'redis/redis.conf': 'hz 1\n',
       'redis/start.sh': '#!/bin/sh\nexec redis-server --hz $HZ',
+      'redis/docker-entrypoint.sh': '#!/bin/sh\nexec "$@" --hz 7',
+      'redis/vault.sh': '#!/bin/sh\nvault login\nexec "$@"',
       'test.conf': 'hz 2',
     });
   const COPIED =
@@ -383,6 +385,12 @@ describe('a service that is built on an image of Redis', () => {
     ['build: redis, volumes: [./test.conf:/usr/local/etc/redis/redis.conf]', COPIED, '2'],
     ['build: redis, command: --hz 3', COPIED, '3'],
     ['build: redis', SCRIPT, '4'],
+    ['build: redis', 'COPY docker-entrypoint.sh /usr/local/bin/', '7'],
+    [
+      'build: redis',
+      'COPY docker-entrypoint.sh /\nENTRYPOINT ["/docker-entrypoint.sh"]\nCMD ["redis-server"]',
+      '7',
+    ],
     ['build: redis, environment: [HZ=5]', SCRIPT, '5'],
     [
       'build: redis',
@@ -404,6 +412,7 @@ describe('a service that is built on an image of Redis', () => {
   it.each([
     ['RUN apt-get install make', 'apt-get'],
     ['COPY --from=builder /module.so /', 'copies from another image'],
+    ['COPY vault.sh /usr/local/bin/docker-entrypoint.sh', 'vault'],
     ['COPY none.conf /', "copies 'none.conf'"],
   ])('is skipped because of %s', async (line, cause) => {
     expect((await built('build: redis', line)).report).toMatch(

@@ -14,19 +14,23 @@ async function unlistedPort(): Promise<number> {
 }
 
 describe('a failed first try', { timeout: 120_000 }, () => {
-  it.each([['cluster server:6379'], ['node-redis'], ['server sentinel'], ['sentinel:26379']])(
-    'of the clients %s ends with a setting that works',
-    async (kinds) => {
-      const clients = await Promise.all(
-        kinds.split(' ').map(async (kind) => (kind.includes(':') ? kind : `${kind}:${await unlistedPort()}`)),
-      );
-      const { code, stderr } = await project.start(suite(clients)).outcome;
-      expect(code).toBe(1);
-      expect(stderr).not.toContain('No client has used the nodes');
-      const files = { 'package.json': `{${stderr.trim().split('\n').at(-1)}}` };
-      expect(await project.start(suite(clients), { files }).outcome).toMatchObject({ code: 0 });
-    },
-  );
+  it.each([
+    ['cluster sentinel server:6379'],
+    ['cluster server:6379'],
+    ['glide'],
+    ['node-redis'],
+    ['server sentinel'],
+    ['sentinel:26379'],
+  ])('of the clients %s ends with a setting that works', async (kinds) => {
+    const clients = await Promise.all(
+      kinds.split(' ').map(async (kind) => (kind.includes(':') ? kind : `${kind}:${await unlistedPort()}`)),
+    );
+    const { code, stderr } = await project.start(suite(clients)).outcome;
+    expect(code).toBe(1);
+    expect(stderr).not.toContain('No client has used the nodes');
+    const files = { 'package.json': `{${stderr.trim().split('\n').at(-1)}}` };
+    expect(await project.start(suite(clients), { files }).outcome).toMatchObject({ code: 0 });
+  });
 
   it('ends with the command for the Compose file that has the right topology, whatever its name', async () => {
     const port = await unlistedPort();
@@ -44,10 +48,31 @@ describe('a failed first try', { timeout: 120_000 }, () => {
     expect(await project.start(command, { files, flags }).outcome).toMatchObject({ code: 0 });
   });
 
+  it('with a skipped Compose service ends with a setting that keeps the other services', async () => {
+    const [seed, sentinel] = [await unlistedPort(), await unlistedPort()];
+    const files = {
+      'sentinel.conf': 'sentinel resolve-hostnames yes\nsentinel monitor orders primary 6379 1',
+      'compose.yml': `services:
+        shards: { image: redis, command: create-shards, ports: ['${seed}:7000'] }
+        primary: { image: redis }
+        watcher: { image: redis, command: redis-sentinel /s.conf, volumes: ['./sentinel.conf:/s.conf'], ports: ['${sentinel}:26379'] }`,
+    };
+    const [command, flags] = [
+      suite([`cluster:${seed}`, `sentinel:${sentinel}`]),
+      ['--compose', 'compose.yml'],
+    ];
+    const { stderr } = await project.start(command, { files, flags }).outcome;
+    const options = JSON.parse(`{${stderr.trim().split('\n').at(-1)}}`).redisTestCluster;
+    expect(options).toEqual({ cluster: { addresses: [`localhost:${seed}`] } });
+    expect(await project.start(command, { files, flags, options }).outcome).toMatchObject({ code: 0 });
+  });
+
   it('of a client with a password in its code ends with the setting for that password', async () => {
     const command = suite(['password:6379']);
-    const { code, stderr } = await project.start(command).outcome;
+    const { code, stderr } = await project.start(command, { options: { server: { version: '7.4' } } })
+      .outcome;
     expect(code).toBe(1);
+    expect(stderr).toContain('"version": "7.4"');
     expect(stderr).not.toContain('in-code');
     const files = {
       'package.json': `{${stderr.trim().split('\n').at(-1)}}`.replace('YOUR_PASSWORD', 'in-code'),

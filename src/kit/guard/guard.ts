@@ -27,6 +27,7 @@ import type { Address } from '../routing/hosts.js';
 import { joinRouter } from '../routing/router.js';
 import { patchBackstop } from './backstop.js';
 import { Boundary } from './boundary.js';
+import type { Expectation } from './expectations.js';
 import { nativeReplacement, patchGlide } from './native-clients.js';
 import { RemoteTcp } from './remote-tcp.js';
 import { warnOfOpenSockets } from './too-late.js';
@@ -43,6 +44,8 @@ export interface Membership {
   readonly boundary: Boundary;
   readonly linkOf: LinkSource;
   readonly refusalOf: RefusalSource;
+  /** A client is about to connect without a socket of Node.js. */
+  onNativeClient(expected: Expectation): void;
 }
 
 const state = perThread('guard', () => ({
@@ -98,7 +101,12 @@ export function followParent(join?: (link: LauncherLink) => void): boolean | 'mi
   const launcher = inheritance.launcher && { ...inheritance.launcher, token: null, variables: {} };
   const nodeOptions = process.env['NODE_OPTIONS'] ?? null;
   setEnvironmentData(INHERITED, JSON.stringify({ ...inheritance, nodeOptions, launcher }));
-  patchGlide(patches, () => ((files.latest ?? shared) === boundary ? boundary : undefined), refusalOf);
+  patchGlide(
+    patches,
+    () => ((files.latest ?? shared) === boundary ? boundary : undefined),
+    refusalOf,
+    (expected) => state.membership?.onNativeClient(expected),
+  );
   return shared === undefined;
 }
 
@@ -108,12 +116,12 @@ export async function presentReplacement(): Promise<Replacement> {
   return boundary === undefined ? () => undefined : await nativeReplacement(boundary, refusalOf);
 }
 
-function refusalOf(address: Address): ReturnType<RefusalSource> {
+function refusalOf(address: Address, expected?: Expectation): ReturnType<RefusalSource> {
   const boundary = presentBoundary();
   if (boundary?.isCutOff === true) return refuseWithoutNodes(address);
-  if (state.membership !== null) return state.membership.refusalOf(address);
+  if (state.membership !== null) return state.membership.refusalOf(address, expected);
   if (boundary?.book.data.isStrict !== true) return undefined;
-  return boundary.book.isMeantAsReal(address) ? null : refuseUnlisted(address);
+  return boundary.book.isMeantAsReal(address) ? null : refuseUnlisted(address, expected);
 }
 
 function presentBoundary(): Boundary | undefined {

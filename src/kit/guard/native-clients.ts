@@ -11,17 +11,22 @@ import { type Address, canonicalHost, UNIX } from '../routing/hosts.js';
 import { presentRules } from '../routing/router.js';
 import { firstAnswer } from '../routing/rule.js';
 import type { Boundary } from './boundary.js';
+import type { Expectation } from './expectations.js';
 import { type RefusalSource, refuseOrWarn, warnOfFailure } from './unlisted.js';
 
 const GLIDE_CLIENT = /valkey-glide.*[\\/](Glide(?:Cluster)?Client)\.js$/;
 
 interface GlideOptions {
-  readonly addresses?: readonly Partial<Address>[];
+  readonly addresses: readonly Partial<Address>[];
   readonly advancedConfiguration?: object;
 }
 
 /** It asks the same rules as a socket does, and throws for an address that must not be used. */
-export async function nativeReplacement(boundary: Boundary, refusalOf: RefusalSource): Promise<Replacement> {
+export async function nativeReplacement(
+  boundary: Boundary,
+  refusalOf: RefusalSource,
+  expected?: Expectation,
+): Promise<Replacement> {
   await boundary.started();
   return (address) => {
     const outcome = firstAnswer(presentRules(), (rule) => rule.route(address.host, address.port, false));
@@ -32,7 +37,7 @@ export async function nativeReplacement(boundary: Boundary, refusalOf: RefusalSo
       if (typeof ownTls === 'object') return { ...address, isSecure: true };
       const refusal = boundary.book.isMeantAsReal(address)
         ? undefined
-        : checkUnlisted(address, refusalOf(address));
+        : checkUnlisted(address, refusalOf(address, expected), expected);
       if (refusal !== undefined) throw refusal;
       return undefined;
     }
@@ -50,11 +55,15 @@ export async function nativeReplacement(boundary: Boundary, refusalOf: RefusalSo
 }
 
 /** For a client that is going to send commands to an address that is not redirected. @returns the error if it must not. */
-function checkUnlisted(address: Address, refusal: ReturnType<RefusalSource>): Error | undefined {
+function checkUnlisted(
+  address: Address,
+  refusal: ReturnType<RefusalSource>,
+  expected?: Expectation,
+): Error | undefined {
   const isSocket = address.host.startsWith(UNIX);
   const isVacant = (isSocket || (address.host === 'localhost' && address.port > 0)) && isFree(address);
   if (refusal !== undefined || !isVacant) return refuseOrWarn(address, refusal);
-  warnOfFailure(address, isSocket ? 'ENOENT' : 'ECONNREFUSED');
+  warnOfFailure(address, isSocket ? 'ENOENT' : 'ECONNREFUSED', expected);
   return undefined;
 }
 
@@ -63,12 +72,19 @@ export function patchGlide(
   patches: Patches,
   boundaryOf: () => Boundary | undefined,
   refusalOf: RefusalSource,
+  onClient: (expected: Expectation) => void,
 ): void {
-  const createClient: Handler = async (real, self, [options, ...rest]) => {
-    const boundary = boundaryOf();
-    const replace = boundary && (await nativeReplacement(boundary, refusalOf));
-    return real.call(self, replace ? redirected(Object(options), replace) : options, ...rest);
-  };
+  const createClient =
+    (topology: Expectation['topology']): Handler =>
+    async (real, self, [options, ...rest]) => {
+      const boundary = boundaryOf();
+      if (boundary === undefined || !Array.isArray(Object(options).addresses))
+        return real.call(self, options, ...rest);
+      const expected = { topology, addresses: addressesOf(options as GlideOptions) };
+      onClient(expected);
+      const replace = await nativeReplacement(boundary, refusalOf, expected);
+      return real.call(self, redirected(options as GlideOptions, replace), ...rest);
+    };
   let isWatching = false;
   patches.intercept('process.dlopen', (real, self, args) => {
     const boundary = /valkey-glide/.test(String(args[1])) ? boundaryOf() : undefined;
@@ -79,21 +95,26 @@ export function patchGlide(
     // The package loads its addon before its classes.
     if (!isWatching)
       watchModules(patches, GLIDE_CLIENT, (path, { exports }) => {
-        const client = Object(Object(exports)[GLIDE_CLIENT.exec(path)?.[1] ?? '']);
+        const name = GLIDE_CLIENT.exec(path)?.[1] ?? '';
+        const handler = createClient(name === 'GlideClusterClient' ? 'cluster' : 'server');
         // The guard's own patches would keep each sandbox of Jest in memory.
-        new Patches().intercept('GlideClient.createClient', createClient, client);
+        new Patches().intercept('GlideClient.createClient', handler, Object(Object(exports)[name]));
       });
     isWatching = true;
     return real.apply(self, args);
   });
 }
 
+function addressesOf({ addresses }: GlideOptions): Address[] {
+  return addresses.map(({ host, port = REDIS_PORT }) => ({
+    host: canonicalHost(String(host)),
+    port: Number(port),
+  }));
+}
+
 function redirected(options: GlideOptions, replace: Replacement): object {
   const { addresses, advancedConfiguration } = options;
-  if (!Array.isArray(addresses)) return options;
-  const nodes = addresses.map(({ host, port = REDIS_PORT }) =>
-    replace({ host: canonicalHost(String(host)), port: Number(port) }),
-  );
+  const nodes = addressesOf(options).map((address) => replace(address));
   const isPlain = nodes.some((node) => node?.isSecure === false);
   return {
     ...options,

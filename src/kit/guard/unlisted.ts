@@ -15,7 +15,7 @@ import { HOW_TO_KEEP_SERVER } from './wrong-topology.js';
 const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${HOW_TO_KEEP_SERVER}`;
 
 /** @returns the error for a connection that begins to speak RESP, if it is to be refused, and null if its server is known. Otherwise there is a warning. */
-export type RefusalSource = (address: Address) => Error | null | undefined;
+export type RefusalSource = (address: Address, expected?: Expectation) => Error | null | undefined;
 
 export class UnlistedConnections {
   /** Until their first bytes have shown the protocol. */
@@ -92,8 +92,12 @@ export function refuseOrWarn(address: Address, refusal: ReturnType<RefusalSource
 }
 
 /** @param report gets the explanation too, because clients often swallow the errors of their sockets. */
-export function refuseUnlisted(address: Address, report: (text: string) => void = warnOnce): Error {
-  const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address)} If the real server is meant, list the address in the option passThrough. ${OTHER_TOPOLOGIES}`;
+export function refuseUnlisted(
+  address: Address,
+  expected?: Expectation,
+  report: (text: string) => void = warnOnce,
+): Error {
+  const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address, expected)} If the real server is meant, list the address in the option passThrough. ${OTHER_TOPOLOGIES}`;
   report(text);
   return systemError('write', 'ECONNREFUSED', `: ${text}`);
 }

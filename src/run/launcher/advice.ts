@@ -38,18 +38,38 @@ export async function adviceFor(
   const command = hasStandIns ? await composeAdvice(visits, failedPorts, words, folder) : null;
   if (command !== null || !hasFailed || visits.every(isMet)) return command;
   const setting = settingFor(visits, readOptions(undefined, [folder]), (port) => !isLocalPortInUse(port));
-  const shown = JSON.parse(
+  return `Clients have asked for nodes that were not started. Unless the tests expect that, put this setting into package.json:\n\n  ${settingText(redacted(setting))}\n`;
+}
+
+/** With --compose, the file's other services stay as they are. @param vacancies the topologies that may replace a skipped service. */
+export function skippedServiceAdviceFor(
+  visits: readonly Visit[],
+  vacancies: readonly Topology[],
+): string | null {
+  const unmet = visits.filter(({ topology, found }) => found === null && vacancies.includes(topology));
+  if (unmet.length === 0) return null;
+  const setting = { ...readOptions(undefined, [process.cwd()]) };
+  for (const { topology, address, name } of unmet) {
+    const present = setting[topology];
+    Object.assign(setting, { [topology]: { name, ...present, ...listing(present?.addresses, [address]) } });
+  }
+  return `Clients have asked for nodes that were not started. To start them in place of a skipped service, keep --compose, and put this setting into package.json:\n\n  ${settingText(redacted(setting))}\n`;
+}
+
+function redacted(setting: SetupOptions): SetupOptions {
+  return JSON.parse(
     JSON.stringify(setting, (name, value) =>
       typeof value === 'string' && isSecretName(name) ? REDACTED : value,
     ),
   );
-  return `Clients have asked for nodes that were not started. Unless the tests expect that, put this setting into package.json:\n\n  ${settingText(shown)}\n`;
 }
 
 /** The output of a run never shows a password, so the user has to fill it in. */
 export function passwordAdviceFor(topologies: readonly Topology[]): string | null {
   if (topologies.length === 0) return null;
-  const setting = Object.fromEntries(topologies.map((one) => [one, { password: 'YOUR_PASSWORD' }]));
+  const setting = redacted(readOptions(undefined, [process.cwd()]));
+  for (const one of topologies)
+    Object.assign(setting, { [one]: { ...setting[one], password: 'YOUR_PASSWORD' } });
   return `A client has sent a password, but the nodes have none. If that has caused the failure, use run --compose with your Compose file, or add the password to package.json:\n\n  ${settingText(setting)}\n`;
 }
 
@@ -108,26 +128,29 @@ export function settingFor(
   const plain = without(addressesFor('server'), taken);
   const name = unmet.find((visit) => visit.name !== undefined)?.name;
 
-  // Another deployment replaces the default server. That is right only if its client was sent there, and no other one was.
-  const hasDefaultServer = !(present.server || present.servers || present.cluster || present.sentinel);
-  const others = without(
-    visits.flatMap(({ topology, address }) => (topology === 'server' ? address : [])),
-    taken,
-  );
-  const needsServer =
-    sentinels.length === 0 &&
-    seeds.length > 0 &&
-    (others.length > 0 || unmet.every(({ found }) => found === null));
-  const hasServer = hasDefaultServer && (needsServer || (sentinels.length > 0 && plain.length > 0));
   const moved = taken.map(textOf);
   const { addresses: listed, ...rest } = present;
+  const kept = listing(
+    listed?.filter((one) => !moved.includes(one.replace('127.0.0.1', 'localhost'))),
+    plain,
+  );
+
+  // Without a server, the addresses of plain clients would lead to the new cluster, and those in `addresses` to the new Sentinels.
+  const hasPlainClients =
+    without(
+      visits.flatMap(({ topology, address }) => (topology === 'server' ? address : [])),
+      taken,
+    ).length > 0;
+  const losesToCluster =
+    seeds.length > 0 &&
+    (hasPlainClients || (!present.sentinel && unmet.every(({ found }) => found === null)));
+  const losesToSentinels = sentinels.length > 0 && !present.sentinel && kept.addresses !== undefined;
+  const needsServer =
+    !(present.server || present.servers || present.cluster) && (losesToCluster || losesToSentinels);
   return {
     ...rest,
-    ...(hasServer && { server: {} }),
-    ...listing(
-      listed?.filter((one) => !moved.includes(one.replace('127.0.0.1', 'localhost'))),
-      plain,
-    ),
+    ...(needsServer && { server: {} }),
+    ...kept,
     ...(seeds.length > 0 && {
       cluster: {
         ...present.cluster,

@@ -17,6 +17,8 @@ export interface RunOptions extends SetupOptions {
   readonly hasStandIns: boolean;
   /** Null without --compose. */
   readonly seats: Composition['seats'] | null;
+  /** Those of `unreachable` that a Compose file has added. No test is known to expect their failure. */
+  readonly unserved: readonly string[];
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
@@ -44,11 +46,18 @@ export function optionsOf(
   const list = typeof servers === 'number' ? Array.from({ length: servers }, () => ({})) : servers;
   const server =
     options.server ?? (list.length === 0 && cluster === undefined && sentinel === undefined ? {} : undefined);
+  // A cluster starts before the Sentinels.
+  const added = Number(cluster !== undefined && composition?.options.cluster === undefined);
   return {
     ...options,
+    unserved: unreachable.filter((address) => !isListed(address, own.unreachable ?? [])),
     hasStandIns,
     seats:
-      composition?.seats.map((seat) => ({ ...seat, addresses: seat.addresses.filter(isOfFile) })) ?? null,
+      composition?.seats.map((seat) => ({
+        ...seat,
+        deployment: seat.deployment + (seat.topology === 'sentinel' ? added : 0),
+        addresses: seat.addresses.filter(isOfFile),
+      })) ?? null,
     servers: list.map(completed),
     ...(server && { server: completed(server) }),
     ...(cluster && { cluster: completed(cluster) }),
@@ -61,21 +70,24 @@ function isListed(address: string, list: readonly string[]): boolean {
   return listed.includes(address) || listed.includes(address.replace(/.*:/, '*:'));
 }
 
-/** The services of the file replace all deployments. */
-function composed(own: SetupOptions, { options }: Composition): SetupOptions {
+/** The services of the file replace all deployments, except one whose `addresses` stand for a skipped service. */
+function composed(own: SetupOptions, { options, vacancies }: Composition): SetupOptions {
   if (engineOf(undefined) !== null)
     invalid(
       'run --compose',
       'its services are built-in nodes, but REDIS_TEST_CLUSTER_ENGINE asks for real servers. Remove one of the two',
     );
   const { server: _server, servers: _servers, cluster: _cluster, sentinel: _sentinel, ...rest } = own;
+  const added = vacancies.filter((kind) => own[kind]?.addresses !== undefined);
+  for (const kind of added) Object.assign(rest, { [kind]: own[kind] });
   const replaced = Object.keys(own).filter((name) => !Object.hasOwn(rest, name));
   if (replaced.length > 0)
     warnOnce(
       `run --compose: the services of the file are the only nodes, so these options are not applied: ${replaced.join(', ')}. To use them, leave out --compose.`,
     );
-  const unreachable = (options.unreachable ?? []).filter(
-    (address) => !isListed(address, [...(own.addresses ?? []), ...(own.passThrough ?? [])]),
+  const listed = [own.addresses, own.passThrough, ...added.map((kind) => own[kind]?.addresses)].flatMap(
+    (list) => list ?? [],
   );
+  const unreachable = (options.unreachable ?? []).filter((address) => !isListed(address, listed));
   return { ...rest, ...options, unreachable: [...(own.unreachable ?? []), ...unreachable] };
 }

@@ -49,7 +49,7 @@ export async function runCommand(args: readonly string[]): Promise<number> {
         if (text) summary.notice(text);
     }
     const exitCode = await conclude(tree, given, code, summary);
-    const hasAdvised = await tree.advise(given, code !== 0);
+    const hasAdvised = await tree.advise(given, code !== 0, composition);
     if (!tree.hasHadClient && !hasAdvised) summary.noteUnusedNodes();
     return exitCode;
   } finally {

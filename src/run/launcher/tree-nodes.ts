@@ -9,7 +9,7 @@ import type { NodesData } from '../../kit/addresses/nodes.js';
 import { shareCluster } from '../../kit/control/rpc/control-server.js';
 import { Boundary } from '../../kit/guard/boundary.js';
 import type { Expectation } from '../../kit/guard/expectations.js';
-import type { Address } from '../../kit/routing/hosts.js';
+import { type Address, textOf } from '../../kit/routing/hosts.js';
 import type { ClusterOptions } from '../../kit/start/cluster-options.js';
 import type { TestNode } from '../../kit/testkit/nodes/test-node.js';
 import type { Deployment } from '../../kit/topologies/deployment.js';
@@ -108,7 +108,9 @@ export class TreeNodes {
   /** What is at each address of a client. It is empty if the client has used other nodes, or is meant to fail. */
   visitsOf({ addresses, ...expected }: Expectation, failedPorts: readonly number[]): Visit[] {
     const { book } = this.boundary;
-    const open = addresses.filter((one) => !book.isMeantAsReal(one) && book.listOf(one) !== NOWHERE);
+    const isMeantToFail = (one: Address): boolean =>
+      book.listOf(one) === NOWHERE && !this.#options.unserved.includes(textOf(one));
+    const open = addresses.filter((one) => !book.isMeantAsReal(one) && !isMeantToFail(one));
     if (!open.some((one) => book.listOf(one) !== undefined || failedPorts.includes(one.port))) return [];
     return open.map((address) => ({ ...expected, address, found: this.#topologyAt(address) }));
   }

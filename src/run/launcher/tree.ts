@@ -17,6 +17,7 @@ import { Journal } from '../member/journal.js';
 import { OffsetFile } from '../member/offset-file.js';
 import { noteProgram } from '../member/programs.js';
 import { machineMs } from '../member/protocol.js';
+import type { Composition } from '../stand-ins/compose/compose.js';
 import { StandIns } from '../stand-ins/launcher/stand-ins.js';
 import type { RunArguments } from './arguments.js';
 import { Children } from './children.js';
@@ -151,18 +152,20 @@ export class Tree {
   }
 
   /** Call it after run(). It prints what gives the clients the nodes that they have missed. @returns false if it has no advice. */
-  async advise(given: RunArguments, hasFailed: boolean): Promise<boolean> {
-    if (given.compose !== undefined || (!hasFailed && this.#failedPorts.size === 0)) return false;
+  async advise(given: RunArguments, hasFailed: boolean, composition?: Composition): Promise<boolean> {
+    if (!hasFailed && (composition !== undefined || this.#failedPorts.size === 0)) return false;
     const { own } = this.nodes.boundary.book;
     // These have a server, so a test has stopped it.
     const ports = [...this.#failedPorts].filter(
       (port) => port !== REDIS_PORT && !own.stateOf(`localhost:${port}`),
     );
     const visits = [...this.#expectations.values()].flatMap((one) => this.nodes.visitsOf(one, ports));
-    const { adviceFor, passwordAdviceFor } = await import('./advice.js');
+    const { adviceFor, passwordAdviceFor, skippedServiceAdviceFor } = await import('./advice.js');
     const advice =
-      (await adviceFor(visits, ports, given, hasFailed)) ??
-      (hasFailed ? passwordAdviceFor(this.nodes.lackingPassword) : null);
+      composition !== undefined
+        ? skippedServiceAdviceFor(visits, composition.vacancies)
+        : ((await adviceFor(visits, ports, given, hasFailed)) ??
+          (hasFailed ? passwordAdviceFor(this.nodes.lackingPassword) : null));
     if (advice !== null) this.#summary.notice(advice);
     return advice !== null;
   }

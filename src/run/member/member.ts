@@ -27,7 +27,7 @@ import { patchNxTerminal } from './nx-terminal.js';
 import { Offspring } from './offspring.js';
 import { CONTROL, missingVariables, SENDERS_FILE } from './protocol.js';
 import { Redirects } from './redirects.js';
-import { noteVisits } from './visits.js';
+import { noteNativeVisit, noteVisits } from './visits.js';
 
 /** Real time for which a process that has outlived the run may handle SIGTERM. */
 const GRACE_MS = 2000;
@@ -75,7 +75,8 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
         variables: usesItsNodes ? missingVariables(redirects.services, environment) : {},
       };
     },
-    refusalOf: (address) => redirects.refusalOf(address),
+    refusalOf: (address, expected) => redirects.refusalOf(address, expected),
+    onNativeClient: (expected) => noteNativeVisit(journal, redirects.boundary.book, expected),
   });
   noteListeners(patches, () => redirects.boundary.book);
   const offspring: Offspring = new Offspring(patches, journal, id, {

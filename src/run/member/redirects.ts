@@ -3,6 +3,7 @@
 import type { Variables } from '../../kit/addresses/environment.js';
 import { NO_NODES } from '../../kit/addresses/nodes.js';
 import { Boundary } from '../../kit/guard/boundary.js';
+import type { Expectation } from '../../kit/guard/expectations.js';
 import { refuseUnlisted } from '../../kit/guard/unlisted.js';
 import type { JournalMember } from '../../kit/processes/journal-protocol.js';
 import { type Address, textOf, UNIX } from '../../kit/routing/hosts.js';
@@ -72,11 +73,11 @@ export class Redirects {
     this.#member.shareLogins(address, all);
   }
 
-  refusalOf(address: Address): Error | null {
+  refusalOf(address: Address, expected?: Expectation): Error | null {
     if (this.leavesRefusals) return null;
     // A test file with the setup entry has a book of its own, which lacks the servers of other processes.
     if (this.boundary.book.isMeantAsReal(address)) return null;
-    return refuseUnlisted(address, (text) => this.#journal.appendOnce({ kind: 'notice', text }));
+    return refuseUnlisted(address, expected, (text) => this.#journal.appendOnce({ kind: 'notice', text }));
   }
 
   /** For the summary. */

@@ -1,6 +1,7 @@
 /** Tells the launcher what clients expect and which connections fail, for its advice at the end. */
 import { type EventEmitter, errorMonitor } from 'node:events';
-import { expectationAt } from '../../kit/guard/expectations.js';
+import type { AddressBook } from '../../kit/addresses/address-book.js';
+import { type Expectation, expectationAt } from '../../kit/guard/expectations.js';
 import { addressIn } from '../../kit/routing/connect.js';
 import { connectArguments } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
@@ -22,4 +23,12 @@ export function noteVisits(patches: Patches, journal: Journal): void {
     if (expectation !== null) journal.appendOnce({ kind: 'expected', expectation });
     return real.apply(self, args);
   });
+}
+
+/** Its errors cannot be seen, but the guard refuses every address that it does not know. */
+export function noteNativeVisit(journal: Journal, book: AddressBook, expectation: Expectation): void {
+  journal.appendOnce({ kind: 'expected', expectation });
+  for (const address of expectation.addresses)
+    if (book.listOf(address) === undefined && !book.isMeantAsReal(address))
+      journal.appendOnce({ kind: 'refused', port: address.port });
 }

@@ -18,6 +18,12 @@ const CLIENTS = {
         socket: { host, port, reconnectStrategy: false },
       }),
     ).connect(),
+  glide: (port) =>
+    require('@valkey/valkey-glide').GlideClusterClient.createClient({
+      addresses: [{ host, port }],
+      requestTimeout: 30_000,
+      advancedConfiguration: { connectionTimeout: 30_000 },
+    }),
   'node-redis': (port) =>
     quiet(
       require('redis').createCluster({

@@ -32,6 +32,8 @@ export interface Seat {
 export interface Composition {
   readonly options: Pick<SetupOptions, 'servers' | 'cluster' | 'sentinel' | 'unreachable'>;
   readonly seats: readonly Seat[];
+  /** The topologies that the options may add, because a service was skipped and the others do not form them. */
+  readonly vacancies: readonly ('cluster' | 'sentinel')[];
   /** What was taken and skipped. */
   readonly report: string;
   /** For the summary. */
@@ -104,6 +106,9 @@ export async function readCompose(files: readonly string[], environment = proces
       unreachable,
     },
     seats,
+    vacancies: (['cluster', 'sentinel'] as const).filter(
+      (kind) => reading.hasSkippedRedis && ofKind(kind).length === 0,
+    ),
     usage: escaped(`stand-ins were used for the services ${[...new Set(names)].join(', ')} of ${file}.`),
     report: `from ${escaped(file)}:${indented([...groups.flatMap(linesOf), ...reading.skipped, ...notes])}`,
   };
@@ -115,6 +120,10 @@ class Reading {
   readonly creations: Creation[] = [];
   readonly #others: string[] = [];
   readonly #causes = new Map<string, string>();
+
+  get hasSkippedRedis(): boolean {
+    return this.#causes.size > 0;
+  }
 
   get skipped(): string[] {
     const others = this.#others.map(escaped).join(', ');

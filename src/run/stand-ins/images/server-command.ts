@@ -53,6 +53,7 @@ export class ServerCommand {
 }
 
 export const DATA_FOLDER = '/data';
+const ENTRYPOINT = 'docker-entrypoint.sh';
 /** Files that include files. */
 const MAX_INCLUDES = 100;
 
@@ -112,8 +113,9 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
     ...args,
   ]);
   const ofBitnami = serve((args, shell) => [...bitnamiArguments(image, shell), ...args]);
-  const argv = argvOf(start);
-  const hasOwnEntrypoint = isOwnEntrypoint(start);
+  const replaced = replacedEntrypoint(start, files);
+  const argv = replaced ?? argvOf(start);
+  const hasOwnEntrypoint = replaced === null && isOwnEntrypoint(start);
   const keepsModules =
     image.loader === 'command'
       ? start.entrypoint === undefined && !start.command?.length
@@ -133,7 +135,7 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
     'redis-server': server,
     'redis-sentinel': sentinel,
     ...(image.version.startsWith('valkey') && { 'valkey-server': server, 'valkey-sentinel': sentinel }),
-    'docker-entrypoint.sh': entrypoint,
+    [ENTRYPOINT]: entrypoint,
     ...WAITS,
     // A name serves as its address.
     getent([, name = ''], { print }) {
@@ -166,6 +168,18 @@ function assertExecutable(path: string, files: Files): void {
     throw new UnsupportedContainer(`its script ${show(path)} is not executable`);
   if (/^#!.*\r\n/.test(files.read(path) ?? ''))
     throw new UnsupportedContainer(`its script ${show(path)} has Windows line endings`);
+}
+
+/** The command line if the container has a docker-entrypoint.sh of its own, which then runs like any other script. */
+function replacedEntrypoint(
+  { image, entrypoint, command = [], folder }: ContainerStart,
+  files: Files,
+): string[] | null {
+  const [program = '', ...args] = entrypoint ?? (image.kind === 'official' ? [ENTRYPOINT] : []);
+  const path = posix.resolve(program.includes('/') ? folder || DATA_FOLDER : '/usr/local/bin', program);
+  if (posix.basename(path) !== ENTRYPOINT || files.read(path) === null) return null;
+  // Setting an entrypoint removes the command of the image.
+  return [path, ...args, ...(entrypoint === undefined && command.length === 0 ? ['redis-server'] : command)];
 }
 
 function isOwnEntrypoint({ entrypoint }: ContainerStart): boolean {
