@@ -132,8 +132,11 @@ describe('the stand-ins of Testcontainers 11 in a sandbox', LONG, () => {
         }, 60_000);`,
     };
     const env = await startDocker();
-    const { code, stderr } = await project.start([process.execPath, ...argsIn(folder)], { files, env })
-      .outcome;
+    const { code, stderr } = await project.start([process.execPath, ...argsIn(folder)], {
+      files,
+      env,
+      flags: ['--verbose'],
+    }).outcome;
     expect(code, stderr).toBe(0);
     expect(stderr).toContain("stand-ins were used for the image 'redis:latest' 2 times.");
   });

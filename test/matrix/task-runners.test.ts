@@ -91,6 +91,7 @@ async function runBehind(
   await real.command('CONFIG', 'RESETSTAT');
   const redisTestCluster = { addresses: [`localhost:${real.port}`] };
   const { cwd, outcome } = project.start(tool.command.split(' '), {
+    flags: ['--verbose'],
     system,
     hasTerminal,
     // Nx loads itself from the project.

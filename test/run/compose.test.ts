@@ -21,6 +21,15 @@ function read(text: string | Buffer, files: Record<string, string> = {}, environ
 const service = (fields: string): string => `services:\n  cache:\n    image: redis:7.2\n    ${fields}`;
 
 describe('a service', () => {
+  it('is in the warnings only if it is skipped or gets another release', async () => {
+    expect((await read('cache: { image: redis, restart: always }')).warnings).toBeNull();
+    const { warnings } = await read('cache: { image: "redis:5" }\nstore: { build: ., ports: [6385:6379] }');
+    expect(warnings?.split('\n').slice(1)).toEqual([
+      expect.stringContaining('skipped store'),
+      expect.stringContaining('6.2'),
+    ]);
+  });
+
   it('is named if it is built, in a file of the first format', async () => {
     const { report } = await read('cache: { image: redis }\nstore: { build: ., ports: [6385:6379] }');
     expect(report).toContain('skipped store, because it is built from a Dockerfile.');

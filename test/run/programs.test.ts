@@ -39,6 +39,8 @@ describe('the programs that run names as not covered', () => {
     [['bash', 'test.sh'], []],
     [['bash', 'seed.sh'], ['bash']],
     [['ruby', 'runner.rb', 'sh', 'test.sh'], ['ruby']],
+    [['tput', 'cols'], []],
+    [['chrome-headless-shell'], []],
     [['make'], []],
     [['make', '-j', '2', 'test', 'CI=1'], []],
     [['make', 'again'], []],

@@ -368,7 +368,7 @@ describe('the common clock', LONG, () => {
   });
 
   it('takes no client that has ended at once for a peer outside', async () => {
-    const { stderr } = await project.run('clock.cjs', 'shortClients');
+    const { stderr } = await project.run('clock.cjs', 'shortClients', { flags: ['--verbose'] });
     expect(stderr).toContain('skipped 60 min');
     expect(stderr).not.toContain('outside the command');
   });
@@ -403,6 +403,7 @@ describe('the common clock', LONG, () => {
     onTestFinished(() => void service.close());
     const { port } = service.address() as AddressInfo;
     const { result, stderr } = await project.run('clock.cjs', 'outside', {
+      flags: ['--verbose'],
       env: { SERVICE: `http://127.0.0.1:${port}` },
     });
     expect(result).toEqual([0]);
@@ -422,7 +423,10 @@ describe('the common clock', LONG, () => {
       const compute = () => { for (const end = Date.now() + 500; Date.now() < end; ); process.exit(); };
       if (isMainThread) new Worker(__filename).on('exit', () => setTimeout(compute, 1000));
       else setTimeout(compute, 1000);`;
-    const { stderr } = await project.start([node, 'job.cjs'], { files: { 'job.cjs': job } }).outcome;
+    const { stderr } = await project.start([node, 'job.cjs'], {
+      files: { 'job.cjs': job },
+      flags: ['--verbose'],
+    }).outcome;
     expect(stderr).toContain('s  a thread of job.cjs: computing');
     expect(stderr).toContain('s  job.cjs: computing');
   });
@@ -437,7 +441,9 @@ describe('the common clock', LONG, () => {
       };`,
     };
     const command = [node, '--test', '--test-reporter=./reporter.cjs', 'a.cjs'];
-    expect((await project.start(command, { files }).outcome).stderr).toContain('s  node --test: computing');
+    expect((await project.start(command, { files, flags: ['--verbose'] }).outcome).stderr).toContain(
+      's  node --test: computing',
+    );
   });
 
   it('stops jumping when only unref()ed timers are left', async () => {
@@ -600,6 +606,14 @@ describe('a test runner', LONG, () => {
 });
 
 describe('the launcher', LONG, () => {
+  it('prints one line after a success', async () => {
+    const code = `child_process.spawnSync('tput', ['cols']); new (require('ioredis'))().ping(() => process.exit())`;
+    const files = { 'compose.yml': 'services: { cache: { image: redis, restart: always } }' };
+    const { stderr } = await project.start([node, '-e', code], { files, flags: ['--compose', 'compose.yml'] })
+      .outcome;
+    expect(stderr).toMatch(/^redis-test-cluster: skipped .* at real speed\.\n$/);
+  });
+
   it('keeps the exit code if nobody reads its summary', async () => {
     const { launcher, outcome } = project.start([node, '-v']);
     launcher.stderr?.destroy();

@@ -28,7 +28,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
   });
 
   it('is ready when spawn() returns, has the common clock and its own data, and ends with its process', async () => {
-    const { result, stderr } = await project.run('spawned.cjs', 'life', { env });
+    const { result, stderr } = await project.run('spawned.cjs', 'life', { env, flags: ['--verbose'] });
     expect(result).toEqual({
       sessions: ['open', null],
       popped: null,
@@ -64,7 +64,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
   });
 
   it('daemonizes for a script, whose redis-cli reaches it and the nodes of the launcher', async () => {
-    const { result, stderr } = await project.run('spawned.cjs', 'script', { env });
+    const { result, stderr } = await project.run('spawned.cjs', 'script', { env, flags: ['--verbose'] });
     expect(stderr).toContain('stand-ins were used for redis-server (Redis 8.8), redis-cli');
     expect(result).toEqual({
       output: ['2\n', 'a\nb\n', 'OK\n', 'yes'],
@@ -112,6 +112,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
     async () => {
       const port = await closedPort();
       const { result, stderr } = await project.run('spawned.cjs', 'late', {
+        flags: ['--verbose'],
         env: { ...env, REDIRECTED: port },
         options: { addresses: [`localhost:${port}`] },
       });
@@ -231,7 +232,10 @@ describe('a Compose file', LONG, () => {
       built: { build: ., image: redis }
       database: { image: postgres }`;
     const settings = { files: { 'compose.yml': compose }, flags: ['--compose', 'compose.yml'] };
-    const { result, stderr } = await project.run('composed.cjs', 'services', settings);
+    const { result, stderr } = await project.run('composed.cjs', 'services', {
+      ...settings,
+      flags: [...settings.flags, '--verbose'],
+    });
     expect(result).toEqual({
       byName: 'sessions',
       withoutPassword: 'NOAUTH',

@@ -35,6 +35,19 @@ it.each([
   const printed: string[] = [];
   const summary = new Summary((text) => printed.push(text));
   summary.addRealTime({ kind: 'child', what }, 5000);
-  summary.print(5000, false);
+  summary.print(5000, false, true);
   expect(printed.join()).toContain(remedy);
+});
+
+it.each([
+  { hasFailed: false, isVerbose: false, lines: 1 },
+  { hasFailed: false, isVerbose: true, lines: 2 },
+  { hasFailed: true, isVerbose: false, lines: 2 },
+])('lists where the time went only after a failure or on request: %j', ({ hasFailed, isVerbose, lines }) => {
+  const printed: string[] = [];
+  const summary = new Summary((text) => printed.push(text));
+  summary.onEntry({ kind: 'joined' });
+  summary.addRealTime({ kind: 'computing', what: '' }, 5000);
+  summary.print(5000, hasFailed, isVerbose);
+  expect(printed.join('').trim().split('\n')).toHaveLength(lines);
 });

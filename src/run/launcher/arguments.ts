@@ -17,6 +17,7 @@ export interface RunArguments {
   readonly realTime: boolean;
   readonly strict: Strict | undefined;
   readonly quiet: boolean;
+  readonly verbose: boolean;
   readonly hazards: boolean;
   readonly isUnaccepted: ReturnType<typeof unaccepted>;
   readonly report: string | undefined;
@@ -51,6 +52,10 @@ export function runFlags(): Entries {
     ),
     standIns: optional(flag(), 'Leave Testcontainers, redis-memory-server and the PATH as they are.'),
     quiet: optional(flag(), 'Print the summary only if the command fails.'),
+    verbose: optional(
+      flag(),
+      'List the Compose services, the stand-ins and where the real time went, also if the command succeeds.',
+    ),
     explore: optional(
       flag(),
       'Find bugs with these tests: run the command once for each place that writes, and lose the replies there. Exits with 3 on findings.',
@@ -74,9 +79,11 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
   const { words, flags } = splitArguments('run', args.slice(0, end), runFlags());
   if (words.length > 0) throw usage;
   const values = flagValues('run', runFlags(), flags);
-  const { realTime, strict, quiet, hazards, accept, report, compose, standIns } = values;
+  const { realTime, strict, quiet, verbose, hazards, accept, report, compose, standIns } = values;
   const explore = exploreArgumentsOf(values, args.slice(0, end));
   if (accept !== undefined && hazards !== true) throw new CommandLineError('--accept needs --hazards');
+  if (quiet === true && verbose === true)
+    throw new CommandLineError('--quiet cannot be combined with --verbose');
   if (compose !== undefined && standIns === false)
     throw new CommandLineError(
       '--compose asks for stand-ins, and --no-stand-ins for none. For the real services, list their addresses in the option passThrough',
@@ -87,6 +94,7 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
     realTime: realTime === true,
     strict: strict as Strict | undefined,
     quiet: quiet === true,
+    verbose: verbose === true,
     hazards: hazards === true,
     isUnaccepted: unaccepted('--accept', ((accept ?? []) as string[]).map(acceptedOf)),
     report: report as string | undefined,

@@ -32,7 +32,8 @@ export async function runCommand(args: readonly string[]): Promise<number> {
   const summary = new Summary((text) => process.stderr.write(text));
   const maySkip =
     !given.realTime && options.virtualTime !== false && options.outsidePeers !== 'always-real-time';
-  if (composition !== undefined && !given.quiet) summary.notice(composition.report);
+  const ofCompose = given.verbose ? composition?.report : composition?.warnings;
+  if (ofCompose && !given.quiet) summary.notice(ofCompose);
   if (given.explore !== null)
     return await (await import('./explore.js')).exploreRuns(given, given.explore, options, maySkip);
   const tree = new Tree(options, summary);
@@ -42,10 +43,10 @@ export async function runCommand(args: readonly string[]): Promise<number> {
     if (given.hazards) await tree.standIns.recordHazards();
     noteOptions(summary, options, maySkip && !tree.nodes.services.skips);
     const { code, realMs } = await tree.run(given.command, endings);
-    if (!given.quiet || code !== 0) {
-      summary.print(realMs, code !== 0);
+    if (!given.quiet || code !== 0) summary.print(realMs, code !== 0, given.verbose);
+    if (given.verbose || code !== 0) {
       if (code !== 0 && composition === undefined) summary.noteUnannouncedSeed(options);
-      for (const text of [tree.standIns.usage, composition?.usage, given.quiet && composition?.report])
+      for (const text of [tree.standIns.usage, composition?.usage, composition?.report])
         if (text) summary.notice(text);
     }
     const exitCode = await conclude(tree, given, code, summary);

@@ -137,8 +137,8 @@ export class Summary implements MemberListener {
     this.#spent.set(text, (this.#spent.get(text) ?? 0) + ms);
   }
 
-  /** @param realMs how long the command ran. */
-  print(realMs: number, hasFailed: boolean): void {
+  /** @param realMs how long the command ran. @param isVerbose the causes are also listed after a success. */
+  print(realMs: number, hasFailed: boolean, isVerbose: boolean): void {
     // If the command ends while it is busy, the driver is still waiting, and has not counted that time.
     const restMs = [...this.#spent.values()].reduce((rest, ms) => rest - ms, realMs);
     if (this.#spent.size > 0 && restMs > 0)
@@ -146,7 +146,7 @@ export class Summary implements MemberListener {
     const skipped = textOfDuration(this.#skippedMs);
     const jumps = this.#jumps === 1 ? '1 jump' : `${this.#jumps} jumps`;
     const causes = [...this.#spent]
-      .filter(([, ms]) => ms >= MIN_LISTED_MS)
+      .filter(([, ms]) => (hasFailed || isVerbose) && ms >= MIN_LISTED_MS)
       .sort(([, one], [, other]) => other - one);
     const { 'own-nodes': own, 'shared-nodes': shared, database: databases, redirected } = this.#names;
     const lines = [

@@ -12,6 +12,12 @@ import type { Child } from './protocol.js';
 /** Programs that never connect to Redis. */
 const HARMLESS =
   /^(\[|:|awk|basename|cat|cd|chmod|cp|cut|date|dirname|echo|esbuild|exit|export|false|find|fuser|getconf|git|grep|head|kill|killall|ldd|ln|ls|lsof|mkdir|mktemp|mv|netstat|npm|npx|pgrep|pidof|pkill|pnpm|printf|ps|pwd|rm|sed|seq|set|sleep|sort|ss|stat|tail|tar|taskkill|tee|test|touch|tr|true|turbo|uname|uniq|unset|wait|watchman|wc|which|yarn|yes|(redis|valkey)-(server|sentinel).*)$/;
+/** Reporters and libraries ask these about the terminal and the machine. */
+const SYSTEM_QUERY =
+  /^(arch|clear|df|du|free|hostname|id|locale|lsb_release|lscpu|nproc|readlink|realpath|resize|stty|sw_vers|sysctl|tasklist|tput|tty|vm_stat|where|whoami|wmic)$/;
+/** The browsers of end-to-end tests, with their drivers and video recorder. */
+const BROWSER =
+  /^((google[- ])?chrom(e|ium)|headless_shell|firefox|geckodriver|msedge|microsoft[- ]edge|pw_run|ffmpeg)/i;
 /** Further commands that are built into shells, and start no program. */
 const BUILT_IN =
   /^(break|continue|declare|disown|getopts|hash|jobs|let|local|popd|pushd|read|readonly|return|shift|shopt|trap|type|ulimit|umask)$/;
@@ -81,7 +87,11 @@ export function programOf(options: SpawnOptions): Program {
   const isCovered = (step: Step): boolean => {
     const { name, words, descendants } = step;
     if (IN_BIN_FOLDER.test(words[0] ?? '') || isTool(step)) return true;
-    if (HARMLESS.test(name) || BUILT_IN.test(name) || isWrappedClient(name)) return true;
+    if (
+      [HARMLESS, SYSTEM_QUERY, BROWSER, BUILT_IN].some((names) => names.test(name)) ||
+      isWrappedClient(name)
+    )
+      return true;
     // A Makefile or a script file that has been read is covered if all its programs are.
     const programs = descendants.filter((one) => one.words.length > 0 && !one.hasInner);
     return (

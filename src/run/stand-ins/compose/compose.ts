@@ -36,6 +36,8 @@ export interface Composition {
   readonly vacancies: readonly ('cluster' | 'sentinel')[];
   /** What was taken and skipped. */
   readonly report: string;
+  /** The part of the report that is printed without --verbose. */
+  readonly warnings: string | null;
   /** For the summary. */
   readonly usage: string;
 }
@@ -88,7 +90,8 @@ export async function readCompose(files: readonly string[], environment = proces
     groups.flatMap((one) => (one.kind === kind ? { ...one.options, addresses: [] } : []));
   const [[cluster], [sentinel]] = [ofKind('cluster'), ofKind('sentinel')];
   const unreachable = reading.unreachable.filter((address) => !taken.has(address));
-  const notes = [...notesOf(groups, reading.creations.length > 0), ...overrideNotesOf(files)];
+  const warnings = [...reading.skipped, ...warningsOf(groups), ...overrideNotesOf(files)];
+  const notes = notesOf(groups, reading.creations.length > 0);
   if (!taken.has(USUAL_ADDRESS) && !unreachable.includes(USUAL_ADDRESS)) {
     // A file that publishes nothing is meant for tests within a container, which may share the network of a service.
     const publishes = reading.servers.some(({ service }) => service.isOnHost || service.ports.length > 0);
@@ -110,7 +113,8 @@ export async function readCompose(files: readonly string[], environment = proces
       (kind) => reading.hasSkippedRedis && ofKind(kind).length === 0,
     ),
     usage: escaped(`stand-ins were used for the services ${[...new Set(names)].join(', ')} of ${file}.`),
-    report: `from ${escaped(file)}:${indented([...groups.flatMap(linesOf), ...reading.skipped, ...notes])}`,
+    report: `from ${escaped(file)}:${indented([...groups.flatMap(linesOf), ...warnings, ...notes])}`,
+    warnings: warnings.length === 0 ? null : `from ${escaped(file)}:${indented(warnings)}`,
   };
 }
 
@@ -256,8 +260,8 @@ function linesOf({ kind, nodes, sentinels, options }: Group): string[] {
   });
 }
 
-/** What differs from the file. */
-function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] {
+/** Mistakes in the file, and settings of it that the nodes lack. */
+function warningsOf(groups: readonly Group[]): string[] {
   const notes = groups.flatMap((group) => {
     const members = [...group.nodes, ...group.sentinels];
     const [first] = group.nodes;
@@ -270,39 +274,51 @@ function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] 
     const isPromotable =
       group.kind === 'sentinel' || (group.kind === 'cluster' && Number(group.options.replicas) > 0);
     const lockedOut = group.nodes.filter((one) => group.nodes.length > 1 && !accepts(first, ...loginOf(one)));
+    return [
+      first.image.notice,
+      isPromotable &&
+        lockedOut.length > 0 &&
+        `${namesOf(lockedOut)} can replicate here, but not under Docker, for lack of the right masterauth.`,
+      differences.length > 0 &&
+        `The members of the group of ${first.service.name} share the settings of its first node${group.sentinels.length > 0 ? ' and its first Sentinel' : ''}, so their own are not applied: ${differences.join(', ')}.`,
+      monitors.length > 1 && 'The Sentinels monitor only the first of their primaries.',
+      Number(monitors[0]?.args[4]) > Number(quorum) &&
+        `The quorum is lowered to ${quorum}, the number of Sentinels.`,
+      ...members.flatMap(({ service, published, values, ignoredArguments }) => [
+        ignoredArguments.length > 0 &&
+          `These module arguments of ${service.name} have no effect: ${ignoredArguments.join(', ')}.`,
+        values.unixsocket !== '' &&
+          `${service.name} has no Unix socket. To lead Node.js clients from its path to the first server, list that path in the option addresses.`,
+        published.length === 0 &&
+          service.ports.length > 0 &&
+          `${service.name} publishes no port at which its server listens.`,
+        ...service.warnings,
+        ...[...service.unset].map((name) => `The variable ${name} has no value, so it is empty.`),
+      ]),
+    ];
+  });
+  return distinct(notes);
+}
+
+/** Differences from Docker that need nothing from the user. */
+function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] {
+  const notes = groups.flatMap((group) => {
+    const members = [...group.nodes, ...group.sentinels];
     const announced = members.flatMap(({ lines }) =>
       lines.flatMap(({ name, args }) =>
         [name === 'sentinel' ? `${name} ${args[0]}` : name].filter((one) => ANNOUNCES.test(one)),
       ),
     );
     return [
-      first.image.notice,
       group.kind === 'cluster' &&
         !isClusterCreated &&
         'No service is seen to create the cluster. It is formed here, but under Docker it has no slots until something creates it.',
-      isPromotable &&
-        lockedOut.length > 0 &&
-        `${namesOf(lockedOut)} can replicate here, but not under Docker, for lack of the right masterauth.`,
       announced.length > 0 &&
         `The nodes announce addresses that clients can reach, in place of their ${[...new Set(announced)].join(', ')}.`,
-      differences.length > 0 &&
-        `The members of the group of ${first.service.name} share the settings of its first node${group.sentinels.length > 0 ? ' and its first Sentinel' : ''}, so their own are not applied: ${differences.join(', ')}.`,
-      monitors.length > 1 && 'The Sentinels monitor only the first of their primaries.',
-      Number(monitors[0]?.args[4]) > Number(quorum) &&
-        `The quorum is lowered to ${quorum}, the number of Sentinels.`,
-      ...members.flatMap(({ service, hasTls, published, isDaemon, values, ignoredArguments }) => [
-        ignoredArguments.length > 0 &&
-          `These module arguments of ${service.name} have no effect: ${ignoredArguments.join(', ')}.`,
-        values.unixsocket !== '' &&
-          `${service.name} has no Unix socket. To lead Node.js clients from its path to the first server, list that path in the option addresses.`,
+      ...members.flatMap(({ service, hasTls, isDaemon }) => [
         isDaemon && `What the script of ${service.name} does after the start of its server is not run.`,
         hasTls &&
           `${service.name} has no TLS. The TLS connections of Node.js clients reach it all the same, and so do plain ones.`,
-        published.length === 0 &&
-          service.ports.length > 0 &&
-          `${service.name} publishes no port at which its server listens.`,
-        ...service.warnings,
-        ...[...service.unset].map((name) => `The variable ${name} has no value, so it is empty.`),
       ]),
     ];
   });
@@ -312,6 +328,10 @@ function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] 
       .flatMap(({ service }) => service.ignored),
   );
   if (ignored.size > 0) notes.push(`These keys have no effect: ${[...ignored].join(', ')}.`);
+  return distinct(notes);
+}
+
+function distinct(notes: readonly unknown[]): string[] {
   return [...new Set(notes.filter((note) => typeof note === 'string'))].map(escaped);
 }
 
