@@ -21,6 +21,8 @@ export interface Visit extends Omit<Expectation, 'addresses'> {
 
 /** A cluster has three masters with a replica each by default. */
 const CLUSTER_NODES = 6;
+/** Linux gives the ports from here on to any connection, so one that is free now can be taken in the next run. */
+const FIRST_EPHEMERAL_PORT = 32_768;
 
 /** A plain client can talk to a node of any topology. */
 function isMet({ topology, found }: Pick<Visit, 'topology' | 'found'>): boolean {
@@ -37,7 +39,11 @@ export async function adviceFor(
   const folder = process.cwd();
   const command = hasStandIns ? await composeAdvice(visits, failedPorts, words, folder) : null;
   if (command !== null || !hasFailed || visits.every(isMet)) return command;
-  const setting = settingFor(visits, readOptions(undefined, [folder]), (port) => !isLocalPortInUse(port));
+  const setting = settingFor(
+    visits,
+    readOptions(undefined, [folder]),
+    (port) => port < FIRST_EPHEMERAL_PORT && !isLocalPortInUse(port),
+  );
   return `Clients have asked for nodes that were not started. Unless the tests expect that, put this setting into package.json:\n\n  ${settingText(redacted(setting))}\n`;
 }
 
