@@ -91,7 +91,8 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
   {
     object: 'A timer',
     properties: '_idleStart _idleTimeout _onTimeout',
-    purpose: 'The timer fires when its delay has passed on the virtual clock.',
+    purpose:
+      'The timer fires when its delay has passed on the virtual clock. Between two tests, the retry timers of ioredis and node-redis fire early.',
   },
   {
     object: 'A histogram of `monitorEventLoopDelay()`',

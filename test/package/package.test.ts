@@ -40,6 +40,7 @@ import {
   USED_BY_EXAMPLES,
 } from './examples.js';
 import { lifeCycle } from './life-cycle-runners.js';
+import { nextTestTable } from './next-test-runners.js';
 import { publicNames } from './public-names.js';
 import { linkPackages, runners, runProject } from './runners.js';
 import { leastIsolated, runnerSpecific } from './scenario-runners.js';
@@ -614,6 +615,7 @@ describe.each([
   ...leastIsolated,
   ...runnerSpecific,
   ...lifeCycle,
+  ...nextTestTable,
   ...setupEntry,
   ...clockOfEntry,
   ...guardedProjects,

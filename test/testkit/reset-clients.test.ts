@@ -123,19 +123,22 @@ describe('reset({ waitForClients: true })', () => {
         return () => redis.destroy();
       },
     ],
-  ])('does not wait out the backoff of %s, or for a client that was closed in the outage', async (_name, open) => {
-    await using server = await startServer();
-    await server.inVirtualTime(async () => {
-      const [closeFirst, closeSecond] = [await open(server.url), await open(server.url)];
-      onTestFinished(closeSecond);
-      await reset(server);
-      await server.primary.kill();
-      await server.advance('30s');
-      closeFirst();
-      expect(await timed(() => reset(server))).toBeLessThan(100);
-      expect(server.primary.connectionCount).toBe(1);
-    });
-  });
+  ])(
+    'does not wait out the backoff of %s, or for a client that was closed in the outage',
+    async (_name, open) => {
+      await using server = await startServer();
+      await server.inVirtualTime(async () => {
+        const [closeFirst, closeSecond] = [await open(server.url), await open(server.url)];
+        onTestFinished(closeSecond);
+        await reset(server);
+        await server.primary.kill();
+        await server.advance('30s');
+        closeFirst();
+        expect(await timed(() => reset(server))).toBeLessThan(100);
+        expect(server.primary.connectionCount).toBe(1);
+      });
+    },
+  );
 
   it('deletes what a client had queued during the outage, and leaves other timers alone', async () => {
     await using server = await startServer();

@@ -18,25 +18,34 @@ export interface LostConnection {
 }
 
 export class LostConnections {
-  #lost: LostConnection[] = [];
+  #missing: LostConnection[] = [];
+  /** Those that a handshake has replaced after the test. Their clients may have yet to subscribe. */
+  #replaced: LostConnection[] = [];
+
+  get missing(): readonly LostConnection[] {
+    return this.#missing;
+  }
 
   get all(): readonly LostConnection[] {
-    return this.#lost;
+    return [...this.#replaced, ...this.#missing];
   }
 
   add(connection: LostConnection): void {
-    if (this.#lost.length < MAX_KEPT) this.#lost.push(connection);
+    if (this.#missing.length < MAX_KEPT) this.#missing.push(connection);
   }
 
-  onHandshake(): void {
+  onHandshake(isAfterTest: boolean): void {
+    const missing = this.#missing;
     // The handshake of a watched client must not pass for that of another one.
-    const watched = this.#lost.findIndex(({ isWatched, isOnDemand }) => isWatched && !isOnDemand);
-    const index = watched >= 0 ? watched : this.#lost.findIndex(({ isOnDemand }) => !isOnDemand);
-    this.#lost.splice(Math.max(0, index), 1);
+    const watched = missing.findIndex(({ isWatched, isOnDemand }) => isWatched && !isOnDemand);
+    const index = watched >= 0 ? watched : missing.findIndex(({ isOnDemand }) => !isOnDemand);
+    const replaced = missing.splice(Math.max(0, index), 1);
+    if (isAfterTest) this.#replaced.push(...replaced);
   }
 
   clear(): void {
-    this.#lost = [];
+    this.#missing = [];
+    this.#replaced = [];
   }
 }
 

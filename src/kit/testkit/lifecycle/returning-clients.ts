@@ -8,7 +8,7 @@ import { areTimersFaked, holdProcessFor, realNowMs, startClientTimer } from '../
 import type { Session } from '../../../server/commands/session.js';
 import type { Core } from '../core.js';
 import type { Time } from '../time/time.js';
-import { LostConnections, subscriptionsOf } from './lost-connections.js';
+import { type LostConnection, LostConnections, subscriptionsOf } from './lost-connections.js';
 import { RetryTimers } from './retry-timers.js';
 
 type Parts = Core & { readonly time: Time };
@@ -62,7 +62,7 @@ export class ReturningClients {
 
   onAccepted(): void {
     this.#handshakes++;
-    this.#lost.onHandshake();
+    this.#lost.onHandshake(this.#handshakesAfterTest !== null);
   }
 
   onClosed(session: Session): void {
@@ -145,8 +145,8 @@ export class ReturningClients {
 
   /** For the clients whose timers cannot be fired. @returns what tells whether they are back, or are not worth a longer wait. */
   #expectationOf(firesTimers: boolean): (waitedMs: number) => boolean {
-    const missing = () => this.#lost.all.filter(({ isWatched }) => !(isWatched && firesTimers));
-    const lost = missing();
+    const isAwaited = ({ isWatched }: LostConnection): boolean => !(isWatched && firesTimers);
+    const lost = this.#lost.all.filter(isAwaited);
     // Under fake timers, a client's retry timer would not fire.
     if (lost[0] === undefined || areTimersFaked()) return () => true;
     // A backoff that doubles is about as long as the outage so far.
@@ -154,10 +154,12 @@ export class ReturningClients {
     const leastMs = lost.some(({ isOnDemand }) => isOnDemand) ? CLUSTER_RETRY_MS : 0;
     const wanted = lost.flatMap(({ subscriptions }) => subscriptions);
     return (waitedMs) => {
-      if (waitedMs >= patienceMs) return true;
-      if (waitedMs < leastMs || !(this.#isAnyOpen || this.#hasNewHandshakes)) return false;
+      if (waitedMs < leastMs) return false;
+      const isAnyMissing = this.#lost.missing.some((one) => isAwaited(one) && !one.isOnDemand);
+      if (isAnyMissing || !(this.#isAnyOpen || this.#hasNewHandshakes)) return waitedMs >= patienceMs;
+      // valkey-glide can take seconds for this after its handshake.
       const subscribed = new Set(this.#sessions.flatMap(subscriptionsOf));
-      return missing().every(({ isOnDemand }) => isOnDemand) && wanted.every((name) => subscribed.has(name));
+      return wanted.every((name) => subscribed.has(name));
     };
   }
 

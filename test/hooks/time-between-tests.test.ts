@@ -1,0 +1,58 @@
+/** The date and the stream ids that a test finds after one that has skipped an hour. */
+import { describe, expect, it } from 'vitest';
+import { planOf } from '../../src/api/between-tests-plan.js';
+import { serverTest } from '../../src/hooks/vitest.js';
+import { startServer } from '../../src/index.js';
+import { clientWaitMs } from '../../src/session/client-wait.js';
+import { openSocket } from '../testkit/testkit.js';
+
+const HALF_AN_HOUR = 1_800_000;
+
+it.each([
+  { how: 'virtual time', client: 'stays', keepsDate: true, keepsIds: true },
+  { how: 'real time', client: 'stays', keepsDate: false, keepsIds: true },
+  { how: 'virtual time', client: 'closes', keepsDate: false, keepsIds: false },
+  { how: 'real time', client: 'closes', keepsDate: false, keepsIds: false },
+  { how: 'startTime', client: 'stays', keepsDate: false, keepsIds: false },
+  { how: 'a direct reset()', client: 'stays', keepsDate: false, keepsIds: false },
+])('with $how and a client that $client', async ({ how, client, keepsDate, keepsIds }) => {
+  await using server = await startServer(how === 'startTime' ? { startTime: new Date('2040-01-01') } : {});
+  const plan = planOf('reset', 1000, how !== 'real time');
+  const add = async (key) =>
+    Number.parseInt(String(await server.primary.command('XADD', key, '*', 'a', 1)), 10);
+  await server.betweenTests(plan);
+  const laterMs = server.now() + HALF_AN_HOUR;
+  const socket = await openSocket(server.port);
+  await server.advance('1h');
+  await add('events');
+  if (client === 'closes') socket.destroy();
+
+  await (how === 'a direct reset()' ? server.reset({ rewind: true }) : server.betweenTests(plan));
+
+  expect(server.now() > laterMs).toBe(keepsDate);
+  expect((await add('events')) > laterMs).toBe(keepsIds);
+  expect((await add('unused')) > laterMs).toBe(keepsDate);
+});
+
+it("the wait for clients ends within the runner's timeout", () => {
+  expect([200, 2000, 5000, 60_000, 0].map((timeoutMs) => clientWaitMs(timeoutMs))).toEqual([
+    130, 1300, 3250, 5500, 5500,
+  ]);
+});
+
+const test = serverTest({ virtualTime: true })
+  .extend('url', { scope: 'file' }, ({ server }) => server.url)
+  .extend('settings', { scope: 'file' }, ({ url }) => ({ url }))
+  .extend('beats', { scope: 'file' }, ({ settings }, { onCleanup }) => {
+    const beats = [];
+    const timer = setInterval(() => beats.push(settings.url), 60_000);
+    onCleanup(() => clearInterval(timer));
+    return beats;
+  });
+
+describe('a file-scoped fixture that reaches the nodes through two others', () => {
+  test('joins virtual time', async ({ beats, server }) => {
+    await server.advance('310s');
+    expect(beats).toHaveLength(5);
+  });
+});
