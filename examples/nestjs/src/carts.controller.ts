@@ -16,7 +16,7 @@ export class CartsController {
 
   @Put(':item')
   async put(@Param('user') user: string, @Param('item') item: string) {
-    await this.redis.set(`cart:${user}`, item, 'EX', 1800);
+    await this.redis.set(`cart:${user}`, item, 'EX', 300);
     await this.queue.add('remind', { user, item }, { delay: 60_000 });
   }
 

@@ -19,9 +19,9 @@ test('a cart keeps its item', async () => {
   await api().get('/carts/ada').expect(200, { item: 'book' });
 });
 
-test('a cart expires after 30 minutes', async () => {
+test('a cart expires after 5 minutes', async () => {
   await api().put('/carts/ada/book').expect(200);
-  await cluster.advance('31m');
+  await cluster.advance('301s');
   await api().get('/carts/ada').expect(200, { item: null });
 });
 
