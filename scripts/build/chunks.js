@@ -29,6 +29,8 @@ export function startChunks(roots) {
     'virtual-time': [['inVirtualTime']],
     common: [['imported', 'served']],
     handles: [['imported']],
+    // The hooks for a shared cluster must not load the nodes.
+    'hooks-and-nodes': [['hooked', 'served']],
     nodes: [
       ['clusterStarted', 'served'],
       ['clusterStarted', 'connected'],

@@ -26,6 +26,10 @@ const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
     "These methods of a runner's own classes are replaced when a hook of this package, such as `useCluster()`, is first used, and stay replaced until the process ends.",
   ],
   exploration: ['During an exploration', 'This function is replaced while `explore()` runs.'],
+  'unused nodes': [
+    'Until a client uses a hook or fixture',
+    'To warn if [all clients go to another Redis](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until a client has used the nodes, or until their file or suite ends.',
+  ],
   cancellation: [
     'After a cancelled call',
     'This function is replaced when the package first [cancels a pending call](runners.md#when-a-test-ends), such as a `waitFor()` whose test has ended. It stays replaced until the process ends.',

@@ -10,6 +10,7 @@ import { isInConcurrentJestTest } from '../runners/jest.js';
 import type { WithCalls } from '../runners/running-test.js';
 import { clientWaitMs } from '../session/client-wait.js';
 import { FileTime, type FileTimeOptions } from '../session/file-time.js';
+import { watchForOtherServers } from '../session/other-servers.js';
 import { Session } from '../session/session.js';
 import { type BetweenTests, hooksOf, optionsAmong, type TestHooks } from '../session/test-hooks.js';
 import { handleProxy } from './handle-proxy.js';
@@ -64,6 +65,7 @@ export function useDeployment<Handle extends Pick<Cluster, 'betweenTests' | 'res
   let current: Handle | null = null;
   let session: Session | null = null;
   let beginning: Promise<Handle> | null = null;
+  let endWatch: (() => void) | undefined;
   const start = async (): Promise<void> => {
     const own = begin();
     beginning = own;
@@ -71,6 +73,7 @@ export function useDeployment<Handle extends Pick<Cluster, 'betweenTests' | 'res
     // The hook timed out, and the suite has ended.
     if (beginning !== own) return await end(handle);
     current = handle;
+    endWatch = watchForOtherServers(call);
     const how = betweenTests === 'flush' ? 'flush' : 'reset';
     const cleanUp = (): Promise<void> => handle.betweenTests(planOf(how, clientWaitMs(), time !== null));
     const prepare = async (): Promise<void> => {
@@ -87,6 +90,7 @@ export function useDeployment<Handle extends Pick<Cluster, 'betweenTests' | 'res
   };
   const stop = async (): Promise<void> => {
     beginning = null;
+    endWatch?.();
     await session?.close();
     if (current !== null) await end(current);
     current = null;

@@ -3,6 +3,7 @@ import type { RunnerTask, RunnerTestSuite, TestContext } from 'vitest';
 import type { Deployment } from '../index.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { vitestTestOf } from '../runners/vitest-adapter.js';
+import { watchForOtherServers } from '../session/other-servers.js';
 import { Session } from '../session/session.js';
 import { DeploymentPool } from './deployment-pool.js';
 import { afterHooksOf, internals } from './vitest-internals.js';
@@ -34,11 +35,13 @@ export class Lender<Handle extends Deployment> {
     let suite = task.suite;
     while (suite !== undefined && suite !== this.#block) suite = suite.suite;
     const owner = suite ?? task.file;
-    const known = this.workerPool ?? this.#pools.get(owner);
+    const known = this.#pools.get(owner);
     if (known !== undefined) return known;
-    const pool = this.#createPool();
+    const pool = this.workerPool ?? this.#createPool();
     this.#pools.set(owner, pool);
-    afterHooksOf(owner, pool.retain());
+    if (pool !== this.workerPool) afterHooksOf(owner, pool.retain());
+    const endWatch = watchForOtherServers('the fixture');
+    afterHooksOf(owner, async () => endWatch());
     return pool;
   }
 

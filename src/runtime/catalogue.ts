@@ -11,6 +11,7 @@ import { threadGlobals } from './thread.js';
  * - `virtual time`: while code runs in virtual time.
  * - `exploration`: while explore() runs.
  * - `cancellation`: from the first cancelled call until the process ends.
+ * - `unused nodes`: from the start of the nodes of a hook or fixture until a client has used them, or their file or suite ends.
  * - `runner`: from the first hook of this package in a test runner until the process ends.
  */
 export type Period =
@@ -20,6 +21,7 @@ export type Period =
   | 'virtual time'
   | 'exploration'
   | 'cancellation'
+  | 'unused nodes'
   | 'runner';
 
 export interface Group {
@@ -89,7 +91,7 @@ export const CATALOGUE = [
   {
     purpose:
       'The package watches what sockets send, to learn which of them lead to a Redis server and which are waiting for a reply.',
-    periods: ['guard', 'connections'],
+    periods: ['guard', 'connections', 'unused nodes'],
     targets: ['net.Socket.prototype._writeGeneric'],
   },
   {

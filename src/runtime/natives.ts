@@ -84,6 +84,11 @@ export const nodeSockets = perThread('node-sockets', (realm) => new realm.WeakSe
 /** The ports of nodes in other processes that this thread has a handle for. A client that connects to one has made no mistake. */
 export const portsOfHandles = perThread('ports-of-handles', (realm) => new realm.Set<number>());
 
+/** The client ports that nodes of this thread have had, and the number of commands that clients have sent to them. */
+export const nodesOfThread = perThread('nodes-of-thread', (realm) =>
+  Object.assign(new realm.Object(), { ports: new realm.Set<number>(), commandCount: 0 }),
+);
+
 /** Called with the Redis server that is about to accept a socket. Whether its client has to log in is decided then. */
 export const beforeAccept = perThread('before-accept', (realm) => new realm.Set<(server: object) => void>());
 

@@ -1,5 +1,6 @@
 /** Binds a port for a node, and explains why that has failed. */
 import { RedisTestClusterError } from '../../base/error.js';
+import { nodesOfThread } from '../../runtime/natives.js';
 import { choosePort, giveBackPort } from './port-range.js';
 
 const ATTEMPTS = 50;
@@ -14,7 +15,9 @@ export async function bindPort<Bound>(
   for (let attempt = 1; ; attempt++) {
     const port = wanted ?? (await choosePort(attempt, host, probes));
     try {
-      return await bind(port);
+      const bound = await bind(port);
+      nodesOfThread.ports.add(port);
+      return bound;
     } catch (error) {
       if (wanted === null) await giveBackPort(port);
       if (wanted !== null || attempt === ATTEMPTS || !isUnavailable(error))

@@ -1,5 +1,6 @@
 /** Stands between one node and its clients: it counts and records their commands, and applies faults. */
 
+import { nodesOfThread } from '../../../runtime/natives.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
 import type { Session } from '../../../server/commands/session.js';
 import type {
@@ -80,6 +81,7 @@ export class Interceptor implements ClientInterceptor {
     const { commands } = node.instance.node;
     const command = commands.resolve(argv);
     this.#shared.commandCount++;
+    nodesOfThread.commandCount++;
     this.counters.countCommand(command, argv);
     this.latest.add(session, argv, commands.get(argv[0] ?? '')?.fullName);
     hazards?.onCommand(node, session, argv);

@@ -1,0 +1,75 @@
+/** Hooks and fixtures redirect nothing, so an application that has missed their address can pass its tests on another Redis. */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { type EventEmitter, errorMonitor } from 'node:events';
+import type { Socket } from 'node:net';
+import { beginsCommand, isCalledByRedisClient } from '../kit/guard/clients.js';
+import { bytesOfWrite, hostnameOf } from '../runtime/internals/sockets.js';
+import { nodeSockets, nodesOfThread, portsOfHandles } from '../runtime/natives.js';
+import { Patches } from '../runtime/patches.js';
+import { warnOnce } from '../runtime/warn-once.js';
+
+const NEW_SOCKETS = 'net.client.socket';
+const MAX_NAMED = 3;
+
+/**
+ * Notes where this thread's Redis clients go, until one of them uses any nodes of this package.
+ * @returns a function that ends the watch, and warns if they all went elsewhere.
+ */
+export function watchForOtherServers(call: string): () => void {
+  const commandsBefore = nodesOfThread.commandCount;
+  const addresses = new Set<string>();
+  const checked = new WeakSet<Socket>();
+  const patches = new Patches();
+  let hasOwnPort = false;
+  const usesNodes = (): boolean => hasOwnPort || nodesOfThread.commandCount !== commandsBefore;
+
+  const note = (socket: Socket, ip: string | undefined, port: number | undefined): void => {
+    const host = hostnameOf(socket) ?? ip ?? 'a Unix socket';
+    if (port === undefined) addresses.add(host);
+    else if (nodesOfThread.ports.has(port) || portsOfHandles.has(port)) hasOwnPort = true;
+    else addresses.add(`${host.includes(':') ? `[${host}]` : host}:${port}`);
+  };
+
+  // Writes also reveal a client that connected on import, before any hook.
+  patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
+    const socket = self as Socket;
+    if (usesNodes()) patches.undo();
+    else if (!socket.connecting && !checked.has(socket)) {
+      checked.add(socket);
+      if (isOutgoing(socket) && beginsCommand(Buffer.concat(bytesOfWrite(args))))
+        note(socket, socket.remoteAddress, socket.remotePort);
+    }
+    return real.apply(self, args);
+  });
+
+  // A client that cannot connect writes nothing, and an application with a fallback hides the error.
+  const onSocket = (message: unknown): void => {
+    if (usesNodes() || !isCalledByRedisClient()) return;
+    const { socket } = message as { socket: Socket };
+    (socket as EventEmitter).once(errorMonitor, (error) => {
+      const { syscall, address, port } = error.errors?.[0] ?? error;
+      if (syscall === 'connect' || syscall === 'getaddrinfo') note(socket, address, port);
+    });
+  };
+  subscribe(NEW_SOCKETS, onSocket);
+  patches.onUndo(() => unsubscribe(NEW_SOCKETS, onSocket));
+
+  return () => {
+    patches.undo();
+    if (usesNodes() || addresses.size === 0) return;
+    const named = [...addresses].sort().slice(0, MAX_NAMED).join(', ');
+    warnOnce(
+      `No client has used the nodes of ${call}, but Redis clients went to ${named}${addresses.size > MAX_NAMED ? ' and others' : ''}. Hooks and fixtures redirect nothing. If your application reads its address on import, use the setup entry or run: see "Test your application" in node_modules/redis-test-cluster/docs/applications.md.`,
+      `clients went to ${named}`,
+    );
+  };
+}
+
+/** A server's reply, a node's message to another node and a line on stdout can all look like a command. */
+function isOutgoing(socket: Socket): boolean {
+  return (
+    !Reflect.get(socket, 'server') &&
+    !nodeSockets.has(socket) &&
+    (socket.remotePort !== undefined || isCalledByRedisClient())
+  );
+}

@@ -1,0 +1,101 @@
+/** Hooks and fixtures warn if the Redis clients of their file or suite all went to another server. */
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, Socket } from 'node:net';
+import { Redis } from 'ioredis';
+import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { useServer } from '../../src/hooks/hooks.js';
+import { serverTest } from '../../src/hooks/vitest.js';
+import { type Server, startServer } from '../../src/index.js';
+import { HandDrivenHooks, jestLike } from './hand-driven-hooks.js';
+
+const PING = '*1\r\n$4\r\nPING\r\n';
+const emitted: unknown[] = [];
+beforeEach(() => void vi.spyOn(process, 'emitWarning').mockImplementation((text) => void emitted.push(text)));
+const takeWarnings = () => emitted.splice(0);
+const warningOf = (call: string, port: number) =>
+  expect.stringContaining(
+    `No client has used the nodes of ${call}, but Redis clients went to 127.0.0.1:${port}.`,
+  );
+
+/** Its reply looks like a command. */
+async function otherServer() {
+  const server = createServer((socket) => socket.once('data', () => socket.end(PING)));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return { server, port: (server.address() as AddressInfo).port };
+}
+
+async function send(to: number | Socket, text = PING): Promise<void> {
+  const socket = typeof to === 'number' ? connect(to, '127.0.0.1') : to;
+  socket.write(text);
+  await once(socket, 'data');
+  socket.destroy();
+}
+
+async function failToConnect(port: number): Promise<void> {
+  await once(new Redis({ host: '127.0.0.1', port, retryStrategy: () => null }), 'error');
+}
+
+async function warningsOfSuite(run: (server: Server) => Promise<unknown>) {
+  const write = Reflect.get(Socket.prototype, '_writeGeneric');
+  const hooks = new HandDrivenHooks();
+  const server = useServer({}, jestLike(hooks));
+  await hooks.run('beforeAll');
+  await run(server);
+  await server.reset();
+  await hooks.run('afterAll');
+  expect(Reflect.get(Socket.prototype, '_writeGeneric')).toBe(write);
+  return takeWarnings();
+}
+
+describe('a hook', () => {
+  it('warns once of a client that connected elsewhere before the nodes started', async () => {
+    const { port } = await otherServer();
+    const early = connect(port, '127.0.0.1');
+    await once(early, 'connect');
+    const warnings = await warningsOfSuite((server) =>
+      Promise.all([send(early), server.primary.command('PING')]),
+    );
+    expect(warnings).toEqual([warningOf('useServer()', port)]);
+    expect(await warningsOfSuite(() => send(port))).toEqual([]);
+  });
+
+  it('warns of a client that found no server at its address', async () => {
+    const { server, port } = await otherServer();
+    await once(server.close(), 'close');
+    expect(await warningsOfSuite(() => failToConnect(port))).toEqual([warningOf('useServer()', port)]);
+  });
+
+  it.each<[string, (server: Server, otherPort: number) => Promise<unknown>]>([
+    ['only the handle is used', (server) => server.primary.command('PING')],
+    ['another protocol goes elsewhere', (_, port) => send(port, 'GET / HTTP/1.1\r\n\r\n')],
+    ['one client uses the nodes', (server, port) => send(port).then(() => send(server.port))],
+    [
+      'a killed node refuses the client',
+      (server) => server.primary.kill().then(() => failToConnect(server.port)),
+    ],
+    [
+      'the client uses other nodes of the file',
+      async () => {
+        await using second = await startServer();
+        await send(second.port);
+      },
+    ],
+  ])('is silent if %s', async (_, run) => {
+    const { port } = await otherServer();
+    expect(await warningsOfSuite((server) => run(server, port))).toEqual([]);
+  });
+});
+
+describe.each([false, true])('a fixture with virtualTime: %s', (virtualTime) => {
+  let port = 0;
+  afterAll(() => expect(takeWarnings()).toEqual([warningOf('the fixture', port)]));
+
+  describe('whose clients all go elsewhere', () => {
+    serverTest({ virtualTime })('warns after its suite', async ({ server }) => {
+      ({ port } = await otherServer());
+      await send(port);
+      expect(server.counters.commands()).toBe(0);
+    });
+  });
+});
