@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import type { ProjectConfig } from 'vitest/node';
+import { BaseSequencer, type ProjectConfig, type TestSpecification } from 'vitest/node';
 import { buildTestedSources, testedSources } from './scripts/build/tested-sources.js';
 import { setCertificatesAside } from './test/support/certificates.js';
 import { RETRIES } from './test/support/needs.js';
@@ -136,6 +136,14 @@ function slowTestsOf({ plugins, test }: ReturnType<typeof projectOf>) {
   return { plugins, test: { ...test, exclude: [...test.exclude, ...unmarked], tagsFilter: ['slow'] } };
 }
 
+/** The package tests are the longest files. If they start late, one of them ends up running alone. */
+class PackageTestsFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ project }: TestSpecification): number => (project.name === 'package' ? 0 : 1);
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
+  }
+}
+
 export default defineConfig(({ mode }) => {
   // Vite's own modes select every tier. Knip reads this file with them.
   const tiers = ['test', 'development', 'production'].includes(mode) ? TIERS : mode.split('+');
@@ -147,6 +155,7 @@ export default defineConfig(({ mode }) => {
     test: {
       // Many slow tests wait in real time, or for a child process that does.
       maxWorkers: tiers.includes('slow') ? processes + 1 : processes,
+      ...(tiers.includes('package') && { sequence: { sequencer: PackageTestsFirst } }),
       reporters: [
         'default',
         ...(outputFile ? ['json'] : []),

@@ -5,6 +5,7 @@ on:
     branches: [main]
   pull_request:
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
@@ -15,6 +16,10 @@ concurrency:
 
 jobs:
   linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [static, quick, slow, parity, matrix, node-versions]
     runs-on: ubuntu-latest
     # .ci/run installs Debian's packages. The tests of background processes need an init process that reaps them.
     container:
@@ -27,9 +32,11 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
 
   other-systems:
+    # Only Linux decides about a release: see the platforms in docs/limits.md.
+    if: github.ref_type != 'tag'
     strategy:
       fail-fast: false
       matrix:

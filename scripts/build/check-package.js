@@ -1,4 +1,4 @@
-/** Checks the manifest and the types of the packed package. It is packed once, because each `npm pack` runs the build. */
+/** Checks the manifest and the types of the packed package. */
 import { execSync } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 

@@ -1,0 +1,31 @@
+// Adds up the reports of vitest, and lists the retried and failed tests: `node .ci/summary.js FOLDER FAILED_STEPS`.
+// A file or step that failed outside of tests counts as one failure.
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+
+const [folder, failedSteps] = process.argv.slice(2);
+const print = (text) => process.stdout.write(`${text}\n`);
+const retried = [];
+const failed = [];
+let passed = 0;
+for (const name of readdirSync(folder)) {
+  const report = JSON.parse(readFileSync(join(folder, name), 'utf8'));
+  const run = basename(name, '.json');
+  const failedBefore = failed.length;
+  for (const file of report.testResults) {
+    const path = file.name.slice(file.name.lastIndexOf('/test/') + 1);
+    const line = (title, message = '') => `  ${run}: ${path}: ${title}\n    ${message.split('\n')[0]}`;
+    for (const { status, fullName, failureMessages } of file.assertionResults) {
+      if (status === 'failed') failed.push(line(fullName, failureMessages?.[0]));
+      // A test that passed keeps the errors of its earlier attempts.
+      if (status === 'passed' && failureMessages?.length) retried.push(line(fullName, failureMessages[0]));
+    }
+    if (file.status === 'failed' && !file.assertionResults.some(({ status }) => status === 'failed'))
+      failed.push(line('outside of tests', file.message));
+  }
+  print(`${run}: passed ${report.numPassedTests}, failed ${failed.length - failedBefore}`);
+  passed += report.numPassedTests;
+}
+print([`Tests that passed only on a retry: ${retried.length}`, ...retried].join('\n'));
+if (failed.length > 0) print(['Failed tests:', ...failed].join('\n'));
+print(`${passed} passed, ${Math.max(failed.length, Number(failedSteps))} failed`);

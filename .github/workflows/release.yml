@@ -1,0 +1,55 @@
+name: Release
+
+on:
+  push:
+    tags: ['v[0-9]+.[0-9]+.[0-9]+']
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    uses: ./.github/workflows/ci.yml
+
+  pack:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: node scripts/release/prepare.js "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "$GITHUB_REF_NAME"
+      - run: npm ci --no-audit --no-fund
+      - run: npm pack
+      - uses: actions/upload-artifact@v5
+        with:
+          name: package
+          path: '*.tgz'
+          if-no-files-found: error
+
+  # Only this job may publish, and it runs no code of a dependency.
+  publish:
+    needs: [check, pack]
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v5
+        with:
+          name: package
+      - name: Publish with the token, or else as a trusted publisher
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: |
+          if [ -n "$NPM_TOKEN" ]; then
+            registry=$(npm config get registry)
+            echo "${registry#*:}:_authToken=\${NPM_TOKEN}" >> ~/.npmrc
+          fi
+          npm publish ./*.tgz --provenance --access public
