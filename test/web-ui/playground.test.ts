@@ -30,6 +30,16 @@ describeWithBrowser('the playground', () => {
     await page.locator('.shell pre', { hasText: "ERR unknown command 'JSON.SET'" }).waitFor();
   });
 
+  it('says that the clock is paused until a speed is chosen', async () => {
+    const page = await openPage(pathToFileURL(file).href, { offline: true });
+    await page.getByRole('button', { name: '127.0.0.1:7000, master, stopped' }).waitFor();
+    const hint = page.getByText('Click a node');
+    expect(await hint.textContent()).toContain('The clock is paused');
+    await page.getByLabel('Speed').selectOption('100');
+    await page.getByRole('button', { name: '127.0.0.1:7003, master, running' }).waitFor();
+    expect(await hint.textContent()).not.toContain('paused');
+  });
+
   it('replays a failed simulate() run from the button in its report', async () => {
     const report = mkdtempSync(join(tmpdir(), 'report-'));
     onTestFinished(() => rmSync(report, { recursive: true, force: true }));

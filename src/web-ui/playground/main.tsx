@@ -7,7 +7,14 @@ import { playRun, RunCard } from './run-card.js';
 import { playScene, SceneCard } from './scene-card.js';
 
 const run = asked.get('run');
-render(<App side={run === null ? <SceneCard /> : <RunCard />} />, document.body);
+// Only the copy on the site has a page to go back to: see site/collect-pages.js.
+const site = document.querySelector<HTMLLinkElement>('link[rel=help]');
+const back = site && (
+  <a class="back" href={site.href}>
+    ← Back to the manual
+  </a>
+);
+render(<App top={back} side={run === null ? <SceneCard /> : <RunCard />} />, document.body);
 (run === null ? playScene() : playRun(run)).catch((error: unknown) => {
   notice.value = { text: String((error as Error).stack ?? error), isError: true };
   source.value = null;

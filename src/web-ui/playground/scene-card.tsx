@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { startClusterInMemory } from '../../kit/start/start-cluster.js';
-import { act, begin, isBusy } from '../store.js';
+import { act, begin, isBusy, picture } from '../store.js';
 import { asked, open } from './address.js';
 import { localSource } from './local-source.js';
 import { SCENES, type Scene } from './scenes.js';
@@ -77,6 +77,12 @@ export function SceneCard(): JSX.Element {
         </label>
       </div>
       <p>{scene.watch}</p>
+      <p class="invitation">
+        {speed.value === 0 &&
+          picture.value?.isFlowing !== true &&
+          'The clock is paused: press Advance, or choose a speed. '}
+        Click a node to inspect, kill or restart it.
+      </p>
     </section>
   );
 }
