@@ -166,6 +166,15 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     expect(packed.filter((path) => /^(src|test|fixtures)\/|generate|\.test\./.test(path))).toEqual([]);
   });
 
+  it('has the licence notices of Redis, Valkey and the bundled libraries', () => {
+    const notices = readFileSync(
+      join(project, 'node_modules/redis-test-cluster/dist/THIRD-PARTY-NOTICES.md'),
+      'utf8',
+    );
+    for (const text of ['Salvatore Sanfilippo', 'Valkey contributors', '## valibot', '## preact'])
+      expect(notices).toContain(text);
+  });
+
   it('has no path of the machine that built it', () => {
     const installed = join(project, 'node_modules/redis-test-cluster');
     const withPath = packed.filter((path) => {
@@ -489,7 +498,11 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     const dead = pages.flatMap((page) =>
       linksIn(read(page)).flatMap(({ path, anchor }) => {
         const target = path === '' ? page : join(dirname(page), path);
-        if (!packed.includes(target)) return `${page}: ${target}`;
+        // A release turns the links to examples into links to the repository.
+        const exists = target.startsWith('examples')
+          ? existsSync(join(root, target))
+          : packed.includes(target);
+        if (!exists) return `${page}: ${target}`;
         return anchor === undefined || anchorsIn(read(target)).includes(anchor)
           ? []
           : `${page}: ${target}#${anchor}`;

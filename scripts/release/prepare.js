@@ -1,0 +1,35 @@
+/** Rewrites a throwaway checkout for `npm publish`: `node scripts/release/prepare.js REPOSITORY_URL TAG`. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { publishedPages, replaceLinks } from './pages.js';
+
+const [repository = '', tag] = process.argv.slice(2);
+const manifest = JSON.parse(readFileSync('package.json', 'utf8'));
+const pages = publishedPages('.');
+
+if (!repository.startsWith('https://') || !tag)
+  fail('Usage: node scripts/release/prepare.js REPOSITORY_URL TAG');
+if (tag !== `v${manifest.version}`)
+  fail(`The tag is ${tag}, but package.json has version ${manifest.version}.`);
+if (/^## (\S+)/m.exec(pages.get('CHANGELOG.md') ?? '')?.[1] !== manifest.version)
+  fail(`The first section of CHANGELOG.md must be "## ${manifest.version}".`);
+
+// npm accepts provenance only if `repository` names the repository in which the workflow runs.
+manifest.repository = { type: 'git', url: `git+${repository}.git` };
+manifest.bugs ??= { url: `${repository}/issues` };
+manifest.homepage ??= `${repository}#readme`;
+writeFileSync('package.json', `${JSON.stringify(manifest, null, 2)}\n`);
+
+// npm shows README without the other files, and the package has no examples.
+for (const [page, text] of pages) {
+  const linked = replaceLinks(page, text, (path) => {
+    if (page !== 'README.md' && !path.startsWith('examples')) return undefined;
+    return `${repository}/${path.startsWith('docs/images/') ? 'raw' : 'blob'}/${tag}/${path}`;
+  });
+  writeFileSync(page, linked);
+}
+
+/** @param {string} message */
+function fail(message) {
+  process.stderr.write(`${message}\n`);
+  process.exit(1);
+}

@@ -1,0 +1,54 @@
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { publishedPages } from '../../scripts/release/pages.js';
+
+const root = resolve(import.meta.dirname, '../..');
+const REPOSITORY = 'https://example.test/owner/name';
+
+function prepare(tag: string, section = '1.2.3') {
+  const cwd = mkdtempSync(join(tmpdir(), 'rtc-release-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+  for (const page of ['README.md', 'docs/README.md']) cpSync(join(root, page), join(cwd, page));
+  writeFileSync(join(cwd, 'package.json'), '{ "version": "1.2.3" }');
+  writeFileSync(join(cwd, 'CHANGELOG.md'), `# Changelog\n\n## ${section}\n`);
+  writeFileSync(join(cwd, 'docs/guide.md'), '[a](../examples/hono/) [b](time.md#c) `d[0](../examples)`');
+  const args = [join(root, 'scripts/release/prepare.js'), REPOSITORY, tag];
+  const { status, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
+  return { status, stderr, read: (path: string) => readFileSync(join(cwd, path), 'utf8') };
+}
+
+it('puts the address of the repository into the manifest and the links of a release', () => {
+  const { status, read } = prepare('v1.2.3');
+  expect(status).toBe(0);
+  expect(JSON.parse(read('package.json')).repository.url).toBe(`git+${REPOSITORY}.git`);
+  expect(read('README.md')).toContain('\nnpm install -D redis-test-cluster ');
+  expect(read('README.md')).toContain(`(${REPOSITORY}/raw/v1.2.3/docs/images/page.png)`);
+  expect(read('README.md')).not.toMatch(/\]\((?!https:|#)/);
+  expect(read('docs/guide.md')).toBe(
+    `[a](${REPOSITORY}/blob/v1.2.3/examples/hono) [b](time.md#c) \`d[0](../examples)\``,
+  );
+});
+
+it.each([
+  ['v1.2.4', '1.2.3', 'package.json has version 1.2.3'],
+  ['v1.2.3', 'Unreleased', 'CHANGELOG.md must be "## 1.2.3"'],
+])('refuses the tag %s with the changelog section %s', (tag, section, message) => {
+  expect(prepare(tag, section)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) });
+});
+
+it('publishes no page that installs the package from a clone', () => {
+  const outdated = [...publishedPages(root)].filter(([, text]) =>
+    /not on npm|\.tgz|PATH\/TO\/CLONE/.test(text),
+  );
+  expect(outdated.map(([page]) => page)).toEqual([]);
+});
+
+it('has a job in the workflow for each part of .ci/run', () => {
+  const [, parts] = /^all_parts='(.+)'/m.exec(readFileSync(join(root, '.ci/run'), 'utf8'))!;
+  expect(readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8')).toContain(
+    `part: [${parts!.replaceAll(' ', ', ')}]`,
+  );
+});
