@@ -44,7 +44,7 @@ const test = serverTest({ virtualTime: true })
   .extend('url', { scope: 'file' }, ({ server }) => server.url)
   .extend('settings', { scope: 'file' }, ({ url }) => ({ url }))
   .extend('beats', { scope: 'file' }, ({ settings }, { onCleanup }) => {
-    const beats = [];
+    const beats: string[] = [];
     const timer = setInterval(() => beats.push(settings.url), 60_000);
     onCleanup(() => clearInterval(timer));
     return beats;
