@@ -110,7 +110,8 @@ function checkCall(call: string, method: Method, params: Params, target?: CallTa
       !method.worksWithFakeTicks,
     worksStopped,
   });
-  if (method.isVariadic) return;
+  // The condition of a wait may call nodeForKey() after every timer, and only an object can be a node.
+  if (method.isVariadic || Object.values(params).every((value) => typeof value !== 'object')) return;
   mapKinds(schema, params, (kind, value, path) => {
     const nodes =
       kind === 'weights' ? (value as Map<object, number>).keys() : kind === 'node' ? [value as object] : [];

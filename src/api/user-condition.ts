@@ -20,6 +20,7 @@ const SLOW_MS = 1000;
 export const CLIENT_PATIENCE_MS = 3000;
 /** The longest delay that Node.js timers accept. */
 const LONGEST_MS = 2 ** 31 - 1;
+const RESOLVED = Promise.resolve();
 
 export interface WaitClock {
   /** Since the wait began, on the nodes' clock. */
@@ -36,6 +37,8 @@ export interface WaitClock {
 class PendingAnswer {
   readonly promise: Promise<boolean>;
   isSettled = false;
+  /** Null until it is fulfilled. */
+  value: boolean | null = null;
   /** The wait has gone on without it. */
   isLate = false;
   readonly #askedAtMs = realNowMs();
@@ -47,7 +50,11 @@ class PendingAnswer {
       this.isSettled = true;
       this.#wake();
     };
-    this.promise.then(onSettled, onSettled);
+    const onValue = (value: boolean): void => {
+      this.value = value;
+      onSettled();
+    };
+    this.promise.then(onValue, onSettled);
   }
 
   get ageMs(): number {
@@ -86,13 +93,21 @@ export class UserCondition {
 
   /** What the wait asks after each step. The function is not called again before it has answered. */
   readonly holds = (): Answer => {
-    if (this.#pending === null) {
-      const answer = this.#condition();
-      if (!isPromise(answer)) return answer;
-      this.isAsync = true;
-      this.#pending = new PendingAnswer(answer);
-    }
-    return this.#poll(this.#pending);
+    if (this.#pending !== null) return this.#poll(this.#pending);
+    const answer = this.#condition();
+    if (!isPromise(answer)) return answer;
+    this.isAsync = true;
+    const pending = new PendingAnswer(answer);
+    this.#pending = pending;
+    const { fastForward } = this.#clock;
+    if (fastForward === null) return this.#poll(pending);
+    // An async function that awaits nothing has answered after one microtask, and needs no timers.
+    return RESOLVED.then(() => {
+      if (pending.value === null) return this.#poll(pending);
+      this.#seenEvents = fastForward.eventCount();
+      this.#pending = null;
+      return pending.value;
+    });
   };
 
   /** Call it when the nodes' clock has reached the timeout, which the clients' clock may be far from. */

@@ -115,7 +115,7 @@ export class Time {
     const isUsers = condition instanceof UserCondition;
     const advance = () =>
       withPredicate(this.#kit, isUsers ? condition.holds : condition, (holds) =>
-        this.#control.advanceUntil(cancellable(holds), limitMs, inStep(options)),
+        this.#control.advanceUntil(cancellable(holds, isUsers), limitMs, inStep(options)),
       );
     const held = await (options.timers === undefined
       ? this.twoClocks.during(advance, () => isUsers && condition.isAsync)
@@ -273,12 +273,18 @@ export class Time {
   }
 }
 
-/** Every backend asks the condition after each step, so this ends the wait of a cancelled call. */
-function cancellable(holds: () => boolean | Promise<boolean>): () => boolean | Promise<boolean> {
+/**
+ * Every backend asks the condition after each step, so this ends the wait of a cancelled call.
+ * @param cancelsItself a pending answer already rejects when the call is cancelled.
+ */
+function cancellable(
+  holds: () => boolean | Promise<boolean>,
+  cancelsItself: boolean,
+): () => boolean | Promise<boolean> {
   return () => {
     assertNotCancelled();
     const answer = holds();
-    return isPromise(answer) ? unlessCancelled(answer) : answer;
+    return isPromise(answer) && !cancelsItself ? unlessCancelled(answer) : answer;
   };
 }
 

@@ -20,7 +20,7 @@ import { announceReplicas } from './formation-wait.js';
 import { missingMajority } from './majority.js';
 import { pendingFailures } from './pending-failures.js';
 import { restUntil, startTogether } from './preconfigured.js';
-import { convergenceProblem, everyReplicaIsListed, readinessProblem } from './readiness.js';
+import { convergenceProblem, everyReplicaIsListed, mayBeReady, readinessProblem } from './readiness.js';
 
 const PROBLEMS = { converged: convergenceProblem, 'in-sync': syncProblem };
 
@@ -65,6 +65,10 @@ export class ClusterTopology implements Topology {
 
   problem(condition: HealthCondition, mayLag?: (replica: TestNode) => boolean): string | null {
     return condition === 'ok' ? readinessProblem(this.#kit, mayLag) : PROBLEMS[condition](this.#kit.members);
+  }
+
+  holds(condition: HealthCondition): boolean {
+    return (condition !== 'ok' || mayBeReady(this.#kit.members)) && this.problem(condition) === null;
   }
 
   obstacle(): string | undefined {

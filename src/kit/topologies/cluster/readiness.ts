@@ -60,6 +60,15 @@ export function readinessProblem(kit: Parts, mayLag?: (replica: TestNode) => boo
   return `master ${down.name} is ${how} and has not been replaced`;
 }
 
+/** False while some slot has no running master. It spares a wait the search for a reason after every instant. */
+export function mayBeReady(nodes: readonly TestNode[]): boolean {
+  if (nodes.length > FEW_NODES) return true;
+  let served = 0;
+  for (const node of nodes)
+    if (node.state === 'running') served += node.instance.node.cluster?.state.myself.slots.count ?? 0;
+  return served >= SLOT_COUNT;
+}
+
 /** Redis ignores what the bus says about a slot that it is importing, so it misses a failover of the source. */
 function stuckImport(nodes: readonly TestNode[]): string | null {
   for (const viewer of nodes) {
