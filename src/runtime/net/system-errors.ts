@@ -22,8 +22,13 @@ export function systemError(syscall: string, code: SocketCode, detail = ''): Err
   });
 }
 
+/** Like Node.js's own, it has no frame of the caller. A runner would look up a source map for each frame of each refused attempt. */
 export function connectError(code: SocketCode, address: string, port: number): Error {
-  return Object.assign(systemError('connect', code, ` ${address}:${port}`), { address, port });
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = systemError('connect', code, ` ${address}:${port}`);
+  Error.stackTraceLimit = stackTraceLimit;
+  return Object.assign(error, { address, port });
 }
 
 /** Gives an error of the operating system the message and the fields of another, before its listeners get it. */

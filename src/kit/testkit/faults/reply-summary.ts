@@ -5,6 +5,8 @@ import { LongBytes } from '../../../server/resp/long-bytes.js';
 import { ErrorReply, RawReply, type Reply } from '../../../server/resp/reply.js';
 
 const LONGEST = 160;
+/** A failover under traffic causes thousands of these, and they need no search for secrets. */
+const REDIRECT = /^(?:MOVED|ASK) \d+ [\w.-]+:\d+$/;
 
 /** The code of an error reply, or of the first error in the reply to EXEC. */
 export function errorIn(reply: Reply): ByteString | null {
@@ -24,7 +26,7 @@ export function summaryOf(reply: Reply): ByteString {
   if (reply instanceof LongBytes) return `(${reply.length} bytes)`;
   switch (reply.kind) {
     case 'error':
-      return shortened(redactText(reply.text));
+      return shortened(REDIRECT.test(reply.text) ? reply.text : redactText(reply.text));
     case 'simple':
     case 'big-number':
       return shortened(reply.text);

@@ -11,6 +11,8 @@ export class SlotTable {
   /** Index into #owners for each slot; 0 = unassigned. Shared with other nodes until it changes. */
   #ownerIndex = NOBODY;
   #isShared = true;
+  /** The results of endOfRun() since the last change. */
+  #runEnds: Map<number, number> | null = null;
   /** Grows when a slot gets another owner. */
   changes = 0;
   readonly #owners: (ClusterNode | null)[] = [null];
@@ -42,6 +44,7 @@ export class SlotTable {
    */
   begin(owners: Uint16Array<ArrayBuffer>, nodes: readonly ClusterNode[]): void {
     this.#ownerIndex = owners;
+    this.#runEnds = null;
     this.#isShared = true;
     for (const [index, node] of nodes.entries()) {
       this.#owners[index + 1] = node.slots.count === 0 ? null : node;
@@ -85,8 +88,10 @@ export class SlotTable {
   endOfRun(slot: number, limit: number): number {
     const ownerIndex = this.#ownerIndex;
     const index = ownerIndex[slot];
-    let end = slot;
+    const isWhole = limit === SLOT_COUNT - 1;
+    let end = (isWhole ? this.#runEnds?.get(slot) : undefined) ?? slot;
     while (end < limit && ownerIndex[end + 1] === index) end++;
+    if (isWhole) this.#runEnds = (this.#runEnds ?? new Map()).set(slot, end);
     return end;
   }
 
@@ -115,6 +120,7 @@ export class SlotTable {
 
   #toChange(): Uint16Array {
     this.changes++;
+    this.#runEnds = null;
     if (this.#isShared) this.#ownerIndex = this.#ownerIndex.slice();
     this.#isShared = false;
     return this.#ownerIndex;
