@@ -18,6 +18,10 @@ const ROUNDS = 12;
 const MASTERS = 25;
 /** Less than that is never called slower. */
 const LEAST_CHANGE = 0.05;
+const MEASURES: Readonly<Record<string, (path: string) => Steps | Promise<Steps>>> = {
+  'first-test': failoverTests,
+  'virtual-time': loopCosts,
+};
 
 /** @returns the exit code: 1 when something is slower than at that revision. */
 export async function compareWith(revision: string, { quick, parts }: Settings): Promise<number> {
@@ -35,7 +39,9 @@ export async function compareWith(revision: string, { quick, parts }: Settings):
       const [after = [], before = []] = unusedEntryCosts([ROOT, join(then, '../../..')], rounds / 2);
       return report(revision, after, before);
     }
-    const measure = parts.join() === 'virtual-time' ? loopCosts : stepsOf;
+    const measure = MEASURES[parts.join()] ?? stepsOf;
+    // Fills the code caches.
+    for (const path of [now, then]) measureCold('cluster', path, 'on');
     const samples = { now: [] as Steps[], before: [] as Steps[] };
     for (let round = 0; round < rounds; round++) {
       // Whoever comes second may find a busier machine: they take turns.
@@ -57,9 +63,16 @@ async function stepsOf(path: string): Promise<Steps> {
   return {
     'import and first start': together,
     ...small,
-    "README's first test": measureCold('cluster', path, 'on')['all'] ?? Number.NaN,
+    ...failoverTests(path),
     ...measureCold('rebalance', path, 'on'),
     ...Object.fromEntries(ofLarge.map(([name, value]) => [`50 nodes: ${name}`, value])),
+  };
+}
+
+function failoverTests(path: string): Steps {
+  return {
+    "README's first test": measureCold('cluster', path, 'on')['all'] ?? Number.NaN,
+    ...measureCold('warm-failovers', path, 'on'),
   };
 }
 

@@ -138,20 +138,10 @@ export class RealServers {
 
 /** CPU time of a process so far, all threads, ms. Linux only. */
 export function cpuMsOf(processId: number): number {
-  return cpuMsInStat(processId, 11);
-}
-
-/** CPU time of the child processes that have ended, and of theirs, ms. Linux only. */
-export function cpuMsOfChildren(): number {
-  return cpuMsInStat(process.pid, 13);
-}
-
-/** @param index of the user time after the name; the system time follows it. */
-function cpuMsInStat(processId: number, index: number): number {
   const stat = readFileSync(`/proc/${processId}/stat`, 'latin1');
   // The second field is the name, which may hold anything.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return ((Number(fields[index]) + Number(fields[index + 1])) * 1000) / TICKS_PER_SECOND;
+  return ((Number(fields[11]) + Number(fields[12])) * 1000) / TICKS_PER_SECOND;
 }
 
 /** USER_HZ: 100 on every Linux that Node runs on. */

@@ -5,6 +5,7 @@ import { availableParallelism, cpus, loadavg } from 'node:os';
 import { compareWith } from './against.js';
 import { benchAdvance } from './parts/advance.js';
 import { benchCalls } from './parts/calls.js';
+import { benchClusterSuite, benchTraffic } from './parts/cluster-suite.js';
 import { benchCurves } from './parts/curves.js';
 import { benchEngines } from './parts/engines.js';
 import { benchExplore } from './parts/explore.js';
@@ -19,6 +20,7 @@ import { benchProfile } from './parts/profile.js';
 import { benchQueue } from './parts/queue.js';
 import { benchRelay } from './parts/relay.js';
 import { benchRun } from './parts/run.js';
+import { benchRunOverhead } from './parts/run-overhead.js';
 import { benchScale } from './parts/scale.js';
 import { benchScripts } from './parts/scripts.js';
 import { benchSearch } from './parts/search.js';
@@ -57,8 +59,11 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   scripts: benchScripts,
   calls: benchCalls,
   suite: benchSuite,
+  'cluster-suite': benchClusterSuite,
+  traffic: benchTraffic,
   setup: benchSetup,
   run: benchRun,
+  'run-overhead': benchRunOverhead,
   'first-jobs': benchFirstJobs,
   curves: benchCurves,
   engines: benchEngines,
@@ -67,7 +72,14 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
 };
 
 /** There is nothing to show without a comparison. */
-const NEEDS_REDIS: ReadonlySet<Part> = new Set(['queue', 'throughput', 'values', 'scripts', 'profile']);
+const NEEDS_REDIS: ReadonlySet<Part> = new Set([
+  'queue',
+  'throughput',
+  'values',
+  'scripts',
+  'run-overhead',
+  'profile',
+]);
 
 function described(rows: readonly Row[]): unknown {
   return { node: process.version, cpus: availableParallelism(), model: cpus()[0]?.model, rows };

@@ -23,8 +23,11 @@ export const PARTS = [
   'scripts',
   'calls',
   'suite',
+  'cluster-suite',
+  'traffic',
   'setup',
   'run',
+  'run-overhead',
   'first-jobs',
   'curves',
   'engines',
@@ -51,12 +54,13 @@ export interface Settings {
 }
 
 export const USAGE = `Usage: npm run bench [-- [--quick] [--large] [--json FILE] [part ...]]
-       npm run bench -- --against REVISION|BUILT_FOLDER [--quick] [setup|virtual-time]
+       npm run bench -- --against REVISION|BUILT_FOLDER [--quick] [first-test|setup|virtual-time]
   parts    ${PARTS.join(', ')} (default: all)
   --quick  fewer repetitions and commands; profile and failover only by name, the real one at 1 s node timeout
   --large  also start 300 and 1,000 nodes, which takes minutes
   --json   write all rows to that file too
   --against  build that revision, measure it and this one in turn, and say what is slower beyond noise;
+             with first-test, compare only README's first test and warm failovers;
              with setup, compare what the setup entry adds to a file without Redis;
              with virtual-time, compare a loop of requests and sleeps`;
 

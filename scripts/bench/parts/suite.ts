@@ -1,11 +1,11 @@
 /** What a user's suite takes: 20 files of 5 tests under vitest, on our nodes, on a real cluster for each file, and on ioredis-mock. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { builtPackage, installInto } from '../built-package.js';
+import { commandCost } from '../command-cost.js';
 import type { Cost } from '../measure.js';
-import { cpuMsOfChildren } from '../real-redis.js';
 import { ms, msWithCpu, type Row, times } from '../report.js';
 import type { Settings } from '../settings.js';
 
@@ -131,7 +131,7 @@ function installMock(folder: string): boolean {
 
 const FIRST_PORT = 18_000;
 
-/** @returns what the suite costs, with the start of vitest. CPU time is known only on Linux. */
+/** @returns what the suite costs, with the start of vitest. */
 function run(folder: string, way: Way, files: number, flags: readonly string[] = []): Cost {
   const place = way === 'mock' ? join(folder, 'mock') : folder;
   const tests = join(place, way);
@@ -143,14 +143,7 @@ function run(folder: string, way: Way, files: number, flags: readonly string[] =
       join(tests, `file-${file}.test.mjs`),
       `import { afterAll, beforeAll, expect, test } from 'vitest';\nconst FILE = ${file};\nlet redis;\n${WAYS[way]}\nafterAll(() => redis.disconnect());\n${TESTS}`,
     );
-  const cpuMs = (): number => (process.platform === 'linux' ? cpuMsOfChildren() : Number.NaN);
-  const cpuBefore = cpuMs();
-  const began = performance.now();
-  const { status, stdout } = spawnSync(
-    process.execPath,
-    [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--dir', tests, '--root', place, ...flags],
-    { encoding: 'utf8', env: { ...process.env, SUITE: folder, FIRST_PORT: String(FIRST_PORT) } },
-  );
-  if (status !== 0) throw new Error(`the suite on ${way} failed:\n${stdout}`);
-  return { wallMs: performance.now() - began, cpuMs: cpuMs() - cpuBefore };
+  const vitest = [process.execPath, join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run'];
+  const env = { SUITE: folder, FIRST_PORT: String(FIRST_PORT) };
+  return commandCost(ROOT, [...vitest, '--dir', tests, '--root', place, ...flags], env);
 }
