@@ -80,6 +80,8 @@ export class Connections {
   attempts = 0;
   /** Counts the attempts that a rule has decided on. One that the rule refuses never gets to connect(). */
   routed = 0;
+  /** An attempt has failed or a connection has closed, so `count` stays below `attempts` for good. */
+  hasLostOne = false;
   /** Counts what is written in either direction. */
   writes = 0;
   /** The clients that keep the process alive. */
@@ -267,6 +269,7 @@ export class Connections {
     }
     const ports = destination.ports();
     if (ports === null) {
+      this.hasLostOne = true;
       client.socket.destroy(connectError('ECONNREFUSED', dialed.host, dialed.port));
       return;
     }
@@ -278,7 +281,11 @@ export class Connections {
     server.join(client);
     const findSocket = client.becomeClient(destination);
     markConnected(socket, remote, local);
-    this.#open.add(socket.once('close', () => this.#open.delete(socket)));
+    this.#open.add(socket);
+    socket.once('close', () => {
+      this.#open.delete(socket);
+      this.hasLostOne = true;
+    });
     let isAdopted = false;
     const wrap = (secure: () => void): void => {
       withAddressesOf(socket, secure);

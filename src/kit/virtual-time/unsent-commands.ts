@@ -61,9 +61,16 @@ export class UnsentCommands {
 
   /** A stack for each promise is expensive, so this begins only when such a client can exist. */
   #watchIfNeeded(): void {
+    // From then on check() drops every command that it has not judged yet.
+    if (this.#application.connections.hasLostOne && this.#pending.size === 0) {
+      this.#stopWatching?.();
+      this.#stopWatching = null;
+      return;
+    }
     if (this.#stopWatching !== null || !hasDroppedClient(this.#kit.pump)) return;
     const init = (promise: object, parent: object | undefined): void => {
       if (parent !== undefined || current() !== this.#application) return;
+      if (this.#application.connections.hasLostOne) return;
       if (isCreatingCommand(init)) this.#pending.set(promise, this.#moves);
     };
     const settled = (promise: object): void => void this.#pending.delete(promise);
