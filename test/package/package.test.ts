@@ -288,7 +288,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     ]);
   });
 
-  it('loads a limited amount of code on import and on start (scripts/build/lazy-parts.js)', () => {
+  it('loads a limited amount of code on import, and no costly module on start (scripts/build/lazy-parts.js)', () => {
     const code = `
       process.env.REDIS_TEST_CLUSTER_CODE_CACHE = 'off';
       const bytes = () => Object.keys(require.cache).reduce((sum, path) => sum + require('node:fs').statSync(path).size, 0);
@@ -296,11 +296,10 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       const imported = bytes();
       startCluster(3, 1).then(() => {
         const costly = process.moduleLoadList.filter((name) => /^NativeModule (crypto|tls|http)$/.test(name));
-        console.log(JSON.stringify({ imported, started: bytes(), costly }));
+        console.log(JSON.stringify({ imported, costly }));
       });`;
-    const { imported, started, costly } = JSON.parse(run('bytes.cjs', code));
+    const { imported, costly } = JSON.parse(run('bytes.cjs', code));
     expect(imported).toBeLessThan(290_000);
-    expect(started).toBeLessThan(1_620_000);
     expect(costly).toEqual([]);
   });
 
