@@ -37,7 +37,8 @@ export class ReturningClients {
   /** The client's end of the latest lost connection in this thread. The close may still be on its way there. */
   #closing: Socket | undefined;
   #handshakes = 0;
-  #handshakesBeforeTest = 0;
+  /** No connection has opened or closed since the test began. */
+  #isUnchanged = false;
   /** Null during a test. */
   #handshakesAfterTest: number | null = null;
   #hasFired = false;
@@ -56,16 +57,18 @@ export class ReturningClients {
 
   get mayLiveOn(): boolean {
     // An ioredis Cluster is ready without a connection, and stays so during a test that does not use it.
-    if (this.#areKept && this.#handshakes === this.#handshakesBeforeTest) return true;
+    if (this.#areKept && this.#isUnchanged) return true;
     return this.#isAnyOpen || this.#hasNewHandshakes || this.#areExpected;
   }
 
   onAccepted(): void {
+    this.#isUnchanged = false;
     this.#handshakes++;
     this.#lost.onHandshake(this.#handshakesAfterTest !== null);
   }
 
   onClosed(session: Session): void {
+    this.#isUnchanged = false;
     if (session.isClosedByClient || session.isReplica || !this.isEnabled || this.#kit.isStopped) return;
     this.#watch();
     this.#noteLibrary(session);
@@ -130,7 +133,7 @@ export class ReturningClients {
     const wereExpected = this.#areExpected;
     if (!staysDown) this.forgetLosses();
     this.#areKept = wereExpected || this.mayLiveOn;
-    this.#handshakesBeforeTest = this.#handshakes;
+    this.#isUnchanged = true;
     this.#handshakesAfterTest = null;
     this.#hasFired = false;
   }
