@@ -46,7 +46,8 @@ export interface VirtualTimeOptions {
   readonly timeout?: Duration;
   /**
    * Real time for which files, DNS, crypto, child processes and `hold()` stop the clock without a break. After it, time passes
-   * at real speed until they end. Default `'2s'`.
+   * at real speed until they end. `advance()` waits this long for other programs and idle sockets, and then skips the rest.
+   * Default `'2s'`.
    */
   readonly maxHold?: Duration;
   /** What an open socket to a peer outside, such as a database, means for the clock. Default `'real-time'`. */
