@@ -1,5 +1,6 @@
 /** The command line as a process, once for each of its two jobs. The slow tier has the rest. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { needs, posix } from '../support/needs.js';
 import { buildCommandLine, removeCommandLine, ServerProcess } from '../redis-server/server-process.js';
 import { runProgram } from './program.js';
 
@@ -13,7 +14,7 @@ it('start --exec runs a command beside a cluster, and exits with its code', asyn
   expect(code).toBe(7);
 });
 
-it('server answers in place of redis-server, and exits on SIGTERM', async () => {
+it('server answers in place of redis-server, and exits on SIGTERM', needs(posix()), async () => {
   await using server = await ServerProcess.create([]);
   await server.start();
   expect(await server.ask('PING')).toBe('PONG');

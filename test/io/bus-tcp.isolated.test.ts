@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
+import { loopbackAddress, needs } from '../support/needs.js';
 import type { BusMessage } from '../../src/server/cluster/bus/message.js';
 import { SlotSet } from '../../src/server/cluster/slots/slot-bitmap.js';
 import { encodeMessage } from '../../src/server/cluster/wire/encode-message.js';
@@ -9,6 +10,8 @@ import { BusListener } from '../../src/server/io/bus-listener.js';
 import { type BusTcpLink, connectBusLink } from '../../src/server/io/bus-tcp-link.js';
 import { quietHeader } from '../cluster/wire/random-message.js';
 import { BusRecorder } from './bus-recorder.js';
+
+const secondAddress = await loopbackAddress('127.0.0.2');
 
 const NOW = 1_700_000_000_000;
 const HOST = '127.0.0.1';
@@ -204,7 +207,7 @@ describe('addresses', () => {
   });
 
   // Other systems have 127.0.0.1 only.
-  it.runIf(process.platform === 'linux')('a peer sees the address this node listens on', async () => {
+  it('a peer sees the address this node listens on', needs(secondAddress), async () => {
     const [from, to] = [await listen('127.0.0.2'), await listen()];
     const outbound = from.listener.connect(HOST, to.listener.port);
     const { link } = await to.events.next('connected');

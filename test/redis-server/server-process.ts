@@ -12,11 +12,13 @@ let built: string | null = null;
 export function buildCommandLine(): string {
   if (built !== null) return built;
   const directory = mkdtempSync(join(tmpdir(), 'server-build-'));
-  symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'), 'dir');
+  // On Windows a junction needs no privilege, unlike a symbolic link.
+  symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'), 'junction');
   writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');
   execFileSync(
-    join(root, 'node_modules/.bin/rolldown'),
+    process.execPath,
     [
+      'node_modules/rolldown/bin/cli.mjs',
       '--logLevel',
       'silent',
       'src/cli/main.ts',

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { needs, posix } from '../support/needs.js';
 import { parseRunArguments } from '../../src/run/launcher/arguments.js';
 import { optionsOf } from '../../src/run/launcher/options.js';
 import { readCompose } from '../../src/run/stand-ins/compose/compose.js';
@@ -129,7 +130,6 @@ describe('a service', () => {
     ['ports: [redis]', "'redis' in its ports is no port mapping"],
     ['ports: [localhost:6390:6379]', "'localhost:6390:6379' in its ports is no port mapping"],
     ['ports: [6379: 6379]', 'one of its ports has no target, or has a space after its colon'],
-    ['entrypoint: /s\n    volumes: [./s.conf:/s]', "its script '/s' is not executable"],
     [
       'entrypoint: /s\n    configs: [s]\nconfigs: { s: { content: "#!/bin/sh\\r\\nredis-server" } }',
       "its script '/s' has Windows line endings",
@@ -180,6 +180,12 @@ describe('a service', () => {
     ['command: --loadmodule /rejson.so', "it reads '/rejson.so', which is not a file in its volumes"],
   ])('with %j is skipped with its cause', (fields, cause) =>
     expect(read(service(fields), { 's.conf': '' })).rejects.toThrow(`\n  skipped cache, because ${cause}`),
+  );
+
+  it('is skipped if its script is not executable', needs(posix()), () =>
+    expect(read(service('entrypoint: /s\n    volumes: [./s:/s]'), { s: '' })).rejects.toThrow(
+      "\n  skipped cache, because its script '/s' is not executable",
+    ),
   );
 
   it.each([

@@ -6,7 +6,6 @@ import { MountedFiles } from '../../src/run/stand-ins/images/mounted-files.js';
 import { serverCommandOf } from '../../src/run/stand-ins/images/server-command.js';
 import { Shell } from '../../src/shell/interpreter.js';
 import { needs, program } from '../support/needs.js';
-import { SLOW } from '../support/slow.js';
 
 const DIGEST = `@sha256:${'ab'.repeat(32)}`;
 
@@ -158,7 +157,7 @@ describe('the shell of a container', () => {
   ];
   // biome-ignore-end lint/suspicious/noTemplateCurlyInString: see above.
 
-  const programs = needs(...['sh', 'cat', 'grep', 'sed', 'awk'].map((name) => program(name)));
+  const programs = needs(...['dash', 'sh', 'cat', 'grep', 'sed', 'awk'].map((name) => program(name)));
 
   it.each([
     ['cat <<< a', '<<<'],
@@ -171,7 +170,7 @@ describe('the shell of a container', () => {
     await expect(shell.run(['sh', '-c', script], streams)).rejects.toThrow(words);
   });
 
-  it('prints and returns what a real one does', { ...SLOW, ...programs }, async () => {
+  it('prints and returns what dash does', programs, async () => {
     for (const script of SCRIPTS) {
       let output = '';
       const print = (text: string): void => {
@@ -184,7 +183,7 @@ describe('the shell of a container', () => {
         print,
         printError: () => undefined,
       });
-      const real = execFileSync('sh', ['-c', '/bin/sh -c "$0"; echo $?', script], {
+      const real = execFileSync('sh', ['-c', 'dash -c "$0"; echo $?', script], {
         env: { PATH: process.env['PATH'] },
         stdio: 'pipe',
       });

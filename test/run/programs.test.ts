@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { needs, posix } from '../support/needs.js';
 import { programOf } from '../../src/run/member/programs.js';
 
 const cwd = mkdtempSync(join(tmpdir(), 'rtc-'));
@@ -33,6 +34,11 @@ writeFileSync(join(cwd, 'test.sh'), 'set -e\nnpm test\n');
 writeFileSync(join(cwd, 'seed.sh'), 'ruby seed.rb\nnpm test\n');
 afterAll(() => rmSync(cwd, { recursive: true }));
 
+function uncoveredIn(args: string[]) {
+  const envPairs = [`PATH=${dirname(process.execPath)}${delimiter}${cwd}`];
+  return programOf({ file: args[0] as string, args, envPairs, cwd }).uncovered;
+}
+
 describe('the programs that run names as not covered', () => {
   it.each([
     [['turbo', 'run', 'test'], []],
@@ -59,7 +65,6 @@ describe('the programs that run names as not covered', () => {
     [['sh', '-c', '! ruby seed.rb; echo $((1+2))'], ['ruby']],
     [['sh', '-c', 'trap "" TERM INT; trap - HUP; ulimit -n 999; umask 022; node a.js'], []],
     [['sh', '-c', 'trap "kill 0; node b.js; ruby clean.rb" EXIT; node a.js'], ['ruby']],
-    [['sh', '-c', 'absent test'], []],
     [['sh', '-c', 'PATH=/opt/bin absent test'], ['absent']],
     [['sh', '-c', 'node install.js && absent test'], ['absent']],
     [['sh', '-c', './node_modules/.bin/absent test'], []],
@@ -75,7 +80,10 @@ describe('the programs that run names as not covered', () => {
     [['sh', '-c', 'until node a.js; do sleep 1; done; while ! ruby a.rb; do :; done'], ['ruby']],
     [['sh', '-c', 'for i in $(seq 3); do { pidof redis-server; }; done'], []],
   ])('in %j are %j', (args, uncovered) => {
-    const envPairs = [`PATH=${dirname(process.execPath)}${delimiter}${cwd}`];
-    expect(programOf({ file: args[0] as string, args, envPairs, cwd }).uncovered).toEqual(uncovered);
+    expect(uncoveredIn(args)).toEqual(uncovered);
+  });
+
+  it('do not include a missing program, which the shell reports itself', needs(posix()), () => {
+    expect(uncoveredIn(['sh', '-c', 'absent test'])).toEqual([]);
   });
 });

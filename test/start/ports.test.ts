@@ -1,6 +1,7 @@
 /** The ports of a cluster: free ones or fixed ones, taken ones, and those of the bus. */
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
+import { loopbackAddress, needs } from '../support/needs.js';
 import { startCluster, startSentinel, startServer } from '../../src/index.js';
 import {
   failure,
@@ -12,6 +13,8 @@ import {
   startStill,
   takePort,
 } from '../testkit/testkit.js';
+
+const secondAddress = await loopbackAddress('127.0.0.2');
 
 /** Addresses of CLUSTER NODES, `ip:port@busPort`. */
 function addressesOf(nodes: unknown): string[] {
@@ -140,7 +143,7 @@ describe('the host of a cluster', () => {
     .flat()
     .some((address) => address?.address === '::1');
 
-  it('can be another address of this machine', async () => {
+  it('can be another address of this machine', needs(secondAddress), async () => {
     const cluster = await startStill({ masters: 3, replicas: 1, host: '127.0.0.2' });
     expect(cluster.seeds.every(({ host }) => host === '127.0.0.2')).toBe(true);
     const [node] = cluster.nodes;

@@ -10,6 +10,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { namespaceProblem } from '../../scripts/comparison/namespace.js';
@@ -115,6 +116,20 @@ export function python(...modules: string[]): Program {
 export function networkNamespaces(): Need {
   const remedy = 'install nftables and iproute2, on a Linux that allows unshare --map-root-user --net';
   return { name: 'network-namespaces', isMet: namespaceProblem() === null, remedy };
+}
+
+/** Linux and Windows route all of 127.0.0.0/8 to the loopback interface, but macOS has only 127.0.0.1. */
+export async function loopbackAddress(ip: string): Promise<Need> {
+  const probe = createServer();
+  const isMet = await new Promise<boolean>((resolve) =>
+    probe.on('error', () => resolve(false)).listen(0, ip, () => probe.close(() => resolve(true))),
+  );
+  return { name: ip, isMet, remedy: `on macOS, run sudo ifconfig lo0 alias ${ip}` };
+}
+
+/** For tests of signals, file modes, Unix sockets, or what only a POSIX shell does. */
+export function posix(): Need {
+  return { name: 'posix', isMet: process.platform !== 'win32', remedy: 'use WSL' };
 }
 
 let hasRegistry: boolean | undefined;

@@ -11,6 +11,7 @@ import { runInThisContext } from 'node:vm';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { needs, program } from '../support/needs.js';
 import { startServer } from '../../src/index.js';
 import { leaveFileScope } from '../../src/kit/virtual-time/context.js';
 import { FileScope } from '../../src/kit/virtual-time/file-scope.js';
@@ -146,7 +147,7 @@ describe('a slow clock', () => {
     expect(slowClock.slowMs).toBeGreaterThan(0);
   });
 
-  it('counts short blocking calls once they add up to a second', async () => {
+  it('counts short blocking calls once they add up to a second', needs(program('sleep')), async () => {
     const block = () => execFileSync('sleep', ['0.02']);
     file.application.shortBlocksMs = 990;
     block();
