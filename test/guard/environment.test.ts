@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import fc from 'fast-check';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
@@ -26,9 +27,9 @@ describe('addresses in the environment', () => {
     [{ REDIS_URL: '//cache:6380' }, 'cache:6380'],
     [{ REDIS_URL: '6380' }, 'localhost:6380'],
     [{ REDIS: ':6380' }, 'localhost:6380'],
-    [{ REDIS_URL: 'unix://app:secret@/run/redis.sock?db=2' }, '/run/redis.sock'],
-    [{ REDIS_SOCKET: '/run/Redis.sock' }, '/run/Redis.sock'],
-    [{ REDIS_CACHE: '/run/cache.sock' }, '/run/cache.sock'],
+    [{ REDIS_URL: 'unix://app:secret@/run/redis.sock?db=2' }, resolve('/run/redis.sock')],
+    [{ REDIS_SOCKET: '/run/Redis.sock' }, resolve('/run/Redis.sock')],
+    [{ REDIS_CACHE: '/run/cache.sock' }, resolve('/run/cache.sock')],
     [{ VALKEY_NODES: 'a:7000, b:7001;[::1]:7002' }, 'a:7000', 'b:7001', 'localhost:7002'],
     [{ REDIS_NODES: '[{"host":"a","port":7000},{"port":"7001"}]' }, 'a:7000', 'localhost:7001'],
     [{ REDIS_HOST: 'cache:6380' }, 'cache:6380'],

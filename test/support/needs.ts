@@ -132,6 +132,11 @@ export function posix(): Need {
   return { name: 'posix', isMet: process.platform !== 'win32', remedy: 'use WSL' };
 }
 
+/** valkey-glide has no build for Windows. */
+export function glide(): Need {
+  return { ...posix(), name: 'valkey-glide' };
+}
+
 let hasRegistry: boolean | undefined;
 
 /** The registry that npm is configured to install from. */

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { needs, glide } from '../support/needs.js';
 import { connectCluster, shareCluster } from '../../src/index.js';
 import { startClusterInMemory } from '../../src/kit/start/start-cluster.js';
 import { SLOW } from '../support/slow.js';
@@ -66,7 +67,7 @@ describe('inVirtualTime() fails', () => {
     expect(redis.faults).toEqual([]);
   });
 
-  it('refuses valkey-glide when it connects inside, or is already connected', async () => {
+  it('refuses valkey-glide when it connects inside, or is already connected', needs(glide()), async () => {
     const { GlideClient } = await import('@valkey/valkey-glide');
     const redis = await server();
     const refusal = {

@@ -4,6 +4,7 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { needs, posix } from '../../support/needs.js';
 import type { OutsidePeers } from '../../../src/index.js';
 import { realNowMs } from '../../../src/runtime/natives.js';
 import { client, listening, PATIENT, server, sleep } from '../helpers.js';
@@ -43,7 +44,7 @@ describe("outsidePeers: 'databases'", () => {
       await sleep(DAY_MS);
     }));
 
-  it('jumps beside an idle connection over a Unix socket', async () => {
+  it('jumps beside an idle connection over a Unix socket', needs(posix()), async () => {
     const path = join(tmpdir(), randomUUID());
     const listener = databaseServer().listen(path);
     onTestFinished(() => void listener.close());
