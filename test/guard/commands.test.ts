@@ -79,7 +79,7 @@ describe('the command of a child', () => {
     ['cat replaces.env nested', undefined],
     ['./shebang.cjs', './shebang.cjs'],
     ['node shebang.cjs', undefined],
-    ['make -C nested seed', 'nested/Makefile'],
+    ['make -C nested seed', join('nested', 'Makefile')],
     ['cd nested && sh ../clears', 'clears'],
     ['(cd nested; ../shebang.cjs)', 'shebang.cjs'],
     ['$PWD/clears', './clears'],

@@ -1,12 +1,14 @@
 /** Expands the pattern of an `include` directive. */
 import { readdirSync } from 'node:fs';
-import { isAbsolute, join } from 'node:path';
+import { join, parse, sep } from 'node:path';
 import { globMatches } from '../structures/glob.js';
 
 /** The files that fit a pattern, in the order of glob(3). */
 export function filesLike(pattern: string): string[] {
-  let found = [isAbsolute(pattern) ? '/' : '.'];
-  for (const part of pattern.split('/').filter((name) => name !== '')) {
+  const { root } = parse(pattern);
+  const parts = pattern.slice(root.length).replaceAll(sep, '/').split('/');
+  let found = [root || '.'];
+  for (const part of parts.filter((name) => name !== '')) {
     found = found.flatMap((directory) => {
       if (!/[*?[]/.test(part)) return [join(directory, part)];
       return namesIn(directory)
