@@ -6,6 +6,7 @@ import http from 'node:http';
 import net, { type Socket } from 'node:net';
 import tls from 'node:tls';
 import { describe, expect, it } from 'vitest';
+import { PATIENT } from './helpers.js';
 import { type Server, type ServerOptions, startServer } from '../../src/index.js';
 import { sleep } from './helpers.js';
 
@@ -14,7 +15,7 @@ const NAMED = { host: 'redis.test', port: 6379 };
 async function withServer(options: ServerOptions, run: (server: Server) => Promise<void>): Promise<void> {
   await using server = await startServer({ clock: 'manual', seed: 1, ...options });
   server.pointHostname(NAMED.host, server.nodes);
-  await server.inVirtualTime(() => run(server));
+  await server.inVirtualTime(() => run(server), PATIENT);
 }
 
 function connect(server: Server, options: object = {}): Socket {
