@@ -1,7 +1,7 @@
 /** The command line as a process, once for each of its two jobs. The slow tier has the rest. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { needs, posix } from '../support/needs.js';
 import { buildCommandLine, removeCommandLine, ServerProcess } from '../redis-server/server-process.js';
+import { needs, posix } from '../support/needs.js';
 import { runProgram } from './program.js';
 
 beforeAll(() => void buildCommandLine());

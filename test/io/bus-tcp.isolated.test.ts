@@ -2,13 +2,13 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { loopbackAddress, needs } from '../support/needs.js';
 import type { BusMessage } from '../../src/server/cluster/bus/message.js';
 import { SlotSet } from '../../src/server/cluster/slots/slot-bitmap.js';
 import { encodeMessage } from '../../src/server/cluster/wire/encode-message.js';
 import { BusListener } from '../../src/server/io/bus-listener.js';
 import { type BusTcpLink, connectBusLink } from '../../src/server/io/bus-tcp-link.js';
 import { quietHeader } from '../cluster/wire/random-message.js';
+import { loopbackAddress, needs } from '../support/needs.js';
 import { BusRecorder } from './bus-recorder.js';
 
 const secondAddress = await loopbackAddress('127.0.0.2');

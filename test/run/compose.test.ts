@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { needs, posix } from '../support/needs.js';
 import { parseRunArguments } from '../../src/run/launcher/arguments.js';
 import { optionsOf } from '../../src/run/launcher/options.js';
 import { readCompose } from '../../src/run/stand-ins/compose/compose.js';
+import { needs, posix } from '../support/needs.js';
 
 function read(text: string | Buffer, files: Record<string, string> = {}, environment = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'rtc-compose-'));

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { needs, posix } from '../support/needs.js';
 import { programOf } from '../../src/run/member/programs.js';
+import { needs, posix } from '../support/needs.js';
 
 const cwd = mkdtempSync(join(tmpdir(), 'rtc-'));
 writeFileSync(

@@ -1,8 +1,8 @@
 /** The ports of a cluster: free ones or fixed ones, taken ones, and those of the bus. */
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { loopbackAddress, needs } from '../support/needs.js';
 import { startCluster, startSentinel, startServer } from '../../src/index.js';
+import { loopbackAddress, needs } from '../support/needs.js';
 import {
   failure,
   freePorts,

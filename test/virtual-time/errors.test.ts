@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createClient } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { needs, glide } from '../support/needs.js';
 import { connectCluster, shareCluster } from '../../src/index.js';
 import { startClusterInMemory } from '../../src/kit/start/start-cluster.js';
+import { glide, needs } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
 import { client, cluster, PATIENT, server, sleep, timed } from './helpers.js';
 

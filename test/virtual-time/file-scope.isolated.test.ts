@@ -11,7 +11,6 @@ import { runInThisContext } from 'node:vm';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { needs, program } from '../support/needs.js';
 import { startServer } from '../../src/index.js';
 import { leaveFileScope } from '../../src/kit/virtual-time/context.js';
 import { FileScope } from '../../src/kit/virtual-time/file-scope.js';
@@ -22,6 +21,7 @@ import {
   startRealTimer,
 } from '../../src/runtime/natives.js';
 import { areTimersSelfAdvancing } from '../../src/server/io/fake-timers.js';
+import { needs, program } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
 import { client, server, sleep, timed } from './helpers.js';
 

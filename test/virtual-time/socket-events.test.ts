@@ -6,9 +6,8 @@ import http from 'node:http';
 import net, { type Socket } from 'node:net';
 import tls from 'node:tls';
 import { describe, expect, it } from 'vitest';
-import { PATIENT } from './helpers.js';
 import { type Server, type ServerOptions, startServer } from '../../src/index.js';
-import { sleep } from './helpers.js';
+import { PATIENT, sleep } from './helpers.js';
 
 const NAMED = { host: 'redis.test', port: 6379 };
 
