@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { Redis } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { planOf } from '../../src/api/between-tests-plan.js';
 import { type Cluster, startServer } from '../../src/index.js';
 import { SLOW } from '../support/slow.js';
 import { retry, sleep, timed } from '../virtual-time/helpers.js';
@@ -153,6 +154,19 @@ describe('reset({ waitForClients: true })', () => {
     expect([await queued, await redis.keys('*'), other.mock.calls]).toEqual([1, [], []]);
   });
 
+  it('waits for an application that reconnects its client itself', async () => {
+    await using server = await startServer();
+    await server.inVirtualTime(async () => {
+      const redis = new Redis(server.url, { retryStrategy: null }).on('error', ignore);
+      redis.once('end', () => setTimeout(() => redis.connect(), 300));
+      await redis.ping();
+      await reset(server);
+      await server.primary.kill();
+      await reset(server);
+      expect(redis.status).toBe('ready');
+    });
+  });
+
   it('waits for an unknown client until it has subscribed again', async () => {
     await using server = await startServer();
     await server.inVirtualTime(async () => {
@@ -171,4 +185,15 @@ describe('reset({ waitForClients: true })', () => {
       expect(await server.primary.command('PUBLISH', 'news', 'hi')).toBe(1);
     });
   });
+});
+
+it("betweenTests: 'flush' deletes a queued write although the former primary stays down", async () => {
+  await using server = await startServer({ replicas: 1 });
+  const redis = new Redis(server.url, { retryStrategy: () => 3_600_000 }).on('error', ignore);
+  onTestFinished(() => redis.disconnect());
+  await redis.ping();
+  await server.failover({ mode: 'crash' });
+  const queued = redis.incr('visits');
+  await server.betweenTests(planOf('flush', 5000));
+  expect([await queued, await redis.keys('*')]).toEqual([1, []]);
 });

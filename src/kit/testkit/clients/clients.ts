@@ -40,7 +40,12 @@ import { GlideRecovery } from './glide-recovery.js';
 import { type CallWatcher, type Interception, Interceptor } from './interceptor.js';
 import { memoryConnector } from './ioredis-connector.js';
 
-type Parts = Core & { readonly time: Time; readonly faults: ActiveFaults; readonly nameTable: NameTable };
+type Parts = Core & {
+  readonly time: Time;
+  readonly faults: ActiveFaults;
+  readonly nameTable: NameTable;
+  readonly clients: Clients;
+};
 
 export class Clients {
   readonly #kit: Parts;

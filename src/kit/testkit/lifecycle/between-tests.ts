@@ -26,13 +26,14 @@ export async function runBetweenTests(kit: Parts, baseline: Baseline, plan: Betw
   const { nodes } = plan;
   returning.endTest();
 
-  // End the faults. Clients cannot return to nodes that the plan leaves down.
+  // End the faults.
   if (nodes === 'reset') await resetNodes(kit, baseline, plan);
   else if (nodes !== 'keep') await nodes();
   const staysDown = nodes === 'keep' && kit.members.some(({ state }) => state !== 'running');
 
   // Let the clients return. They subscribe again, and send the commands that they have queued.
-  if (plan.waitMs > 0 && !staysDown) await returning.wait(plan.waitMs);
+  const canReturn = !staysDown || kit.nodes.masters.some(({ state }) => state === 'running');
+  if (plan.waitMs > 0 && canReturn) await returning.wait(plan.waitMs, staysDown);
 
   // Delete the data, with what those commands have written.
   if (nodes === 'reset') {

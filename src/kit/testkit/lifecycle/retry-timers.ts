@@ -16,6 +16,8 @@ const STACK_FRAMES = 8;
 export class RetryTimers {
   /** Telling a client's sleep from other sleeps costs a stack trace, so this is set only where such a client can exist. */
   includesSleeps = false;
+  /** False if the clients have their retries turned off, so that the application may reconnect them itself. */
+  areInUse = false;
   /** The context decides whether a client reconnects in memory, as it has to in virtual time. */
   #timers: { readonly timeout: RunningTimeout; readonly context: SavedContext }[] = [];
   readonly #hook: AsyncHook;
@@ -24,6 +26,7 @@ export class RetryTimers {
   constructor() {
     const init = (_id: number, type: string, _trigger: number, timer: object): void => {
       if (type !== 'Timeout' || !this.#isRetry(DetachedTimeout.callbackOf(timer), init)) return;
+      this.areInUse = true;
       this.#timers = this.#timers.filter(({ timeout }) => !timeout.hasEnded);
       this.#timers.push({ timeout: new RunningTimeout(timer), context: new SavedContext() });
     };

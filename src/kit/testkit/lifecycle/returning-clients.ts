@@ -11,14 +11,14 @@ import type { Time } from '../time/time.js';
 import { type LostConnection, LostConnections, subscriptionsOf } from './lost-connections.js';
 import { RetryTimers } from './retry-timers.js';
 
-type Parts = Core & { readonly time: Time };
+type Parts = Core & { readonly time: Time; readonly clients: { readonly commandCount: number } };
 
 const POLL_MS = 10;
-/** Time without a new connection, in which a client finishes its handshake, loads the slot map and subscribes. */
+/** After this long without a connection or a command, clients have subscribed, and have sent what they had queued. */
 const QUIET_MS = 30;
 /** An ioredis Cluster has reconnected, or has sent a failed command again, after this long. */
 const CLUSTER_RETRY_MS = 150;
-/** An application that keeps opening connections never goes quiet. */
+/** An application that polls never goes quiet. */
 const MAX_BUSY_MS = 300;
 /** A client of a cluster or of Sentinels needs a few retries in a row. One of another server would never stop. */
 const MAX_FIRINGS = 8;
@@ -73,18 +73,17 @@ export class ReturningClients {
     this.#watch();
     this.#noteLibrary(session);
     const { libName, address } = session;
-    const isIoredis = LIBRARIES.ioredis.libName.test(libName);
     const socket = this.#retries === null ? undefined : socketFrom(address);
     this.#closing = socket ?? this.#closing;
     if (!this.#areKept && this.#handshakesAfterTest === null) return;
     const subscriptions = subscriptionsOf(session);
     // Redis has CLIENT SETINFO only since 7.2.
-    const mayBeIoredis = isIoredis || libName === '';
+    const mayBeIoredis = libName === '' || LIBRARIES.ioredis.libName.test(libName);
     this.#lost.add({
       atMs: this.#nowMs,
       subscriptions,
       isOnDemand: mayBeIoredis && this.#topology.hasClusterMode && subscriptions.length === 0,
-      isWatched: socket !== undefined && (isIoredis || LIBRARIES['@redis/client'].libName.test(libName)),
+      isWatched: socket !== undefined && (mayBeIoredis || LIBRARIES['@redis/client'].libName.test(libName)),
     });
   }
 
@@ -97,19 +96,19 @@ export class ReturningClients {
     this.#handshakesAfterTest = this.#handshakes;
   }
 
-  /** Ends silently at the limit, which holds in real time and on the clients' clock. */
-  async wait(limitMs: number): Promise<void> {
+  /** Ends silently at the limit, which holds in real time and on the clients' clock. @param staysDown as for beginTest(). */
+  async wait(limitMs: number, staysDown: boolean): Promise<void> {
     // A client may have yet to hear that its connection is closed.
     if (this.#retries !== null) await this.#kit.time.settle();
     if (!this.#areExpected && !(this.#retries !== null && this.#hasNewHandshakes)) return;
     // A timer does not tell its server, and those of a concurrent test must keep their delays.
     const isAlone = ![...disturbed].some((kit) => kit !== this.#kit && kit.calls.owners.size > 0);
     const retries = isAlone ? this.#retries : null;
-    const areBack = this.#expectationOf(retries !== null);
+    const areBack = this.#expectationOf(retries);
     const realEndMs = realNowMs() + limitMs;
     let [firings, firedAt, quietMs, busyMs] = [0, -1, 0, 0];
     for (let waitedMs = POLL_MS; waitedMs <= limitMs && realNowMs() < realEndMs; waitedMs += POLL_MS) {
-      const before = this.#handshakes;
+      const [before, commands] = [this.#handshakes, this.#kit.clients.commandCount];
       // Retries that have led to no connection are for another server, or for a node that stays down.
       const fires = retries?.arePending === true && before !== firedAt && firings++ < MAX_FIRINGS;
       if (fires) {
@@ -120,15 +119,17 @@ export class ReturningClients {
       await this.#sleep();
       await this.#kit.time.settle();
       this.#kit.assertRunning();
-      quietMs = !fires && this.#handshakes === before ? quietMs + POLL_MS : 0;
+      const isQuiet = !fires && this.#handshakes === before && this.#kit.clients.commandCount === commands;
+      quietMs = isQuiet ? quietMs + POLL_MS : 0;
       if (!areBack(waitedMs)) continue;
       busyMs += POLL_MS;
       if (quietMs >= QUIET_MS || busyMs >= MAX_BUSY_MS) break;
     }
-    this.forgetLosses();
+    if (staysDown) this.#lost.clear();
+    else this.forgetLosses();
   }
 
-  /** @param staysDown the outage goes on in the next test, so the clients are awaited after that one. */
+  /** @param staysDown a node stays down in the next test, so its clients go on retrying. */
   beginTest(staysDown: boolean): void {
     const wereExpected = this.#areExpected;
     if (!staysDown) this.forgetLosses();
@@ -147,8 +148,9 @@ export class ReturningClients {
   }
 
   /** For the clients whose timers cannot be fired. @returns what tells whether they are back, or are not worth a longer wait. */
-  #expectationOf(firesTimers: boolean): (waitedMs: number) => boolean {
-    const isAwaited = ({ isWatched }: LostConnection): boolean => !(isWatched && firesTimers);
+  #expectationOf(retries: RetryTimers | null): (waitedMs: number) => boolean {
+    const isAwaited = ({ isWatched, isOnDemand }: LostConnection): boolean =>
+      !(isWatched && retries !== null && (retries.areInUse || isOnDemand));
     const lost = this.#lost.all.filter(isAwaited);
     // Under fake timers, a client's retry timer would not fire.
     if (lost[0] === undefined || areTimersFaked()) return () => true;
