@@ -13,7 +13,7 @@ import { startCluster } from '../kit/start/start-cluster.js';
 import { startSentinel } from '../kit/start/start-sentinel.js';
 import { startServer } from '../kit/start/start-server.js';
 import type { Deployment } from '../kit/topologies/deployment.js';
-import { warmUpFully } from '../server/io/warm-up.js';
+import { type warmUpForSuite, warmUpFully } from '../server/io/warm-up.js';
 import { NodeProcess } from '../server/virtual-network/node-process.js';
 import { Endings } from './ends.js';
 import { dataAddressOf, environmentOf, exec, writeCaFile } from './exec.js';
@@ -66,7 +66,7 @@ export async function start(args: readonly string[]): Promise<number> {
     for (const given of all) {
       const cluster = await KINDS[given.topology].start(given.cluster);
       clusters.push(cluster);
-      warmUp(cluster);
+      warmUp(cluster, warmUpFully);
       const wantsControl = given.control !== null || command !== null || background;
       const control = wantsControl
         ? (await cluster.openControl({ port: given.control ?? 0 })).address
@@ -81,11 +81,11 @@ export async function start(args: readonly string[]): Promise<number> {
 }
 
 /** Real servers have nothing to load. */
-export function warmUp(cluster: Deployment): void {
+export function warmUp(cluster: Deployment, load: typeof warmUpForSuite): void {
   const nodes = cluster.nodes
     .flatMap(({ instance }) => (instance instanceof NodeProcess && instance.isRunning ? instance.node : []))
     .filter(({ isReplica }) => !isReplica);
-  if (nodes[0] !== undefined) warmUpFully(nodes[0].version, nodes);
+  if (nodes[0] !== undefined) load(nodes[0].version, nodes);
 }
 
 async function serve(

@@ -42,7 +42,8 @@ export function isName(host: string): boolean {
 
 /** Whether no resolver has this host, as when it is a URL or `host:port`, or still has its quotes or brackets. */
 export function isMalformed(host: unknown): boolean {
-  if (typeof host !== 'string' || isIP(host) !== 0) return false;
+  // The patterns for IPv6 and Unicode take milliseconds to compile, which an ordinary name is spared.
+  if (typeof host !== 'string' || /^[a-z][\w.-]*$/i.test(host) || isIP(host) !== 0) return false;
   const isOutOfRange = /^\d+(\.\d+){3,}$/.test(host) && !URL.canParse(`http://${host}`);
   return isOutOfRange || /^\d+(\.\d+){3}\.$/.test(host) || /[^\p{L}\p{M}\p{N}_.-]/u.test(host);
 }

@@ -22,7 +22,8 @@ const MIN_GAP_MS = 3;
 const MAX_GAP_MS = 3_600_000;
 /** The pause between two tries grows by a millisecond for this many that have failed. */
 const TRIES_PER_MS = 4;
-const BUSY_PAUSE_MS = 8;
+/** The longest pause beside busy or starting processes. Busy ones reach it after two seconds without a jump, so it delays a run little. */
+const BUSY_PAUSE_MS = 32;
 const SILENCE_MS = 2;
 /** The other members learn of a jump after this long at the latest, even if the one that it has woken is still computing. */
 const TELL_MS = 4;
@@ -92,8 +93,7 @@ export class TreeDriver {
       if (hold === null) await nextLoopTurn();
       else {
         if (debug.enabled && failures <= 1) debug('the common clock runs at real speed: %j', hold);
-        const limitMs = Math.min(IDLE_PAUSE_MS, BUSY_PAUSE_MS + idleFailures / TRIES_PER_MS);
-        await sleep(hold === HANG ? REST_MS : Math.min(1 + failures / TRIES_PER_MS, limitMs));
+        await sleep(pauseAfter(hold, failures, idleFailures));
       }
       const nowMs = machineMs();
       // Up to the first answer, the time belongs to whoever was computing.
@@ -203,6 +203,18 @@ export class TreeDriver {
       file.publish(this.#offsetMs);
     }
   }
+}
+
+/** @param idleFailures the latest of the failed tries, in which no member ran any code. */
+function pauseAfter(hold: Hold, failures: number, idleFailures: number): number {
+  if (hold === HANG) return REST_MS;
+  const pauseMs = Math.min(
+    1 + failures / TRIES_PER_MS,
+    BUSY_PAUSE_MS + idleFailures / TRIES_PER_MS,
+    IDLE_PAUSE_MS,
+  );
+  // Node.js takes tens of milliseconds to start, and each try reads the process table.
+  return hold.kind === 'starting' ? Math.max(pauseMs, Math.min(2 ** idleFailures, BUSY_PAUSE_MS)) : pauseMs;
 }
 
 function sleep(ms: number): Promise<void> {

@@ -13,6 +13,7 @@ import type { Expectation } from '../../kit/guard/expectations.js';
 import type { Kit } from '../../kit/testkit/kit.js';
 import { MAX_HOLD_MS } from '../../kit/waiting/advances.js';
 import { beforeAccept } from '../../runtime/natives.js';
+import { warmUpForSuite } from '../../server/io/warm-up.js';
 import { Journal } from '../member/journal.js';
 import { OffsetFile } from '../member/offset-file.js';
 import { noteProgram } from '../member/programs.js';
@@ -116,7 +117,7 @@ export class Tree {
     children.addCommand({ token: COMMAND_TOKEN, pid, name: program.name, waitsFor: program.waitsFor });
     noteProgram(journal, program);
     // Tests expect a server that answers at once, so its code is compiled while the command starts.
-    for (const handle of nodes.handles) warmUp(handle);
+    for (const handle of nodes.handles) warmUp(handle, warmUpForSuite);
     const timer = setInterval(() => journal.catchUp(), NOTICE_MS);
     try {
       // The driver ends first only by an error.

@@ -81,8 +81,17 @@ export function warmUpOf(pump: RealTimePump): (request: Uint8Array, node: Node) 
 
 /** Loads everything, for a process that exists only to serve. @param nodes they get their Lua states. */
 export function warmUpFully(version: RedisVersion, nodes: readonly Node[] = []): void {
+  warmUpWith([SCRIPTS, FUNCTIONS, PAYLOADS, FLOATS, EVERYDAY, ALL_GROUPS], version, nodes);
+}
+
+/** Loads only what most suites use, at less than half the cost. The nodes need warmUpOf() for the rest. */
+export function warmUpForSuite(version: RedisVersion, nodes: readonly Node[]): void {
+  warmUpWith([SCRIPTS, FLOATS, EVERYDAY], version, nodes);
+}
+
+function warmUpWith(rehearsals: readonly Rehearsal[], version: RedisVersion, nodes: readonly Node[]): void {
   attempt(() => {
-    rehearse([SCRIPTS, FUNCTIONS, PAYLOADS, FLOATS, EVERYDAY, ALL_GROUPS], version);
+    rehearse(rehearsals, version);
     for (const node of nodes.slice(0, MAX_LUA_STATES)) node.scripting?.warmUp();
   });
 }

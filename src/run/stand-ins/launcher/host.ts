@@ -6,6 +6,7 @@ import { hasWaitingClient } from '../../../kit/virtual-time/node-clocks.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { parseCommandLine } from '../../../server/config/config-file.js';
 import { RealTimePump } from '../../../server/io/real-time-pump.js';
+import { warmUpFully } from '../../../server/io/warm-up.js';
 import { busPortOf } from '../../../server/redis-server/listeners.js';
 import { loadConfig } from '../../../server/redis-server/load-config.js';
 import {
@@ -96,6 +97,8 @@ export class Host {
     const { image, argv, source } = start;
     const { pump, network } = this;
     const { version } = image;
+    // Unlike the nodes, these servers would load code in the middle of a command.
+    warmUpFully(version);
     const sentinel = argv.includes('--sentinel')
       ? (await import('../../../server/sentinel/index.js')).sentinelMode
       : undefined;
