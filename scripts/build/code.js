@@ -66,7 +66,7 @@ export async function buildCode(plugins, target = 'dist/src') {
     configured: sourcesOf(LAZY_PARTS['option-checks']),
     hooked: [FOR_BOTH.hooks],
     inVirtualTime: ['src/kit/virtual-time/scope.ts'],
-    served: ['src/cli/main.ts', 'src/server/redis-server/run-server.ts'],
+    served: ['src/main.ts', 'src/server/redis-server/run-server.ts'],
   });
   await bundle(
     'src/loading/package-loader.ts',
@@ -114,7 +114,7 @@ export async function buildCode(plugins, target = 'dist/src') {
       ...FOR_BOTH,
       'of-hooks': OF_HOOKS,
       'of-setup': OF_SETUP,
-      cli: 'src/cli/main.ts',
+      cli: 'src/main.ts',
       ...lazy.entries,
     },
     {

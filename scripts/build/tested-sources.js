@@ -5,7 +5,7 @@ import { bundle } from './bundle.js';
 import { cachedBuild, filesIn, ROOT } from './cache.js';
 
 /** These end or begin something when they are imported, or belong to another build. */
-const APART = /^src\/(cli\/main\.ts|web-ui\/|hooks\/vitest)/;
+const APART = /^src\/(main\.ts|web-ui\/|hooks\/vitest)/;
 
 /** @returns the folder for testedSources() */
 export function buildTestedSources() {

@@ -27,6 +27,7 @@ it.each([
   ['src/hooks/a.ts', `export * from '../kit/testkit/any.js';`],
   ['src/kit/start/a.ts', `export * from '../../../scripts/any.js';`],
   ['src/kit/testkit/a.ts', `export * from '../backends/process/any.js';`],
+  ['src/cli/a.ts', `await import('../run/any.js');`],
   ['src/unknown/a.ts', ''],
 ])('%s may not contain: %s', (path, code) => {
   expect(forbiddenImports(path, code)).toHaveLength(1);

@@ -70,9 +70,10 @@ const ALLOWED: Record<string, readonly string[]> = {
   project: [...library, 'index', 'session'],
   setup: [...library, 'index', 'session', 'project'],
   hooks: ['base', 'api', 'runners', 'index', 'session', 'project', 'setup'],
+  cli: library,
   // The launcher is a command, and shares its flags and signals with the other commands.
   run: [...library, 'redis-server', 'project', 'cli'],
-  cli: [...library, 'redis-server', 'project', 'run'],
+  main: [...library, 'redis-server', 'cli', 'run'],
   'web-ui': library,
 };
 

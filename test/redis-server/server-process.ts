@@ -21,7 +21,7 @@ export function buildCommandLine(): string {
       'node_modules/rolldown/bin/cli.mjs',
       '--logLevel',
       'silent',
-      'src/cli/main.ts',
+      'src/main.ts',
       '-d',
       join(directory, 'dist'),
       '-f',

@@ -1,26 +1,26 @@
 #!/usr/bin/env node
 /** The command line. Each command loads what it needs when it is asked for: a server begins sooner without the test kit. */
-import { readSwitch, variable } from '../base/environment.js';
-import { RedisTestClusterError } from '../base/error.js';
-import { chooseVersion } from '../server/io/choose-version.js';
-import { MODULE_NAMES, type ModuleName, modulesProblem } from '../server/modules/index.js';
-import { namesImageWithModules, versionProblem } from '../server/releases/read-version.js';
-import { DEFAULT_VERSION, type RedisVersion } from '../server/releases/releases.js';
-import { CommandLineError, UsageError } from './command-line-error.js';
+import { readSwitch, variable } from './base/environment.js';
+import { RedisTestClusterError } from './base/error.js';
+import { CommandLineError, UsageError } from './cli/command-line-error.js';
+import { chooseVersion } from './server/io/choose-version.js';
+import { MODULE_NAMES, type ModuleName, modulesProblem } from './server/modules/index.js';
+import { namesImageWithModules, versionProblem } from './server/releases/read-version.js';
+import { DEFAULT_VERSION, type RedisVersion } from './server/releases/releases.js';
 
 async function main([verb, ...args]: readonly string[]): Promise<number> {
   if (verb === 'server') return await server(args);
   if (verb === 'explore') {
-    const { exploreCommand } = await import('./explore.js');
+    const { exploreCommand } = await import('./cli/explore.js');
     return await exploreCommand(args);
   }
   if (verb === 'run') {
-    const { runCommand } = await import('../run/launcher/run.js');
+    const { runCommand } = await import('./run/launcher/run.js');
     return await runCommand(args);
   }
   if (verb === undefined) return await help(2);
   if (verb === '--version' && args.length === 0) {
-    const { packageVersion } = await import('../loading/package-files.js');
+    const { packageVersion } = await import('./loading/package-files.js');
     process.stdout.write(`${packageVersion()}\n`);
     return 0;
   }
@@ -32,16 +32,16 @@ async function main([verb, ...args]: readonly string[]): Promise<number> {
     if (all.includes('--help') || all.includes('-h')) return await help(0);
     const at = all.indexOf('start');
     if (at < 0) throw new UsageError(`the subcommand comes first, as in: redis-test-cluster start 3 1`);
-    const { start } = await import('./start.js');
+    const { start } = await import('./cli/start.js');
     return await start(all.toSpliced(at, 1));
   }
-  const { callMethod } = await import('./call.js');
+  const { callMethod } = await import('./cli/call.js');
   await callMethod(verb, args);
   return 0;
 }
 
 async function help(exitCode: number): Promise<number> {
-  const { usage } = await import('./usage.js');
+  const { usage } = await import('./cli/usage.js');
   process.stdout.write(usage());
   return exitCode;
 }
@@ -53,7 +53,7 @@ async function server(argv: readonly string[]): Promise<number> {
   if (version === undefined)
     throw new CommandLineError(`REDIS_TEST_CLUSTER_VERSION ${versionProblem(given)}`);
   const modules = serverModules(version, namesImageWithModules(given));
-  const { runServer } = await import('../server/redis-server/run-server.js');
+  const { runServer } = await import('./server/redis-server/run-server.js');
   process.exit(await runServer(argv, version, modules));
 }
 
