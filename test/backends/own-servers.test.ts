@@ -1,18 +1,16 @@
 /** `engine` and attachCluster() with this library's own servers, so that both are covered without redis-server. */
-import { afterAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { attachCluster } from '../../src/index.js';
-import { buildCommandLine, removeCommandLine } from '../redis-server/server-process.js';
+import { COMMAND_LINE } from '../redis-server/server-process.js';
 import { needs, program } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
 import { startFor } from '../testkit/testkit.js';
-
-afterAll(removeCommandLine);
 
 it('an engine runs a node as a process, restarts it and resets it', {
   ...needs(program('sh')),
   ...SLOW,
 }, async () => {
-  const engine = { command: [process.execPath, buildCommandLine(), 'server'] };
+  const engine = { command: [process.execPath, COMMAND_LINE, 'server'] };
   const cluster = await startFor({ masters: 1, replicas: 0, engine });
   const node = cluster.nodeForSlot(0);
   expect(cluster.hasVirtualTime).toBe(false);

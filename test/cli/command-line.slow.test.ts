@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseDeployments } from '../../src/cli/start-arguments.js';
-import { buildCommandLine, removeCommandLine } from '../redis-server/server-process.js';
+import { COMMAND_LINE } from '../redis-server/server-process.js';
 import { freePorts, isListening } from '../testkit/testkit.js';
 import { firstLine, runProgram, startProgram } from './program.js';
 
@@ -22,9 +22,6 @@ function ownList(): { readonly TMPDIR: string; readonly REDIS_TEST_CLUSTER_CONTR
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   return { TMPDIR: folder, REDIS_TEST_CLUSTER_CONTROL: '' };
 }
-
-beforeAll(() => void buildCommandLine());
-afterAll(removeCommandLine);
 
 describe('redis-test-cluster start', () => {
   it('--json prints one line with seeds, nodes and the control address, and a signal ends it', async () => {
@@ -118,11 +115,10 @@ describe('redis-test-cluster start', () => {
   });
 
   it('exits when its parent process does', async () => {
-    const parent = spawn(
-      'sh',
-      ['-c', `"${process.execPath}" "${buildCommandLine()}" start 1 0 --json & wait`],
-      { stdio: ['ignore', 'pipe', 'ignore'], env: { ...process.env, ...ownList() } },
-    );
+    const parent = spawn('sh', ['-c', `"${process.execPath}" "${COMMAND_LINE}" start 1 0 --json & wait`], {
+      stdio: ['ignore', 'pipe', 'ignore'],
+      env: { ...process.env, ...ownList() },
+    });
     const { seeds } = JSON.parse(await firstLine(parent)) as Started;
     parent.kill('SIGKILL');
     // The cluster holds the other end of the pipe.

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { buildCommandLine, removeCommandLine } from '../redis-server/server-process.js';
+import { COMMAND_LINE } from '../redis-server/server-process.js';
 import { takePort } from '../testkit/testkit.js';
 import { firstLine, outcomeOf, runProgram, startProgram } from './program.js';
 
@@ -14,7 +14,6 @@ const env = { TMPDIR: folder, REDIS_TEST_CLUSTER_CONTROL: '' };
 const node = (script: string): string => `"${process.execPath}" -e '${script}'`;
 
 afterAll(() => {
-  removeCommandLine();
   rmSync(folder, { recursive: true, force: true });
 });
 
@@ -23,7 +22,7 @@ async function started(...flags: string[]) {
     await firstLine(startProgram(['start', ...flags, '--json', '--control'], env)),
   );
   const ask = (args: string[], input?: Buffer): Buffer => {
-    const { stdout, stderr } = spawnSync(process.execPath, [buildCommandLine(), ...args, '--at', control], {
+    const { stdout, stderr } = spawnSync(process.execPath, [COMMAND_LINE, ...args, '--at', control], {
       input,
     });
     expect(String(stderr)).toBe('');

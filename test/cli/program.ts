@@ -1,10 +1,8 @@
 /** The command line as a process of its own. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { afterAll, onTestFinished } from 'vitest';
-import { buildCommandLine, removeCommandLine } from '../redis-server/server-process.js';
-
-afterAll(removeCommandLine);
+import { onTestFinished } from 'vitest';
+import { COMMAND_LINE } from '../redis-server/server-process.js';
 
 export interface Outcome {
   readonly code: number | null;
@@ -15,7 +13,7 @@ export interface Outcome {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export function startProgram(args: readonly string[], env: Environment = {}): ChildProcess {
-  const child = spawn(process.execPath, [buildCommandLine(), ...args], {
+  const child = spawn(process.execPath, [COMMAND_LINE, ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, ...env },
   });

@@ -1,11 +1,8 @@
 /** The command line as a process, once for each of its two jobs. The slow tier has the rest. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import { buildCommandLine, removeCommandLine, ServerProcess } from '../redis-server/server-process.js';
+import { expect, it } from 'vitest';
+import { COMMAND_LINE, ServerProcess } from '../redis-server/server-process.js';
 import { needs, posix } from '../support/needs.js';
 import { runProgram } from './program.js';
-
-beforeAll(() => void buildCommandLine());
-afterAll(removeCommandLine);
 
 it('start --exec runs a command beside a cluster, and exits with its code', async () => {
   const command = `"${process.execPath}" -e "console.log(process.env.REDIS_URL); process.exit(7)"`;

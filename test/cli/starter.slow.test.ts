@@ -1,13 +1,10 @@
 /** Whether `start` outlives the process that started it. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { buildCommandLine, removeCommandLine } from '../redis-server/server-process.js';
+import { expect, it, onTestFinished } from 'vitest';
+import { COMMAND_LINE } from '../redis-server/server-process.js';
 import { isListening } from '../testkit/testkit.js';
 import { firstLine, runProgram } from './program.js';
-
-beforeAll(() => void buildCommandLine());
-afterAll(removeCommandLine);
 
 const RUN = "child_process.spawn(process.execPath, process.argv.slice(1), { stdio: 'inherit' })";
 /** As npx appears to its child: by its title and a variable. */
@@ -23,7 +20,7 @@ async function startAndKillStarter(...args: string[]) {
 }
 
 it('a plain start outlives its starter; with --json it does not, even through npx', async () => {
-  const start = [buildCommandLine(), 'start', '1', '0'];
+  const start = [COMMAND_LINE, 'start', '1', '0'];
   const plain = await startAndKillStarter(...start);
   onTestFinished(() => void process.kill(plain.pid));
   const json = await startAndKillStarter('-e', NPX, ...start, '--json');

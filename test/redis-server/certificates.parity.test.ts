@@ -4,12 +4,10 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { afterAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { createCertificate } from '../../src/server/io/certificate.js';
 import { describeParity, findRedisServer, freePort } from '../support/real-redis.js';
-import { buildCommandLine, removeCommandLine, ServerProcess } from './server-process.js';
-
-afterAll(removeCommandLine);
+import { COMMAND_LINE, ServerProcess } from './server-process.js';
 
 async function startWithTls(executable?: readonly string[]) {
   const port = await freePort();
@@ -48,7 +46,7 @@ describeParity('CONFIG SET of a certificate', () => {
 
 it('tls-auto-reload-interval finds files that changed (tlsReconfigureIfNeeded of Valkey)', async () => {
   const release = 'REDIS_TEST_CLUSTER_VERSION=valkey-9.1';
-  await using server = await startWithTls(['env', release, process.execPath, buildCommandLine(), 'server']);
+  await using server = await startWithTls(['env', release, process.execPath, COMMAND_LINE, 'server']);
   await server.ask('CONFIG', 'SET', 'tls-auto-reload-interval', '1');
   const renewed = server.issue('a');
   await expect.poll(server.shown, { timeout: 10_000 }).toBe(renewed);

@@ -1,16 +1,14 @@
 /** A replica that loads from the socket looks at its clients only now and then: a small load is never seen. */
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { describeParity, findRedisServer } from '../support/real-redis.js';
-import { buildCommandLine, removeCommandLine, ServerProcess } from './server-process.js';
+import { COMMAND_LINE, ServerProcess } from './server-process.js';
 
 const SLOW_MASTER = ['repl-diskless-sync-delay 0', 'rdb-key-save-delay 20000', 'rdbcompression no'];
 
 describeParity('a diskless load', () => {
-  afterAll(removeCommandLine);
-
   describe.each([
     ['real servers', () => [findRedisServer() ?? '']],
-    ['servers of ours', () => [process.execPath, buildCommandLine(), 'server']],
+    ['servers of ours', () => [process.execPath, COMMAND_LINE, 'server']],
   ] as const)('%s', (_name, executable) => {
     it.each([
       [2_000_000, false],

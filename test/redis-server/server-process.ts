@@ -1,46 +1,23 @@
 /** Servers of ours as processes of their own, started from compiled files, in directories of their own. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
+import { cachedBuild, ROOT } from '../../scripts/build/cache.js';
 import { freePort, RealConnection } from '../support/real-redis.js';
 
-const root = resolve(import.meta.dirname, '../..');
-let built: string | null = null;
-
-/** Bundles the command line once for this file of tests. */
-export function buildCommandLine(): string {
-  if (built !== null) return built;
-  const directory = mkdtempSync(join(tmpdir(), 'server-build-'));
-  // On Windows a junction needs no privilege, unlike a symbolic link.
-  symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'), 'junction');
+const built = await cachedBuild('command-line', async (directory) => {
   writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');
+  const flags = '--logLevel silent -f esm -p node -e redis-parser'.split(' ');
   execFileSync(
     process.execPath,
-    [
-      'node_modules/rolldown/bin/cli.mjs',
-      '--logLevel',
-      'silent',
-      'src/main.ts',
-      '-d',
-      join(directory, 'dist'),
-      '-f',
-      'esm',
-      '-p',
-      'node',
-      '-e',
-      'redis-parser',
-    ],
-    { cwd: root, stdio: 'ignore' },
+    ['node_modules/rolldown/bin/cli.mjs', 'src/main.ts', '-d', join(directory, 'dist'), ...flags],
+    { cwd: ROOT, stdio: 'ignore' },
   );
-  built = join(directory, 'dist', 'main.js');
-  return built;
-}
+});
 
-export function removeCommandLine(): void {
-  if (built !== null) rmSync(join(built, '../..'), { recursive: true, force: true });
-  built = null;
-}
+/** The path of the bundled command line. */
+export const COMMAND_LINE = join(built, 'dist', 'main.js');
 
 /** What a server that ends by itself printed. */
 export function runToEnd(
@@ -48,7 +25,7 @@ export function runToEnd(
   options: { readonly cwd?: string; readonly input?: string } = {},
 ): { readonly code: number; readonly stdout: string; readonly stderr: string } {
   try {
-    const stdout = execFileSync(process.execPath, [buildCommandLine(), 'server', ...argv], {
+    const stdout = execFileSync(process.execPath, [COMMAND_LINE, 'server', ...argv], {
       cwd: options.cwd ?? tmpdir(),
       input: options.input ?? '',
       encoding: 'latin1',
@@ -77,7 +54,7 @@ export class ServerProcess implements AsyncDisposable {
   /** A server with that redis.conf, `port` and `dir` apart, and nothing saved unless it says so. */
   static async create(
     lines: readonly string[] = [],
-    executable: readonly string[] = [process.execPath, buildCommandLine(), 'server'],
+    executable: readonly string[] = [process.execPath, COMMAND_LINE, 'server'],
   ): Promise<ServerProcess> {
     const directory = mkdtempSync(join(tmpdir(), 'server-process-'));
     const port = await freePort();

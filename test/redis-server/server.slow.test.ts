@@ -4,13 +4,10 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { fromByteString } from '../../src/server/resp/byte-string.js';
 import { freePort, RealConnection } from '../support/real-redis.js';
-import { buildCommandLine, removeCommandLine, runToEnd, ServerProcess } from './server-process.js';
-
-beforeAll(() => void buildCommandLine());
-afterAll(removeCommandLine);
+import { COMMAND_LINE, runToEnd, ServerProcess } from './server-process.js';
 
 const LINE = /^\d+:[CMS] \d\d [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d\.\d{3} [.\-*#] .+$/;
 
@@ -124,7 +121,7 @@ describe('a server', () => {
     const loader = `data:text/javascript,${encodeURIComponent(elsewhere)}`;
     await using server = await ServerProcess.create(
       ['user other on >word ~* +@all'],
-      [process.execPath, '--import', loader, buildCommandLine(), 'server'],
+      [process.execPath, '--import', loader, COMMAND_LINE, 'server'],
     );
     server.write('redis.conf', `${server.read('redis.conf')}unixsocket server.sock\n`);
     await server.start();

@@ -1,7 +1,7 @@
 /** SIGSTOP, failover, a write, SIGCONT: among servers of ours as among real ones the old master says OK first and hears of its successor then. */
-import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { describeParity, findRedisServer } from '../support/real-redis.js';
-import { buildCommandLine, removeCommandLine, ServerProcess } from './server-process.js';
+import { COMMAND_LINE, ServerProcess } from './server-process.js';
 
 const LINES = ['cluster-enabled yes', 'cluster-node-timeout 1500', 'repl-diskless-sync-delay 0'];
 const KEY = 'foo';
@@ -12,11 +12,9 @@ const SLOTS = [
 ] as const;
 
 describeParity('a master that sleeps through its failover', () => {
-  afterAll(removeCommandLine);
-
   it.each([
     ['real servers', () => [findRedisServer() ?? '']],
-    ['servers of ours', () => [process.execPath, buildCommandLine(), 'server']],
+    ['servers of ours', () => [process.execPath, COMMAND_LINE, 'server']],
   ] as const)(
     'acknowledges what a client wrote that it knew: %s',
     { timeout: 90_000 },

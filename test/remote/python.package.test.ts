@@ -3,16 +3,14 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { writePythonClient } from '../../scripts/methods/python.js';
 import { runProgram } from '../cli/program.js';
 import { examplesIn } from '../package/examples.js';
-import { buildCommandLine, removeCommandLine } from '../redis-server/server-process.js';
+import { COMMAND_LINE } from '../redis-server/server-process.js';
 import { needs, python } from '../support/needs.js';
 
 const interpreter = python('pytest', 'redis', 'setuptools', 'wheel', 'pip');
-
-afterAll(removeCommandLine);
 
 it('installs with pip and passes its tests and the examples of the manual', {
   ...needs(interpreter),
@@ -30,7 +28,7 @@ it('installs with pip and passes its tests and the examples of the manual', {
   const pytest = `"${interpreter.path}" -B -m pytest -q -p no:cacheprovider "${join(import.meta.dirname, 'python')}" "${example}"`;
   const { code, stdout } = await runProgram(['start', '3', '1', '--exec', pytest], {
     PYTHONPATH: target,
-    PROGRAM: JSON.stringify([process.execPath, buildCommandLine()]),
+    PROGRAM: JSON.stringify([process.execPath, COMMAND_LINE]),
   });
   expect(stdout).toContain('26 passed');
   expect(code).toBe(0);

@@ -1,5 +1,5 @@
-import { afterAll, describe, expect, test, vi } from 'vitest';
-import { buildCommandLine, removeCommandLine } from '../redis-server/server-process.js';
+import { describe, expect, test, vi } from 'vitest';
+import { COMMAND_LINE } from '../redis-server/server-process.js';
 import { needs, redisServer } from '../support/needs.js';
 import { everyServer } from '../support/newer-servers.js';
 import { deploy, eventsOf } from './deployment.js';
@@ -102,8 +102,6 @@ for (const server of everyServer()) {
 }
 
 describe('`server --sentinel` beside two real Sentinels', needs(redisServer()), () => {
-  afterAll(removeCommandLine);
-
   test('is elected by their votes, and follows a failover that one of them leads', {
     timeout: 180_000,
   }, async () => {
@@ -113,7 +111,7 @@ describe('`server --sentinel` beside two real Sentinels', needs(redisServer()), 
     const start = (program: string[], quorum: number) =>
       startSentinelProcess(program, [`monitor mymaster 127.0.0.1 ${primary.port} ${quorum}`]);
     const all = await Promise.all([
-      start([process.execPath, buildCommandLine(), 'server'], 3),
+      start([process.execPath, COMMAND_LINE, 'server'], 3),
       start([path], 4),
       start([path], 4),
     ]);
