@@ -21,7 +21,7 @@ const DONE = '.done';
 /**
  * There is no lock that a killed process could leave behind: processes that miss the cache together each build their own copy.
  * @param {string} name
- * @param {(folder: string) => Promise<unknown>} build fills an empty folder
+ * @param {(folder: string) => unknown} build fills an empty folder
  * @returns {Promise<string>} the folder of the result, which stays unchanged while this process lives
  */
 export async function cachedBuild(name, build, root = ROOT) {

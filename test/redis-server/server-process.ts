@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { cachedBuild, ROOT } from '../../scripts/build/cache.js';
 import { freePort, RealConnection } from '../support/real-redis.js';
 
-const built = await cachedBuild('command-line', async (directory) => {
+const built = await cachedBuild('command-line', (directory) => {
   writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');
   const flags = '--logLevel silent -f esm -p node -e redis-parser'.split(' ');
   execFileSync(
