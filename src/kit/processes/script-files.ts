@@ -1,5 +1,6 @@
 /** Reads the scripts that a step runs: files, scripts of package.json and Makefiles. */
 import { isAbsolute, relative, resolve } from 'node:path';
+import { namesIn } from '../../server/io/files-like.js';
 import type { Field } from '../../shell/edits.js';
 import { scriptOfMakefile } from '../../shell/makefile.js';
 import type { Script } from '../../shell/predict.js';
@@ -44,14 +45,21 @@ export function scriptsOf(step: Step, given: Field | undefined, root: string): S
     const goals = step.words
       .slice(1)
       .filter((word) => !/^-|=|^\d+$/.test(word) && ![...named, ...folders].includes(word));
-    return (named.length > 0 ? named : MAKEFILES)
-      .map((value) => read({ value, isLiteral: true }, 'guess', resolve(folder, ...folders)))
+    const from = resolve(folder, ...folders);
+    return (named.length > 0 ? named : makefilesIn(from))
+      .map((value) => read({ value, isLiteral: true }, 'guess', from))
       .map((one) => ({ ...one, text: scriptOfMakefile(one.text, goals) }));
   };
   return find().filter(
     ({ text, origin }) =>
       text !== '' && (READS_ALL || name === 'make' || origin === 'inner' || OF_INTEREST.test(text)),
   );
+}
+
+/** It lists the folder, because on macOS and Windows both `makefile` and `Makefile` would open the same file. */
+function makefilesIn(folder: string): string[] {
+  const names = namesIn(folder);
+  return MAKEFILES.filter((name) => names.includes(name));
 }
 
 /** A file that is started by its path is a script of sh, unless it is binary or its first line names another program. */
