@@ -1,7 +1,7 @@
 /** The date and the stream ids that a test finds after one that has skipped an hour. */
 import { describe, expect, it } from 'vitest';
 import { planOf } from '../../src/api/between-tests-plan.js';
-import { serverTest } from '../../src/hooks/vitest.js';
+import { type ServerFixtures, serverTest } from '../../src/hooks/vitest.js';
 import { startServer } from '../../src/index.js';
 import { clientWaitMs } from '../../src/session/client-wait.js';
 import { openSocket } from '../testkit/testkit.js';
@@ -18,7 +18,7 @@ it.each([
 ])('with $how and a client that $client', async ({ how, client, keepsDate, keepsIds }) => {
   await using server = await startServer(how === 'startTime' ? { startTime: new Date('2040-01-01') } : {});
   const plan = planOf('reset', 1000, how !== 'real time');
-  const add = async (key) =>
+  const add = async (key: string) =>
     Number.parseInt(String(await server.primary.command('XADD', key, '*', 'a', 1)), 10);
   await server.betweenTests(plan);
   const laterMs = server.now() + HALF_AN_HOUR;
@@ -41,7 +41,7 @@ it("the wait for clients ends within the runner's timeout", () => {
 });
 
 const test = serverTest({ virtualTime: true })
-  .extend('url', { scope: 'file' }, ({ server }) => server.url)
+  .extend('url', { scope: 'file' }, ({ server }: Partial<ServerFixtures>) => String(server?.url))
   .extend('settings', { scope: 'file' }, ({ url }) => ({ url }))
   .extend('beats', { scope: 'file' }, ({ settings }, { onCleanup }) => {
     const beats: string[] = [];

@@ -6,7 +6,7 @@ import { JEST, type Runner, VITEST } from './runners.js';
 const TESTS_PER_ROW = 7;
 const LIBRARIES = ['ioredis', 'node-redis'];
 const TOPOLOGIES = ['server', 'cluster'];
-const NAMES = { server: 'Server', cluster: 'Cluster', group: 'Sentinel' };
+const NAMES: Record<string, string> = { server: 'Server', cluster: 'Cluster', group: 'Sentinel' };
 const SHARED_FILES = Object.fromEntries(
   ['app.cjs', 'row.cjs'].map((name) => [
     name,
@@ -14,13 +14,14 @@ const SHARED_FILES = Object.fromEntries(
   ]),
 );
 
-const optionsOf = (virtualTime) => JSON.stringify({ replicas: 1, strict: true, seed: 1, virtualTime });
+const optionsOf = (virtualTime: boolean) =>
+  JSON.stringify({ replicas: 1, strict: true, seed: 1, virtualTime });
 
-const hookRow = (topology, library, virtualTime = false) =>
+const hookRow = (topology: string, library: string, virtualTime = false) =>
   `describeRow('virtualTime: ${virtualTime}', () => kit.use${NAMES[topology]}(${optionsOf(virtualTime)}), '${topology}', '${library}');`;
 
 /** The application reaches the nodes only through another fixture. */
-const fixtureRow = (topology, library, virtualTime) => `{
+const fixtureRow = (topology: string, library: string, virtualTime: boolean) => `{
   const test = kit.${topology}Test(${optionsOf(virtualTime)}).extend({
     app: [async ({ settings }, use) => {
       const app = await startApp(settings.nodes, '${topology}', '${library}');
@@ -32,10 +33,10 @@ const fixtureRow = (topology, library, virtualTime) => `{
   defineRow((name, run) => test('${topology}, ${library} ' + name, ({ ${topology}, app }) => run(${topology}, app)));
 }`;
 
-const crossed = (rowOf, virtualTime) =>
+const crossed = (rowOf: typeof fixtureRow, virtualTime: boolean) =>
   TOPOLOGIES.flatMap((topology) => LIBRARIES.map((library) => rowOf(topology, library, virtualTime)));
 
-function inVitest(name, rows, config = {}, files = {}): Runner {
+function inVitest(name: string, rows: string[], config = {}, files = {}): Runner {
   const test = { globals: true, testTimeout: 30_000, hookTimeout: 30_000, ...config };
   return {
     name: `one application and ${name}`,
@@ -54,7 +55,7 @@ function inVitest(name, rows, config = {}, files = {}): Runner {
   };
 }
 
-const underEntry = (betweenTests, topology, library) =>
+const underEntry = (betweenTests: string, topology: string, library: string) =>
   inVitest(
     `the setup entry with ${betweenTests}`,
     [
@@ -68,7 +69,7 @@ const underEntry = (betweenTests, topology, library) =>
     },
   );
 
-const onSharedNodes = (topology) =>
+const onSharedNodes = (topology: string) =>
   inVitest(
     `a shared ${topology}`,
     LIBRARIES.map(
