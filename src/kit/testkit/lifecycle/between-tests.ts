@@ -33,7 +33,7 @@ export async function runBetweenTests(kit: Parts, baseline: Baseline, plan: Betw
 
   // Let the clients return. They subscribe again, and send the commands that they have queued.
   const canReturn = !staysDown || kit.nodes.masters.some(({ state }) => state === 'running');
-  if (plan.waitMs > 0 && canReturn) await returning.wait(plan.waitMs, staysDown);
+  if (plan.waitMs > 0 && canReturn) await returning.wait(plan, staysDown);
 
   // Delete the data, with what those commands have written.
   if (nodes === 'reset') {

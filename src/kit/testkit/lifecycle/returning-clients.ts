@@ -1,6 +1,6 @@
 /** Gets the clients back that a test's faults or the reset have disconnected, and tells whether any client outlives the test. */
 import type { Socket } from 'node:net';
-import { SHORT_WAIT_MS } from '../../../api/between-tests-plan.js';
+import { type BetweenTestsPlan, SHORT_WAIT_MS } from '../../../api/between-tests-plan.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import { canListSockets, socketFrom } from '../../../runtime/internals/active-sockets.js';
 import { LIBRARIES } from '../../../runtime/libraries.js';
@@ -96,8 +96,8 @@ export class ReturningClients {
     this.#handshakesAfterTest = this.#handshakes;
   }
 
-  /** Ends silently at the limit, which holds in real time and on the clients' clock. @param staysDown as for beginTest(). */
-  async wait(limitMs: number, staysDown: boolean): Promise<void> {
+  /** Ends silently at the plan's limit, on the clients' clock. @param staysDown as for beginTest(). */
+  async wait({ waitMs: limitMs, application }: BetweenTestsPlan, staysDown: boolean): Promise<void> {
     // A client may have yet to hear that its connection is closed.
     if (this.#retries !== null) await this.#kit.time.settle();
     if (!this.#areExpected && !(this.#retries !== null && this.#hasNewHandshakes)) return;
@@ -105,7 +105,8 @@ export class ReturningClients {
     const isAlone = ![...disturbed].some((kit) => kit !== this.#kit && kit.calls.owners.size > 0);
     const retries = isAlone ? this.#retries : null;
     const areBack = this.#expectationOf(retries);
-    const realEndMs = realNowMs() + limitMs;
+    // The timeout of a hook counts real time. Other waits must not depend on the speed of the machine.
+    const realEndMs = application === undefined ? Number.POSITIVE_INFINITY : realNowMs() + limitMs;
     let [firings, firedAt, quietMs, busyMs] = [0, -1, 0, 0];
     for (let waitedMs = POLL_MS; waitedMs <= limitMs && realNowMs() < realEndMs; waitedMs += POLL_MS) {
       const [before, commands] = [this.#handshakes, this.#kit.clients.commandCount];
