@@ -2,7 +2,7 @@ name: Release
 
 on:
   push:
-    tags: ['v[0-9]+.[0-9]+.[0-9]+']
+    tags: ["v[0-9]+.[0-9]+.[0-9]+"]
 
 permissions:
   contents: read
@@ -27,7 +27,7 @@ jobs:
       - uses: actions/upload-artifact@v5
         with:
           name: package
-          path: '*.tgz'
+          path: "*.tgz"
           if-no-files-found: error
 
   # Only this job may publish, and it runs no code of a dependency.

@@ -9,6 +9,7 @@ import type { Cluster } from '../index.js';
 import { isInConcurrentJestTest } from '../runners/jest.js';
 import type { WithCalls } from '../runners/running-test.js';
 import { clientWaitMs } from '../session/client-wait.js';
+import { explainFailedHook } from '../session/failed-hook.js';
 import { FileTime, type FileTimeOptions } from '../session/file-time.js';
 import { watchForOtherServers } from '../session/other-servers.js';
 import { Session } from '../session/session.js';
@@ -64,6 +65,8 @@ export function useDeployment<Handle extends Pick<Cluster, 'betweenTests' | 'res
   const { around, beforeEach } = hooksOf(call, example, hooks, betweenTests);
   let current: Handle | null = null;
   let session: Session | null = null;
+  // Virtual time sees the timeouts of hooks itself, and with 'nothing' there may be no beforeEach to tell of a test.
+  let isExplained = time !== null || betweenTests === 'nothing';
   let beginning: Promise<Handle> | null = null;
   let endWatch: (() => void) | undefined;
   const start = async (): Promise<void> => {
@@ -91,6 +94,7 @@ export function useDeployment<Handle extends Pick<Cluster, 'betweenTests' | 'res
   const stop = async (): Promise<void> => {
     beginning = null;
     endWatch?.();
+    if (!isExplained && current !== null) explainFailedHook(call, current);
     await session?.close();
     if (current !== null) await end(current);
     current = null;
@@ -103,7 +107,10 @@ export function useDeployment<Handle extends Pick<Cluster, 'betweenTests' | 'res
       async () => session?.beginTests(),
       async () => undefined,
     );
-  beforeEach(async (test, isInHook) => await session?.beginTest(test, isInHook));
+  beforeEach(async (test, isInHook) => {
+    isExplained = true;
+    await session?.beginTest(test, isInHook);
+  });
   return handleProxy(call, prototype, () => {
     if (betweenTests !== 'nothing' && isInConcurrentJestTest()) session?.resetGuard.warnOfConcurrency(call);
     return current;

@@ -10,6 +10,9 @@ it.each([1, 3, 6, 8])(
   },
 );
 
-it.each([11, 13, 14, 17])('topology changes beside writers lose no key and no slot: seed %i', async (seed) => {
-  await runMovesBesideWriters(seed, 3);
-});
+it.each([11, 13, 14, 17])(
+  'topology changes beside writers lose no key and no slot: seed %i',
+  async (seed) => {
+    await runMovesBesideWriters(seed, 3);
+  },
+);

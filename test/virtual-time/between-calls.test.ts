@@ -265,25 +265,41 @@ describe('roundTrip', () => {
         await app.ping();
         const reply = app.set('key', 'value');
         expect(await timed(() => redis.advance(10))).toBe(10);
-        expect(await redis.primary.command('GET', 'key')).toBeNull();
-        expect(await timed(() => reply)).toBe(90);
+        expect([await redis.primary.command('GET', 'key'), await reply]).toEqual(['value', 'OK']);
       },
       { roundTrip: 100 },
     );
   });
 
-  it.each([
-    [0, 0],
-    [3, 12],
-    [30, 40],
-  ])('makes advance(0) beside %i commands in a row take %i ms', async (count, expectedMs) => {
+  it.each(['advance', 'waitFor'])(
+    'lets the commands of a timer finish that fires at the end of %s()',
+    async (how) => {
+      const redis = await server();
+      await redis.inVirtualTime(
+        async () => {
+          const app = client(redis);
+          await app.ping();
+          let state = 'idle';
+          setTimeout(async () => {
+            state = 'begun';
+            await pings(app, 15);
+            state = 'done';
+          }, 1000);
+          await (how === 'advance' ? redis.advance(1000) : redis.waitFor(() => state !== 'idle'));
+          expect(state).toBe('done');
+        },
+        { roundTrip: 1 },
+      );
+    },
+  );
+
+  it('lets advance(0) complete a series of commands at once', async () => {
     const redis = await server();
     await redis.inVirtualTime(
       async () => {
         const app = client(redis);
         await app.ping();
-        const times = await Promise.all([pings(app, count), timed(() => redis.advance(0))]);
-        expect(times).toEqual([count * 4, expectedMs]);
+        expect(await Promise.all([pings(app, 20), timed(() => redis.advance(0))])).toEqual([0, 0]);
       },
       { roundTrip: 4 },
     );
@@ -299,7 +315,8 @@ describe('roundTrip', () => {
     const nodes = await cluster({ strict: true });
     await nodes.inVirtualTime(async () => {
       const app = client(nodes.nodeForKey('a'));
-      await app.ping();
+      // From then on it is a load loop, which the end of a wait does not complete.
+      await pings(app, 100);
       const [tookMs] = await Promise.all([pings(app, 40), wait(nodes)]);
       expect(tookMs).toBe(20);
     });

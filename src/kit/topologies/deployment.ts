@@ -180,8 +180,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /**
    * Moves virtual time forward and fires every timer on the way, in order. Commands that clients have already sent
-   * run first, and replies are delivered before time moves on. Where a `roundTrip` applies, they take that time instead, and can still
-   * be on their way at the end. `advance(0)` then waits until the clients are quiet, for up to ten round trips.
+   * run first, and replies are delivered before time moves on. Where a `roundTrip` applies, they take that time instead, but a
+   * short series of commands that is under way at the end completes at once.
    * @param duration milliseconds, or a string such as '15s'.
    * @param options `timers`: fake timers to advance in step. `skipIdle`: whether to skip idle heartbeats.
    * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED; FAKED_TIMERS when process.nextTick is faked.
@@ -190,16 +190,19 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * await cluster.advance('30d');
    * await cluster.advance('1m', { timers: vi });
    */
-  advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
-    return this.parts.time.advance(duration, options);
+  async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
+    if (duration === 0 && this.parts.time.transit() !== null) await this.parts.time.finishCommands(true);
+    await this.parts.time.advance(duration, options);
+    await this.parts.time.finishCommands();
   }
 
   /**
    * Moves virtual time forward to a given time, like advance().
    * @param time Unix milliseconds or a Date, not before now().
    */
-  advanceTo(time: number | Date, options: AdvanceOptions = {}): Promise<void> {
-    return this.parts.time.advanceTo(time, options);
+  async advanceTo(time: number | Date, options: AdvanceOptions = {}): Promise<void> {
+    await this.parts.time.advanceTo(time, options);
+    await this.parts.time.finishCommands();
   }
 
   /**
@@ -233,6 +236,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     const wait = time.waitFor(this.#conditionOf('waitFor()', condition, options), options);
     const elapsedMs = await this.#services.reported(this, wait);
     if (condition === 'ok') await clients.glide.afterFastForward(elapsedMs);
+    await time.finishCommands();
     return elapsedMs;
   }
 
@@ -243,8 +247,10 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * @example
    * const failedOver = await cluster.runUntil(() => replica.role === 'master', { timeout: '10s' });
    */
-  runUntil(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<boolean> {
-    return this.parts.time.runUntil(this.#conditionOf('runUntil()', condition, options), options);
+  async runUntil(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<boolean> {
+    const held = await this.parts.time.runUntil(this.#conditionOf('runUntil()', condition, options), options);
+    await this.parts.time.finishCommands();
+    return held;
   }
 
   #conditionOf(call: string, condition: WaitCondition<this> | NamedMoment, options: WaitOptions) {

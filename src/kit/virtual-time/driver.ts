@@ -52,7 +52,7 @@ const MESSAGES_PER_MS = 100;
  */
 const RESTLESS_ROUNDS = 200;
 /**
- * Where round trips take time, advance(0) and calls such as kill() wait for this many of them. With half, they return before a client
+ * Where round trips take time, calls such as kill() wait for this many of them. With half, they return before a client
  * has connected and subscribed. With double, each of them takes twice as long beside a client that never rests.
  */
 const SETTLING_ROUND_TRIPS = 10;
@@ -383,7 +383,8 @@ export class Driver implements DriverState {
     if (!connections.hasPending) return false;
     const { roundTripMs } = this.options;
     const takesTime = roundTripMs > 0 && !this.isFlowing && clock.isRunning && this.#msToTimeout() > 0;
-    connections.transit.roundTripMs = takesTime ? roundTripMs : 0;
+    const isFinishing = this.#nodes.isFinishing && this.rounds < RESTLESS_ROUNDS;
+    connections.transit.roundTripMs = takesTime && !isFinishing ? roundTripMs : 0;
     const { msToNextArrival } = connections;
     if (msToNextArrival === 0 || timers.msToNext <= 0) return false;
     this.#nodes.prolongSettling(msToNextArrival, Math.ceil(SETTLING_ROUND_TRIPS * roundTripMs));

@@ -110,6 +110,11 @@ export class NodeClocks {
     return this.#parts.reduce((sum, { waits }) => sum + waits.askedMs, 0);
   }
 
+  /** A wait of the user's is about to return. */
+  get isFinishing(): boolean {
+    return this.#parts.some(({ waits }) => waits.finishing > 0);
+  }
+
   prolongSettling(durationMs: number, limitMs: number): void {
     for (const { waits } of this.#parts) waits.prolongSettling(durationMs, limitMs);
   }

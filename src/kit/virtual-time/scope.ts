@@ -223,7 +223,10 @@ export class Scope implements DriverHost {
   }
 
   #include(kit: Kit): void {
-    kit.time.clientTimers = this.application.timers;
+    const { timers, connections } = this.application;
+    kit.time.clientTimers = timers;
+    kit.time.transit = () =>
+      this.options.roundTripMs === 0 ? null : connections.hasPending ? 'busy' : 'idle';
     scopes.set(kit, this);
     this.#rules.push(...kit.rules);
     kit.pump.moveToOwner = () => this.#driver.reachPresent();

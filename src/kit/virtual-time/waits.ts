@@ -20,6 +20,8 @@ interface Wait {
 export class Waits implements ClockOwner {
   /** The time that the test has asked to pass. */
   askedMs = 0;
+  /** The pending calls of finishCommands(). */
+  finishing = 0;
   readonly #pump: RealTimePump;
   readonly #waits = new Set<Wait>();
 
@@ -54,6 +56,12 @@ export class Waits implements ClockOwner {
 
   nextInstant(limitMs: number): Promise<void> {
     return this.#wait(limitMs, 'instant');
+  }
+
+  async finishCommands(): Promise<void> {
+    this.finishing++;
+    await this.nextInstant(0);
+    this.finishing--;
   }
 
   onInstant(): void {

@@ -54,7 +54,7 @@ function blockedCommands({ members, clients }: Parts): string[] {
 }
 
 /** The last reply for each command and error code, oldest first, so that a retry loop takes one line. */
-function latestErrors({ members, clients }: Parts): string[] {
+export function latestErrors({ members, clients }: Parts): string[] {
   const failed = members
     .flatMap((node) => clients.latestOf(node).map((command) => ({ ...command, node })))
     .filter(({ error, argv }) => error !== null && !OPTIONAL_COMMAND.test(`${argv[0]} ${argv[1]}`))

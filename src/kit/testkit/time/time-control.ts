@@ -37,6 +37,8 @@ export interface ClockOwner {
   sleep(durationMs: number, skipsIdle: boolean, endsAtTraffic?: boolean): Promise<void>;
   /** Resolves after the next timer of the nodes or the clients, or after `limitMs`. */
   nextInstant(limitMs: number): Promise<void>;
+  /** Completes a short series of commands without moving the clock. A client that never rests keeps its round trips. */
+  finishCommands?(): Promise<void>;
   /** Throws if the clock cannot stand still. */
   assertCanPause?(): void;
 }

@@ -35,6 +35,8 @@ export class Time {
   readonly twoClocks: TwoClocks;
   /** The timers of the user's code while it runs in virtual time. */
   clientTimers: { readonly msToNext: number } | null = null;
+  /** Its connections, which are idle or have bytes on their way. Null where round trips take no time. */
+  transit: () => 'idle' | 'busy' | null = () => null;
   readonly #kit: Parts;
   readonly #virtual: TimeControl;
   /** The same, unless the nodes have a clock of their own. */
@@ -182,6 +184,7 @@ export class Time {
       const nextMode = this.#lentMode ?? mode;
       this.#lentMode = null;
       this.clientTimers = null;
+      this.transit = () => null;
       clockOwners.delete(pump);
       pump.hasOwner = false;
       if (pump.isStopped) return;
@@ -261,6 +264,16 @@ export class Time {
   /** Waits until nothing moves on the sockets any more. */
   settle(): Promise<void> {
     return this.#control.settle();
+  }
+
+  /**
+   * Tests advance by a timer's delay, and then assert both the time and what the timer has done. So their own waits end with this.
+   * @param includesUnsent also for commands that clients have yet to write, as at the start of a call.
+   */
+  async finishCommands(includesUnsent = false): Promise<void> {
+    const transit = this.transit();
+    if (transit === 'busy' || (transit === 'idle' && includesUnsent))
+      await clockOwners.get(this.#kit.pump)?.finishCommands?.();
   }
 
   /**

@@ -1,0 +1,20 @@
+import { expect, it, vi } from 'vitest';
+import { useServer } from '../../src/hooks/hooks.js';
+import { openSocket, read } from '../testkit/testkit.js';
+import { HandDrivenHooks, jestLike } from './hand-driven-hooks.js';
+
+it.each([false, true])(
+  'refused logins are reported only if no test has begun (begun: %s)',
+  async (hasBegun) => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    const hooks = new HandDrivenHooks();
+    const server = useServer({ password: 'secret' }, jestLike(hooks));
+    await hooks.run('beforeAll');
+    if (hasBegun) await hooks.run('beforeEach');
+    const socket = await openSocket(server.port);
+    socket.write('GET cart\r\n');
+    await read(socket, 7);
+    await hooks.run('afterAll');
+    expect(/no test has run.*GET on .*NOAUTH/s.test(String(warn.mock.calls))).toBe(!hasBegun);
+  },
+);
