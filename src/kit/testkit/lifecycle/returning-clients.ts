@@ -33,6 +33,8 @@ export class ReturningClients {
   isEnabled = true;
   readonly #kit: Parts;
   readonly #lost = new LostConnections();
+  /** What the kept clients had subscribed to. One that has reconnected during the test may have yet to renew that. */
+  #keptSubscriptions: readonly string[] = [];
   #retries: RetryTimers | null = null;
   /** The client's end of the latest lost connection in this thread. The close may still be on its way there. */
   #closing: Socket | undefined;
@@ -90,6 +92,7 @@ export class ReturningClients {
   /** The clients that are connected now belong to the file. */
   noteKept(): void {
     this.#areKept ||= this.#isAnyOpen;
+    this.#keptSubscriptions = this.#sessions.flatMap(subscriptionsOf);
   }
 
   endTest(): void {
@@ -135,6 +138,7 @@ export class ReturningClients {
     const wereExpected = this.#areExpected;
     if (!staysDown) this.forgetLosses();
     this.#areKept = wereExpected || this.mayLiveOn;
+    this.noteKept();
     this.#isUnchanged = true;
     this.#handshakesAfterTest = null;
     this.#hasFired = false;
@@ -158,11 +162,13 @@ export class ReturningClients {
     // A backoff that doubles is about as long as the outage so far.
     const patienceMs = SHORT_WAIT_MS + Math.max(0, this.#nowMs - lost[0].atMs);
     const leastMs = lost.some(({ isOnDemand }) => isOnDemand) ? CLUSTER_RETRY_MS : 0;
-    const wanted = lost.flatMap(({ subscriptions }) => subscriptions);
+    const wanted = [...this.#keptSubscriptions, ...lost.flatMap(({ subscriptions }) => subscriptions)];
     return (waitedMs) => {
       if (waitedMs < leastMs) return false;
       const isAnyMissing = this.#lost.missing.some((one) => isAwaited(one) && !one.isOnDemand);
-      if (isAnyMissing || !(this.#isAnyOpen || this.#hasNewHandshakes)) return waitedMs >= patienceMs;
+      if (!this.#hasNewHandshakes && (isAnyMissing || !this.#isAnyOpen)) return waitedMs >= patienceMs;
+      // Some clients come back with fewer connections than they had.
+      if (isAnyMissing && waitedMs < patienceMs) return false;
       // valkey-glide can take seconds for this after its handshake.
       const subscribed = new Set(this.#sessions.flatMap(subscriptionsOf));
       return wanted.every((name) => subscribed.has(name));
