@@ -136,10 +136,10 @@ function slowTestsOf({ plugins, test }: ReturnType<typeof projectOf>) {
   return { plugins, test: { ...test, exclude: [...test.exclude, ...unmarked], tagsFilter: ['slow'] } };
 }
 
-/** The package tests are the longest files. If they start late, one of them ends up running alone. */
-class PackageTestsFirst extends BaseSequencer {
+/** The package tests and the slow ones are the longest files. If they start late, one of them ends up running alone. */
+class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ project }: TestSpecification): number => (project.name === 'package' ? 0 : 1);
+    const rank = ({ project }: TestSpecification): number => -['slow', 'package'].indexOf(project.name);
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
   }
 }
@@ -155,7 +155,7 @@ export default defineConfig(({ mode }) => {
     test: {
       // Many slow tests wait in real time, or for a child process that does.
       maxWorkers: tiers.includes('slow') ? processes + 1 : processes,
-      ...(tiers.includes('package') && { sequence: { sequencer: PackageTestsFirst } }),
+      ...(tiers.includes('package') && { sequence: { sequencer: LongestFirst } }),
       reporters: [
         'default',
         ...(outputFile ? ['json'] : []),
