@@ -79,7 +79,7 @@ it.each(['ok', 'a function', 'an async function'] as const)(
 it('a reset beside a connected client is cheap', async () => {
   const cluster = await start();
   await connect(cluster);
-  await expectAtMost({ timers: 2, sleepMs: 0, stacks: 10 }, () => cluster.reset());
+  await expectAtMost({ timers: 2, sleepMs: 0, stacks: 10 }, () => cluster.reset({ waitForClients: true }));
 });
 
 it('a reset after a failover in virtual time does not wait for a closed client', async () => {
@@ -91,7 +91,8 @@ it('a reset after a failover in virtual time does not wait for a closed client',
     await redis.get('cart');
     redis.disconnect();
   });
-  await expectAtMost({ timers: 2, sleepMs: 0, stacks: 150 }, () => cluster.reset());
+  // It may check once that the nodes are quiet, which takes 30 ms. A wait for the client would take a second.
+  await expectAtMost({ timers: 8, sleepMs: 60, stacks: 150 }, () => cluster.reset({ waitForClients: true }));
 });
 
 it.each(['a new cluster', 'a cluster that has dropped a client'])(
