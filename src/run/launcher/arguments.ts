@@ -77,7 +77,6 @@ export function parseRunArguments(args: readonly string[]): RunArguments {
   );
   if (program === undefined || program === '') throw usage;
   const { words, flags } = splitArguments('run', args.slice(0, end), runFlags());
-  if (words[0]?.text === 'latest') throw new CommandLineError('write --strict=latest, with an equals sign');
   if (words.length > 0) throw usage;
   const values = flagValues('run', runFlags(), flags);
   const { realTime, strict, quiet, verbose, hazards, accept, report, compose, standIns } = values;
