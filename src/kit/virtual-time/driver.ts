@@ -376,6 +376,7 @@ export class Driver implements DriverState {
 
   /**
    * Moves the clock towards the next arrival of bytes. They take no time at real speed, on a frozen clock and after a timeout.
+   * Neither does a short series of commands at the end of the user's own wait: see Time.finishCommands().
    * @returns whether a wait of the test has ended instead, because it is due before they arrive.
    */
   #passTransitTime(): boolean {

@@ -20,7 +20,7 @@ const QUIET_MS = 30;
 const CLUSTER_RETRY_MS = 150;
 /** An application that polls never goes quiet. */
 const MAX_BUSY_MS = 300;
-/** A client of a cluster or of Sentinels needs a few retries in a row. One of another server would never stop. */
+/** A client of a cluster or of Sentinels needs a few retries in a row. A client of an unrelated dead server retries forever. */
 const MAX_FIRINGS = 8;
 
 /** The deployments of this thread whose clients may be retrying. */
@@ -104,7 +104,7 @@ export class ReturningClients {
     // A client may have yet to hear that its connection is closed.
     if (this.#retries !== null) await this.#kit.time.settle();
     if (!this.#areExpected && !(this.#retries !== null && this.#hasNewHandshakes)) return;
-    // A timer does not tell its server, and those of a concurrent test must keep their delays.
+    // A retry timer does not show which server it is for, and the timers of a concurrent test must keep their delays.
     const isAlone = ![...disturbed].some((kit) => kit !== this.#kit && kit.calls.owners.size > 0);
     const retries = isAlone ? this.#retries : null;
     const areBack = this.#expectationOf(retries);
@@ -175,7 +175,7 @@ export class ReturningClients {
     };
   }
 
-  /** An async hook slows down every promise, so it runs only from the first fault to the end of the test. */
+  /** An async hook slows down every promise, so it runs only from the first fault until the next reset, repair or stop. */
   #watch(): void {
     if (this.#retries !== null || this.#handshakes === 0 || !this.isEnabled || this.#kit.isStopped) return;
     if (!canListSockets() || !this.#kit.members.some(({ ports }) => ports.hasSockets)) return;
