@@ -231,7 +231,7 @@ export const FAMILIES = {
       SORT $numbers BY {t}string* ${LIMIT} [ STORE $list ]
       SORT $numbers BY {t}hash*->f1 ${LIMIT} [ DESC ] [ STORE $list ]
       SORT $zset ALPHA ${LIMIT} [ STORE $list ]
-      SORT $onlylexset BY nosort [ DESC ] ${LIMIT}
+      SORT $lexset BY nosort [ DESC ] ${LIMIT}
       SORT $set ALPHA ${LIMIT} [ GET # ] [ STORE $list ]
       SORT $set
       SORT $any [ ALPHA ] [ DESC ] [ GET {t}string* ]

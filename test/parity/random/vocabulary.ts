@@ -14,11 +14,14 @@ const STRAY = 'stray';
 const NUMBERS = `${TAG}numbers`;
 /** All scores are the same: of others the ranges by member are undefined, and depend on how high a skip list is by chance. */
 const EQUAL_SCORES = `${TAG}equal`;
+/** Missing keys and wrong types for the commands on those two. Any other key can come to hold a set, or different scores. */
+const SPARES = [`${TAG}spare0`, `${TAG}spare1`];
 
 export const KEYS: readonly string[] = [
   ...KINDS.flatMap((kind) => Array.from({ length: KEYS_OF_A_KIND }, (_, index) => `${TAG}${kind}${index}`)),
   EQUAL_SCORES,
   NUMBERS,
+  ...SPARES,
   STRAY,
 ];
 
@@ -180,10 +183,8 @@ const WORDS: Readonly<Record<string, Word>> = {
     if (dice.oneIn(40)) return 'm'.repeat(dice.between(60, 70));
     return dice.oneIn(4) ? String(dice.below(12)) : `m${dice.below(12)}`;
   },
-  numbers: (dice) => (dice.oneIn(30) ? dice.oneOf([NOTHING, `${TAG}string0`]) : NUMBERS),
-  lexset: (dice) => (dice.oneIn(30) ? dice.oneOf([NOTHING, `${TAG}list0`]) : EQUAL_SCORES),
-  // The other two keys can hold a set, whose order is not defined.
-  onlylexset: () => EQUAL_SCORES,
+  numbers: (dice) => (dice.oneIn(30) ? dice.oneOf(SPARES) : NUMBERS),
+  lexset: (dice) => (dice.oneIn(30) ? dice.oneOf(SPARES) : EQUAL_SCORES),
   zmembers: (dice) => `m${dice.below(400)}`,
   bound(dice) {
     const value = dice.oneIn(5) ? dice.oneOf(['-inf', '+inf', '', ' 1', '1e200', '-1e300']) : score(dice);
