@@ -54,6 +54,12 @@ const startedAtMs = realMonotonicMs();
 await sleep(20);
 const importMs = realMonotonicMs() - startedAtMs;
 
+/** As the report of a timeout lists it. vitest can send its progress at any moment, so that call is left out. */
+function realWork(): string[] {
+  const [, lines = ''] = /^real work:(?: none|((?:\n {2}.*)+))/m.exec(first.parts.calls.describe())!;
+  return lines.split('\n  ').filter((what) => what !== '' && what !== 'a call to vitest');
+}
+
 beforeAll(() => file.beginTests());
 beforeEach(({ task }) => file.beginTest(task.name));
 afterAll(async () => {
@@ -350,11 +356,9 @@ describe('a whole file in virtual time', () => {
     (child.stdin as Socket).unref();
     await redis.blpop('started', 0);
     child.unref();
-    const pending = first.parts.calls.describe();
+    const work = realWork();
     await kill();
-    expect(pending).toContain(
-      'real work:\n  a child process or a worker thread that is connected to the nodes\n',
-    );
+    expect(work).toEqual(['a child process or a worker thread that is connected to the nodes']);
 
     const idle = spawn(process.execPath, ['-e', 'process.stdin.resume()'], {
       stdio: ['pipe', 'ignore', 'ignore'],
@@ -381,9 +385,9 @@ describe('a whole file in virtual time', () => {
 
     const reply = once(metrics, 'message');
     send('ping');
-    expect(first.parts.calls.describe()).toContain('a reply on a UDP socket');
+    expect(realWork()).toContain('a reply on a UDP socket');
     await reply;
-    expect(first.parts.calls.describe()).toContain('real work: none');
+    expect(realWork()).toEqual([]);
   });
 
   it('takes a whole round trip to connect, and delivers a reply of the same moment first', async () => {
