@@ -64,6 +64,11 @@ describe('a failed first try', { timeout: 120_000 }, () => {
     const { stderr } = await project.start(command, { files, flags }).outcome;
     const options = JSON.parse(`{${stderr.trim().split('\n').at(-1)}}`).redisTestCluster;
     expect(options).toEqual({ cluster: { addresses: [`localhost:${seed}`] } });
+    expect(stderr.match(/(?<=^ +)(skipped|took) \w+/gm)).toEqual([
+      'skipped shards',
+      'took primary',
+      'took watcher',
+    ]);
     expect(await project.start(command, { files, flags, options }).outcome).toMatchObject({ code: 0 });
   });
 

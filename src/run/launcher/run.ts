@@ -46,8 +46,9 @@ export async function runCommand(args: readonly string[]): Promise<number> {
     if (!given.quiet || code !== 0) summary.print(realMs, code !== 0, given.verbose);
     if (given.verbose || code !== 0) {
       if (code !== 0 && composition === undefined) summary.noteUnannouncedSeed(options);
-      for (const text of [tree.standIns.usage, composition?.usage, composition?.report])
-        if (text) summary.notice(text);
+      // notice() drops the whole report if --verbose has printed it already.
+      const unsaid = given.verbose || given.quiet ? composition?.report : composition?.details;
+      for (const text of [tree.standIns.usage, composition?.usage, unsaid]) if (text) summary.notice(text);
     }
     const exitCode = await conclude(tree, given, code, summary);
     const hasAdvised = await tree.advise(given, code !== 0, composition);

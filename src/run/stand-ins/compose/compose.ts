@@ -38,6 +38,8 @@ export interface Composition {
   readonly report: string;
   /** The part of the report that is printed without --verbose. */
   readonly warnings: string | null;
+  /** The other part, which follows a failure. */
+  readonly details: string;
   /** For the summary. */
   readonly usage: string;
 }
@@ -115,6 +117,7 @@ export async function readCompose(files: readonly string[], environment = proces
     usage: escaped(`stand-ins were used for the services ${[...new Set(names)].join(', ')} of ${file}.`),
     report: `from ${escaped(file)}:${indented([...groups.flatMap(linesOf), ...warnings, ...notes])}`,
     warnings: warnings.length === 0 ? null : `from ${escaped(file)}:${indented(warnings)}`,
+    details: `from ${escaped(file)}:${indented([...groups.flatMap(linesOf), ...notes])}`,
   };
 }
 
