@@ -293,13 +293,13 @@ describe('roundTrip', () => {
     },
   );
 
-  it('lets advance(0) complete a series of commands at once', async () => {
+  it.each([0, '0s'] as const)('lets advance(%j) complete a series of commands at once', async (zero) => {
     const redis = await server();
     await redis.inVirtualTime(
       async () => {
         const app = client(redis);
         await app.ping();
-        expect(await Promise.all([pings(app, 20), timed(() => redis.advance(0))])).toEqual([0, 0]);
+        expect(await Promise.all([pings(app, 20), timed(() => redis.advance(zero))])).toEqual([0, 0]);
       },
       { roundTrip: 4 },
     );

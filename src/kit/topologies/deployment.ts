@@ -28,7 +28,7 @@ import type {
 } from '../../api/types/time.js';
 import { asked } from '../../api/user-condition.js';
 import { tracedAsync } from '../../base/call-site.js';
-import type { Duration } from '../../base/duration.js';
+import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { type TlsMaterial, tlsMaterialOf } from '../../server/io/tls-material.js';
 import type { Counters } from '../testkit/clients/counters.js';
 import type { Foundation } from '../testkit/core.js';
@@ -191,7 +191,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * await cluster.advance('1m', { timers: vi });
    */
   async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
-    if (duration === 0 && this.parts.time.transit() !== null) await this.parts.time.finishCommands(true);
+    if (this.parts.time.transit() !== null && toMilliseconds(duration, 'advance(duration)') === 0)
+      await this.parts.time.finishCommands(true);
     await this.parts.time.advance(duration, options);
     await this.parts.time.finishCommands();
   }
