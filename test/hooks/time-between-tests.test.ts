@@ -34,6 +34,28 @@ it.each([
   expect((await add('unused')) > laterMs).toBe(keepsDate);
 });
 
+it('a key from the option files is back after a test that has outlived it and closed its client', async () => {
+  const expiry = Buffer.alloc(8);
+  expiry.writeBigUInt64LE(BigInt(Date.now() + HALF_AN_HOUR));
+  const rdb = `REDIS0009\xfe\0\xfc${expiry.toString('latin1')}\0\x04cart\x04book\xff${'\0'.repeat(8)}`;
+  await using server = await startServer({ files: { 'dump.rdb': Buffer.from(rdb, 'latin1') } });
+  const socket = await openSocket(server.port);
+  await server.advance('1h');
+  expect(await server.primary.command('GET', 'cart')).toBeNull();
+  socket.destroy();
+  await server.betweenTests(planOf('reset', 1000, true));
+  expect(await server.primary.command('GET', 'cart')).toBe('book');
+});
+
+it('the date stays for a connected client if the hook joins a reset() that was not awaited', async () => {
+  await using server = await startServer();
+  const laterMs = server.now() + HALF_AN_HOUR;
+  await openSocket(server.port);
+  await server.advance('1h');
+  await Promise.all([server.reset(), server.betweenTests(planOf('reset', 1000, true))]);
+  expect(server.now()).toBeGreaterThan(laterMs);
+});
+
 it("the wait for clients ends within the runner's timeout", () => {
   expect([200, 2000, 5000, 60_000, 0].map((timeoutMs) => clientWaitMs(timeoutMs))).toEqual([
     130, 1300, 3250, 5500, 5500,

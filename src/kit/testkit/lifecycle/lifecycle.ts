@@ -81,6 +81,7 @@ export class Lifecycle {
       Object.assign(plan, {
         rewinds: plan.rewinds || given.rewinds,
         waitMs: Math.max(plan.waitMs, given.waitMs),
+        application: plan.application ?? given.application,
       });
       return done;
     }
