@@ -19,11 +19,14 @@ const REJOIN = '5s';
 /** A Sentinel reconnects and pings within this time. If it left TILT mode sooner, it could take healthy nodes for down. */
 const TILT_RECOVERY = '2s';
 
+/** @param waitMs the longest wait for clients to reconnect. */
+export type Repairer = (waitMs?: number) => Promise<void>;
+
 /**
  * @param onUnhealthy is told what is still wrong after the repair, if the nodes are healthy now.
  * @returns what ends everything that begins from now on: faults, stalled connections, CLIENT PAUSE, stopped, paused and loading nodes, skews, migrations and moves of names.
  */
-export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) => void): () => Promise<void> {
+export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) => void): Repairer {
   const { parts } = handle;
   const faults = new Set(parts.faults.active);
   const down = new Set(parts.members.filter(({ state }) => state !== 'running'));
@@ -120,9 +123,9 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
     if (problem !== null) onUnhealthy?.(problem);
   };
   parts.clients.returning.noteKept();
-  return async () => {
+  return async (waitMs = clientWaitMs()) => {
     if (parts.isStopped) return;
-    const plan = { nodes: repair, data: 'keep', rewinds: false, waitMs: clientWaitMs() } as const;
+    const plan = { nodes: repair, data: 'keep', rewinds: false, waitMs } as const;
     await runningFakeTicks(parts.life.betweenTests(plan));
   };
 }

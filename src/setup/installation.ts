@@ -18,7 +18,7 @@ import { releasePort } from '../server/io/reserved-port.js';
 import { VirtualClock } from '../server/time/virtual-clock.js';
 import { clientWaitMs } from '../session/client-wait.js';
 import { FileTime } from '../session/file-time.js';
-import { repairerOf } from '../session/repair.js';
+import { type Repairer, repairerOf } from '../session/repair.js';
 import { Session } from '../session/session.js';
 import { AddressLender } from './lender.js';
 import { RedirectNotes } from './redirect-notes.js';
@@ -40,7 +40,7 @@ export class Installation {
   /** Until the server's first use. */
   #reservation: Reservation | null = null;
   /** Those of the tests that are running. */
-  #repairers: (() => Promise<void>)[] | null = null;
+  #repairers: Repairer[] | null = null;
   #hasHadTests = false;
 
   /** From now on, connections to the addresses of Redis wait for start(). */
@@ -205,7 +205,9 @@ export class Installation {
     return async () => {
       if (this.#repairers === repairers) this.#repairers = null;
       await this.#lender.recall();
-      for (const repair of repairers ?? []) await repair();
+      // The deployments that have lost clients share the timeout of one hook.
+      const waiting = this.#running.filter(({ parts }) => parts.clients.returning.areExpected).length;
+      for (const repair of repairers ?? []) await repair(clientWaitMs() / Math.max(1, waiting));
       endLogins();
     };
   }

@@ -3,9 +3,10 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Redis } from 'ioredis';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { currentDeployment, type Server, startServer, type TestNode } from '../../src/index.js';
 import type { SetupOptions } from '../../src/project/options.js';
+import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
 
 async function install(options: SetupOptions): Promise<void> {
@@ -300,4 +301,31 @@ it('lets CLUSTER MEET reach the IP address of a redirected name', async () => {
   await first.command('CLUSTER', 'MEET', (await lookup('r1.test')).address, 6379);
   await cluster.advance('6s');
   expect(await first.command('CLUSTER', 'NODES')).toMatch(new RegExp(`${second.id} .* connected`));
+});
+
+describe('servers whose clients do not return', () => {
+  let installation: Installation;
+  beforeAll(() => {
+    installation = new Installation({ servers: 3 });
+    return installation.start();
+  });
+  beforeAll(() => installation.session.beginTests());
+  afterAll(() => installation.close());
+
+  it('share one wait after the test', async () => {
+    const servers = [0, 1, 2].map((index) => currentDeployment('server', index));
+    for (const { port } of servers) {
+      const socket = connect(port, '127.0.0.1').on('error', () => undefined);
+      socket.write('PING\r\n');
+      await once(socket, 'data');
+    }
+    const test = new RunningTest();
+    await installation.beginTest(test, true);
+    for (const { primary } of servers) await primary.kill();
+    await servers[0]!.advance('1m');
+    const startMs = Date.now();
+    await test.end();
+    expect(Date.now() - startMs).toBeGreaterThan(5000);
+    expect(Date.now() - startMs).toBeLessThan(8000);
+  });
 });

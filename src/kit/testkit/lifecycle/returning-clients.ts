@@ -6,6 +6,7 @@ import { canListSockets, socketFrom } from '../../../runtime/internals/active-so
 import { LIBRARIES } from '../../../runtime/libraries.js';
 import { areTimersFaked, holdProcessFor, realNowMs, startClientTimer } from '../../../runtime/natives.js';
 import type { Session } from '../../../server/commands/session.js';
+import { selectConnections } from '../clients/connections.js';
 import type { Core } from '../core.js';
 import type { Time } from '../time/time.js';
 import { type LostConnection, LostConnections, subscriptionsOf } from './lost-connections.js';
@@ -57,10 +58,17 @@ export class ReturningClients {
     return this.#hasFired || this.#hasNewHandshakes;
   }
 
+  /** A client has lost its connection, and may come back. */
+  get areExpected(): boolean {
+    return (
+      this.#lost.all.length > 0 || this.#closing?.destroyed === false || this.#retries?.arePending === true
+    );
+  }
+
   get mayLiveOn(): boolean {
     // An ioredis Cluster is ready without a connection, and stays so during a test that does not use it.
     if (this.#areKept && this.#isUnchanged) return true;
-    return this.#isAnyOpen || this.#hasNewHandshakes || this.#areExpected;
+    return this.#isAnyOpen || this.#hasNewHandshakes || this.areExpected;
   }
 
   onAccepted(): void {
@@ -103,7 +111,7 @@ export class ReturningClients {
   async wait({ waitMs: limitMs, application }: BetweenTestsPlan, staysDown: boolean): Promise<void> {
     // A client may have yet to hear that its connection is closed.
     if (this.#retries !== null) await this.#kit.time.settle();
-    if (!this.#areExpected && !(this.#retries !== null && this.#hasNewHandshakes)) return;
+    if (!this.areExpected && !(this.#retries !== null && this.#hasNewHandshakes)) return;
     // A retry timer does not show which server it is for, and the timers of a concurrent test must keep their delays.
     const isAlone = ![...disturbed].some((kit) => kit !== this.#kit && kit.calls.owners.size > 0);
     const retries = isAlone ? this.#retries : null;
@@ -135,7 +143,7 @@ export class ReturningClients {
 
   /** @param staysDown a node stays down in the next test, so its clients go on retrying. */
   beginTest(staysDown: boolean): void {
-    const wereExpected = this.#areExpected;
+    const wereExpected = this.areExpected;
     if (!staysDown) this.forgetLosses();
     this.#areKept = wereExpected || this.mayLiveOn;
     this.noteKept();
@@ -190,12 +198,6 @@ export class ReturningClients {
       this.#retries.includesSleeps = true;
   }
 
-  get #areExpected(): boolean {
-    return (
-      this.#lost.all.length > 0 || this.#closing?.destroyed === false || this.#retries?.arePending === true
-    );
-  }
-
   get #hasNewHandshakes(): boolean {
     return this.#handshakes > (this.#handshakesAfterTest ?? this.#handshakes);
   }
@@ -205,9 +207,7 @@ export class ReturningClients {
   }
 
   get #sessions(): Session[] {
-    return this.#kit.members
-      .flatMap(({ isRunning, instance }) => (isRunning ? [...instance.node.sessions.values()] : []))
-      .filter(({ isIntercepted }) => isIntercepted);
+    return selectConnections(this.#kit.members, {}).map(({ session }) => session);
   }
 
   get #topology() {
