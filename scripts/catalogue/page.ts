@@ -75,6 +75,7 @@ ${objects.join('\n')}
 ## What is not replaced
 
 \`setTimeout()\` and the other timer functions stay as they are. Virtual time takes over each timer that they create, through an async hook.
+From a fault until the next reset, repair or stop, another async hook looks for the retry timers of ioredis and node-redis.
 
 The fault \`slow-task\` of \`explore()\` replaces no global function. To delay the code that awaits a reply, it changes the \`then()\` of single promises in your scenario.
 
