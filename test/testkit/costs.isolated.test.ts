@@ -4,6 +4,7 @@
  */
 import { createHook } from 'node:async_hooks';
 import { Cluster as IoRedisCluster } from 'ioredis';
+import { createCluster } from 'redis';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Cluster } from '../../src/index.js';
 import { isOwnTimer } from '../../src/runtime/natives.js';
@@ -113,3 +114,22 @@ it.each(['a new cluster', 'a cluster that has dropped a client'])(
     });
   },
 );
+
+it('an outage beside node-redis costs stacks for the first requests and for each sleep, until the reset', async () => {
+  const cluster = await start();
+  const redis = await createCluster({ rootNodes: cluster.rootNodes })
+    .on('error', () => undefined)
+    .connect();
+  onTestFinished(() => redis.destroy());
+  const sleeps = () =>
+    Promise.all(Array.from({ length: 100 }, () => new Promise((resolve) => setTimeout(resolve))));
+  const limits = { timers: Number.POSITIVE_INFINITY, sleepMs: Number.POSITIVE_INFINITY, stacks: 50 };
+  await cluster.replicas[0]!.kill();
+  // A request has seven promises. QueuedRequests looks at the first thousand.
+  await expectAtMost({ ...limits, stacks: 1050 }, async () => {
+    for (let count = 0; count < 500; count++) await redis.get('cart');
+  });
+  await expectAtMost({ ...limits, stacks: 150 }, sleeps);
+  await cluster.reset({ waitForClients: true });
+  await expectAtMost(limits, sleeps);
+});
