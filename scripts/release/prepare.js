@@ -28,6 +28,16 @@ for (const [page, text] of pages) {
   writeFileSync(page, linked);
 }
 
+// The Python client says how to install the package if it is missing.
+const starter = 'src/kit/remote/python/redis_test_cluster/_start.py';
+writeFileSync(
+  starter,
+  readFileSync(starter, 'utf8').replace(
+    /`npm pack` in a clone.*\.tgz`/,
+    '`npm install --save-dev {PACKAGE}`',
+  ),
+);
+
 /** @param {string} message */
 function fail(message) {
   process.stderr.write(`${message}\n`);

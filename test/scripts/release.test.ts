@@ -7,11 +7,12 @@ import { publishedPages } from '../../scripts/release/pages.js';
 
 const root = resolve(import.meta.dirname, '../..');
 const REPOSITORY = 'https://example.test/owner/name';
+const STARTER = 'src/kit/remote/python/redis_test_cluster/_start.py';
 
 function prepare(tag: string, section = '1.2.3') {
   const cwd = mkdtempSync(join(tmpdir(), 'rtc-release-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
-  for (const page of ['README.md', 'docs/README.md']) cpSync(join(root, page), join(cwd, page));
+  for (const file of ['README.md', 'docs/README.md', STARTER]) cpSync(join(root, file), join(cwd, file));
   writeFileSync(join(cwd, 'package.json'), '{ "version": "1.2.3" }');
   writeFileSync(join(cwd, 'CHANGELOG.md'), `# Changelog\n\n## ${section}\n`);
   writeFileSync(join(cwd, 'docs/guide.md'), '[a](../examples/hono/) [b](time.md#c) `d[0](../examples)`');
@@ -26,6 +27,7 @@ it('puts the address of the repository into the manifest and the links of a rele
   expect(JSON.parse(read('package.json')).repository.url).toBe(`git+${REPOSITORY}.git`);
   expect(read('README.md')).toContain('\nnpm install -D redis-test-cluster ');
   expect(read('README.md')).toContain(`(${REPOSITORY}/raw/v1.2.3/docs/images/page.png)`);
+  expect(read(STARTER)).toContain('f"Run `npm install --save-dev {PACKAGE}` here, "');
   expect(read('README.md')).not.toMatch(/\]\((?!https:|#)/);
   expect(read('docs/guide.md')).toBe(
     `[a](${REPOSITORY}/blob/v1.2.3/examples/hono) [b](time.md#c) \`d[0](../examples)\``,
