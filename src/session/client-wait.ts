@@ -3,8 +3,8 @@ import { hookTimeoutMs } from '../runners/runners.js';
 
 /** The longest default backoff is that of ioredis 6, with 5.2 s. */
 const LONGEST_WAIT_MS = 5500;
-/** The rest is for the reset itself. Of the usual 5 s, this covers the 3 s that valkey-glide can take to subscribe again. */
-const SHARE_OF_TIMEOUT = 0.65;
+/** The rest is for the reset itself. Of the usual 5 s, this covers the 3.3 s that valkey-glide can take to subscribe again. */
+const SHARE_OF_TIMEOUT = 0.7;
 
 /** @param timeoutMs of the runner, for the hook or the test that waits. 0 means none. */
 export function clientWaitMs(timeoutMs: number = hookTimeoutMs()): number {

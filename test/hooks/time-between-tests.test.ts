@@ -58,7 +58,7 @@ it('the date stays for a connected client if the hook joins a reset() that was n
 
 it("the wait for clients ends within the runner's timeout", () => {
   expect([200, 2000, 5000, 60_000, 0].map((timeoutMs) => clientWaitMs(timeoutMs))).toEqual([
-    130, 1300, 3250, 5500, 5500,
+    140, 1400, 3500, 5500, 5500,
   ]);
 });
 
