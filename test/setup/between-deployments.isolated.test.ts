@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Redis } from 'ioredis';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { currentDeployment, type Server, startServer, type TestNode } from '../../src/index.js';
 import type { SetupOptions } from '../../src/project/options.js';
 import { RunningTest } from '../../src/runners/running-test.js';
@@ -309,7 +309,7 @@ describe('servers whose clients do not return', () => {
     installation = new Installation({ servers: 3 });
     return installation.start();
   });
-  beforeAll(() => installation.session.beginTests());
+  beforeEach(() => installation.session.beginTests());
   afterAll(() => installation.close());
 
   it('share one wait after the test', async () => {

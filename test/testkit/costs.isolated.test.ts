@@ -121,8 +121,12 @@ it('an outage beside node-redis costs stacks for the first requests and for each
     .on('error', () => undefined)
     .connect();
   onTestFinished(() => redis.destroy());
-  const sleeps = () =>
-    Promise.all(Array.from({ length: 100 }, () => new Promise((resolve) => setTimeout(resolve))));
+  const sleeps = () => {
+    for (let count = 0; count < 100; count++)
+      // biome-ignore lint/plugin: the cost arises when the timer is set, and nothing waits for it
+      void new Promise((resolve) => clearTimeout(setTimeout(resolve)));
+    return Promise.resolve();
+  };
   const limits = { timers: Number.POSITIVE_INFINITY, sleepMs: Number.POSITIVE_INFINITY, stacks: 50 };
   await cluster.replicas[0]!.kill();
   // A request has seven promises. QueuedRequests looks at the first thousand.
