@@ -34,7 +34,7 @@ it.each([
   expect((await add('unused')) > laterMs).toBe(keepsDate);
 });
 
-it('a key from the option files is back after a test that has outlived it and closed its client', async () => {
+it('a reset restores an expired key of dump.rdb if the last client has just closed', async () => {
   const expiry = Buffer.alloc(8);
   expiry.writeBigUInt64LE(BigInt(Date.now() + HALF_AN_HOUR));
   const rdb = `REDIS0009\xfe\0\xfc${expiry.toString('latin1')}\0\x04cart\x04book\xff${'\0'.repeat(8)}`;

@@ -54,7 +54,7 @@ const startedAtMs = realMonotonicMs();
 await sleep(20);
 const importMs = realMonotonicMs() - startedAtMs;
 
-/** As the report of a timeout lists it. vitest can send its progress at any moment, so that call is left out. */
+/** The real work that a timeout would report. vitest can send its progress at any moment, so that call is left out. */
 function realWork(): string[] {
   const [, lines = ''] = /^real work:(?: none|((?:\n {2}.*)+))/m.exec(first.parts.calls.describe())!;
   return lines.split('\n  ').filter((what) => what !== '' && what !== 'a call to vitest');

@@ -14,7 +14,7 @@ const STRAY = 'stray';
 const NUMBERS = `${TAG}numbers`;
 /** All scores are the same: of others the ranges by member are undefined, and depend on how high a skip list is by chance. */
 const EQUAL_SCORES = `${TAG}equal`;
-/** Missing keys and wrong types for the commands on those two. Any other key can come to hold a set, or different scores. */
+/** Missing keys and wrong types for the commands on NUMBERS and EQUAL_SCORES. Any other key can come to hold a set, or different scores. */
 const SPARES = [`${TAG}spare0`, `${TAG}spare1`];
 
 export const KEYS: readonly string[] = [

@@ -73,7 +73,7 @@ async function restoreBaseline(
   plan: BetweenTestsPlan,
   afterStart?: () => Promise<void>,
 ): Promise<void> {
-  // A client that seems to live on may have just closed.
+  // An open connection prevents the rewind, and the nodes may not have seen its close yet.
   if (plan.rewinds && !rewinds(kit, plan)) await kit.time.settle();
   // Before the nodes load their files, whose keys may have expired by the later date. Starting can take time, so again after it.
   if (rewinds(kit, plan)) kit.time.rewind();

@@ -34,7 +34,7 @@ export class ReturningClients {
   isEnabled = true;
   readonly #kit: Parts;
   readonly #lost = new LostConnections();
-  /** What the kept clients had subscribed to. One that has reconnected during the test may have yet to renew that. */
+  /** The subscriptions at the start of the test. A client that reconnected during the test may not have renewed them yet. */
   #keptSubscriptions: readonly string[] = [];
   #retries: RetryTimers | null = null;
   /** The client's end of the latest lost connection in this thread. The close may still be on its way there. */

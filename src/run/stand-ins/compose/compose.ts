@@ -38,7 +38,7 @@ export interface Composition {
   readonly report: string;
   /** The part of the report that is printed without --verbose. */
   readonly warnings: string | null;
-  /** The other part, which follows a failure. */
+  /** The report without the warnings. It is printed after a failure. */
   readonly details: string;
   /** For the summary. */
   readonly usage: string;
