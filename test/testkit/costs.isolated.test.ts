@@ -6,6 +6,7 @@ import { createHook } from 'node:async_hooks';
 import { Cluster as IoRedisCluster } from 'ioredis';
 import { createCluster } from 'redis';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { planOf } from '../../src/api/between-tests-plan.js';
 import type { Cluster } from '../../src/index.js';
 import { isOwnTimer } from '../../src/runtime/natives.js';
 import { startStill } from './testkit.js';
@@ -81,6 +82,15 @@ it('a reset beside a connected client is cheap', async () => {
   const cluster = await start();
   await connect(cluster);
   await expectAtMost({ timers: 2, sleepMs: 0, stacks: 10 }, () => cluster.reset({ waitForClients: true }));
+});
+
+it("a hook's reset that keeps the date for a connected client is cheap", async () => {
+  const cluster = await start();
+  await connect(cluster);
+  await cluster.advance('1h');
+  const plan = planOf('reset', 1000, true);
+  await expectAtMost({ timers: 2, sleepMs: 0, stacks: 10 }, () => cluster.betweenTests(plan));
+  expect(cluster.now()).toBeGreaterThan(Date.now() + 1_800_000);
 });
 
 it('a reset after a failover in virtual time does not wait for a closed client', async () => {
