@@ -6,7 +6,8 @@ import { Redis } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { planOf } from '../../src/api/between-tests-plan.js';
-import { type Cluster, startServer } from '../../src/index.js';
+import { type Cluster, startCluster, startServer } from '../../src/index.js';
+import { glide, needs } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
 import { retry, sleep, timed } from '../virtual-time/helpers.js';
 import { freePorts, isListening, startStill } from './testkit.js';
@@ -196,4 +197,26 @@ it("betweenTests: 'flush' deletes a queued write although the former primary sta
   const queued = redis.incr('visits');
   await server.betweenTests(planOf('flush', 5000));
   expect([await queued, await redis.keys('*')]).toEqual([1, []]);
+});
+
+describe('a cluster client of valkey-glide', needs(glide()), () => {
+  it('has sent a failed write again before the data is deleted', SLOW, async () => {
+    const { GlideClusterClient, Logger } = await import('@valkey/valkey-glide');
+    Logger.setLoggerConfig('off');
+    await using cluster = await startCluster(3, 0);
+    const client = await GlideClusterClient.createClient({
+      addresses: cluster.seeds,
+      requestTimeout: 20_000,
+      advancedConfiguration: { connectionTimeout: 20_000 },
+    });
+    onTestFinished(() => client.close());
+    const plan = planOf('reset', 20_000);
+    await cluster.betweenTests(plan);
+    await cluster.nodeForKey('visits').kill();
+    const write = client.incr('visits').catch(ignore);
+    await cluster.advance(50);
+    await cluster.betweenTests(plan);
+    await write;
+    expect(await cluster.nodeForKey('visits').command('GET', 'visits')).toBeNull();
+  });
 });

@@ -14,12 +14,16 @@ const NAME = 'glide_management_connection';
 const LIMIT_MS = 2000;
 const POLL_MS = 10;
 
+export function isOfGlideCluster({ name }: Session): boolean {
+  return name === NAME;
+}
+
 export class GlideRecovery {
   /** The nodes that stopped while the client was connected. */
   readonly #lost = new Set<TestNode>();
 
-  onClosed(node: TestNode, { name }: Session): void {
-    if (name === NAME && node.instance.builtIn !== null && !node.isRunning) this.#lost.add(node);
+  onClosed(node: TestNode, session: Session): void {
+    if (isOfGlideCluster(session) && node.instance.builtIn !== null && !node.isRunning) this.#lost.add(node);
   }
 
   clear(): void {
@@ -41,5 +45,5 @@ export class GlideRecovery {
 }
 
 function isConnected({ instance }: TestNode): boolean {
-  return [...instance.node.sessions.values()].some(({ name }) => name === NAME);
+  return [...instance.node.sessions.values()].some(isOfGlideCluster);
 }

@@ -15,6 +15,8 @@ export interface LostConnection {
   readonly isOnDemand: boolean;
   /** Its client's retry timers show whether it is coming back. */
   readonly isWatched: boolean;
+  /** For this long after it has reconnected, its client may still send a failed command again. */
+  readonly resendMs: number;
 }
 
 export class LostConnections {
