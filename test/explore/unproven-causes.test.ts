@@ -148,3 +148,17 @@ it.each([
     expect(await asserting('time')).toEqual(['unknown']);
   },
 );
+
+it('proves a race although the retry happens to be in time in the experiment', async () => {
+  let retries = 0;
+  const causes = await causesOf('lost-request', async (context) => {
+    // The second run that disconnects this client is the experiment.
+    const filler = await connect(context, { retryStrategy: () => (++retries === 2 ? 1 : 100) });
+    const writer = await connect(context);
+    await context.withFaults(() =>
+      Promise.all([filler.set('price', 10), sleep(50).then(() => writer.del('price'))]),
+    );
+    assert.equal(await writer.get('price'), null);
+  });
+  expect(causes).toEqual(['proven race']);
+});

@@ -14,7 +14,7 @@ export class Remover {
   readonly #isDelaying: () => boolean;
   readonly #sources = new Map<string, ByteString>();
   /** For each order, the signatures that are still to come. */
-  readonly #orders: { readonly rest: string[]; readonly ms: number; readonly mayPass: boolean }[];
+  readonly #orders: (Of<'order'> & { readonly rest: string[] })[];
   #mostSubscribers = 0;
   #hasActed = false;
   #hasGivenUp = false;
@@ -98,7 +98,12 @@ export class Remover {
   /** A command whose client gets no answer keeps its turn for the retry. */
   onReply(connection: InterceptedConnection, exchange: Exchange): void {
     if (connection.isMuted || exchange.errorCode !== null || exchange.id === null) return;
-    for (const { rest } of this.#orders) if (rest[0] === signatureOf(exchange)) rest.shift();
+    for (const { rest, signatures } of this.#orders) {
+      if (rest[0] !== signatureOf(exchange)) continue;
+      rest.shift();
+      // In real time, the commands can keep their order without being held. That shows only if their signatures differ.
+      this.#hasActed ||= rest.length === 0 && new Set(signatures).size === signatures.length;
+    }
   }
 
   /** Whether a message or reply that the fault would lose is to arrive. */
