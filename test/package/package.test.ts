@@ -42,7 +42,7 @@ import {
 import { lifeCycle } from './life-cycle-runners.js';
 import { nextTestTable } from './next-test-runners.js';
 import { publicNames } from './public-names.js';
-import { linkPackages, runners, runProject } from './runners.js';
+import { linkPackages, PROGRAM_TIMEOUT_MS, runners, runProject } from './runners.js';
 import { leastIsolated, runnerSpecific } from './scenario-runners.js';
 import { uncommentedOptions } from './uncommented-options.js';
 
@@ -140,7 +140,7 @@ const useCluster = `
 /** What keeps a process alive beside its standard streams and the loader of modules: sockets, servers, timers. */
 const open = `process.getActiveResourcesInfo().filter((name) => !/TTY|Pipe|FS|Close/.test(name))`;
 
-describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
+describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS }, () => {
   it('has the files of both builds, the licence and the docs, and no sources or tests', () => {
     expect(packed).toEqual(
       expect.arrayContaining([
@@ -384,7 +384,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
     expect(run('emptied.cjs', code)).toBe('a,b true\n');
   });
 
-  it('can load each of its files first', { timeout: 90_000 }, () => {
+  it('can load each of its files first', () => {
     const files = packed.filter((path) => /shared\/(?!cli\.).*\.cjs$/.test(path));
     expect(files.length).toBeGreaterThan(20);
     const code = `
@@ -539,7 +539,7 @@ describe('the published package', { ...withRegistry, timeout: 60_000 }, () => {
       moreThan: 25,
       env: { REDIS_TEST_CLUSTER_STRICT: '1' },
     },
-  ])('has a manual whose $what', { timeout: 120_000 }, ({ page, moreThan, env }) => {
+  ])('has a manual whose $what', { timeout: PROGRAM_TIMEOUT_MS }, ({ page, moreThan, env }) => {
     const tests = examplesIn(root, 'ts').filter(
       (example) =>
         example.name.startsWith(page) &&
@@ -682,7 +682,11 @@ function textUntil(stream: Readable, pattern: RegExp): Promise<string> {
 /** Runs a program of the project; the time limit is there for one that does not end by itself. */
 function run(name: string, code: string): string {
   writeFileSync(join(project, name), code);
-  const result = spawnSync(process.execPath, [name], { cwd: project, encoding: 'utf8', timeout: 60_000 });
+  const result = spawnSync(process.execPath, [name], {
+    cwd: project,
+    encoding: 'utf8',
+    timeout: PROGRAM_TIMEOUT_MS,
+  });
   expect(result.stderr).toBe('');
   expect(result.signal, 'the signal that ended the process').toBe(null);
   expect(result.status).toBe(0);

@@ -19,6 +19,9 @@ export interface Runner {
   readonly status?: number;
 }
 
+/** It only ends a hang. On two busy cores, the longest programs take over a minute. */
+export const PROGRAM_TIMEOUT_MS = 180_000;
+
 /** Two tests, by `test` and `assert`, of a `cluster` that is reset between them. */
 export const body = `
   test('serves a key', async () => {
@@ -407,7 +410,7 @@ export function runProject(runner: Runner, project: string, root: string): Spawn
   return spawnSync(placed(runner.program ?? process.execPath), runner.command.map(placed), {
     cwd: folder,
     encoding: 'utf8',
-    timeout: 110_000,
+    timeout: PROGRAM_TIMEOUT_MS,
     killSignal: 'SIGKILL',
     env: { ...env, NO_COLOR: '1', ...runner.env },
   });

@@ -537,7 +537,7 @@ afterEach(() => {
 describe('a state machine with one deliberate error', () => {
   it.each(MUTANTS)(
     'is caught: $error',
-    { timeout: 60_000 },
+    { timeout: 120_000 },
     async ({ apply, caughtBy, seeds, options, workload }) => {
       apply();
       const failure = await simulate({ seeds: seeds ?? 20, ...options }, workload).catch(

@@ -12,10 +12,7 @@ async function failureOf(run: Promise<unknown>): Promise<SimulationFailure> {
 }
 
 describe('simulate()', () => {
-  it('keeps every invariant under random faults, and summarizes each seed', {
-    ...SLOW,
-    timeout: 60_000,
-  }, async () => {
+  it('keeps every invariant under random faults, and summarizes each seed', SLOW, async () => {
     const runs = await simulate({
       seeds: { from: 3, count: 3 },
       masters: [3, 5],
