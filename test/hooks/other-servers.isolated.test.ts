@@ -1,11 +1,12 @@
 /** Hooks and fixtures warn if the Redis clients of their file or suite all went to another server. */
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, Socket } from 'node:net';
+import { connect, createServer, Socket } from 'node:net';
 import { Redis } from 'ioredis';
 import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { useServer } from '../../src/hooks/hooks.js';
 import { serverTest } from '../../src/hooks/vitest.js';
 import { type Server, startServer } from '../../src/index.js';
+import { freePorts } from '../testkit/testkit.js';
 import { HandDrivenHooks, jestLike } from './hand-driven-hooks.js';
 
 const PING = '*1\r\n$4\r\nPING\r\n';
@@ -20,9 +21,11 @@ const warningOf = (call: string, port: number) =>
 /** Its reply looks like a command. */
 async function otherServer() {
   const server = createServer((socket) => socket.once('data', () => socket.end(PING)));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  // Each address gets one warning, so a port must not come twice.
+  const port = await freePorts(1);
+  await once(server.listen(port, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
-  return { server, port: (server.address() as AddressInfo).port };
+  return { server, port };
 }
 
 async function send(to: number | Socket, text = PING): Promise<void> {

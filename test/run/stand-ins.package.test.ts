@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { needs, program } from '../support/needs.js';
+import { freePorts } from '../testkit/testkit.js';
 import { Project } from './project.js';
 
 const project = new Project();
@@ -13,8 +14,7 @@ const env = { PATH: '/nonexistent' };
 
 /** The command has never listened there. */
 async function closedPort(): Promise<string> {
-  await using server = await startServer();
-  return String(server.port);
+  return String(await freePorts(1));
 }
 
 describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, () => {

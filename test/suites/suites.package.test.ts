@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { Project } from '../run/project.js';
 import { needs, program } from '../support/needs.js';
+import { freePorts } from '../testkit/testkit.js';
 
 const project = new Project();
 const WAYS = {
@@ -58,10 +59,8 @@ const DIFFERENCES: Record<string, Record<string, unknown>> = {
 };
 
 async function freeAddresses(count: number): Promise<string[]> {
-  const servers = await Promise.all(Array.from({ length: count }, () => startServer()));
-  const addresses = servers.map(({ port }) => `127.0.0.1:${port}`);
-  await Promise.all(servers.map((server) => server.stop()));
-  return addresses;
+  const first = await freePorts(count);
+  return Array.from({ length: count }, (_, index) => `127.0.0.1:${first + index}`);
 }
 
 const settings = { ...needs(program('sh'), program('redis-server'), program('redis-cli')), timeout: 120_000 };

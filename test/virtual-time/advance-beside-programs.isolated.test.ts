@@ -45,8 +45,7 @@ async function advanceBesideChild(nodes: Server): Promise<void> {
   onTestFinished(() => void child.kill());
   await nodes.primary.command('SET', 'session', 'open', 'PX', HOUR_MS);
   await nodes.advance('1h');
-  expect(await nodes.primary.command('GET', 'session')).toBeNull();
-  await expectRealSpeed(sleep);
+  await expectRealSpeed(sleep, expect(nodes.primary.command('GET', 'session')).resolves.toBeNull());
 }
 
 describe('advance() after maxHold', () => {
