@@ -13,17 +13,23 @@ const NAME = 'glide_management_connection';
 /** The least time that a restarted master of a real cluster waits before it serves. */
 const LIMIT_MS = 2000;
 const POLL_MS = 10;
+/** The cluster client sleeps for 1,280 ms before it sends a failed command again, even if it reconnects meanwhile. */
+const CLUSTER_RESEND_MS = 1400;
+/** The standalone client sends it after its handshake, but on a busy machine its thread can lag behind ours. */
+const STANDALONE_RESEND_MS = 150;
 
-export function isOfGlideCluster({ name }: Session): boolean {
-  return name === NAME;
+/** How long after its reconnect the client of this connection may send a failed command again. 0 for other libraries. */
+export function glideResendMs({ name, libName }: Session): number {
+  if (name === NAME) return CLUSTER_RESEND_MS;
+  return libName.startsWith('Glide') ? STANDALONE_RESEND_MS : 0;
 }
 
 export class GlideRecovery {
   /** The nodes that stopped while the client was connected. */
   readonly #lost = new Set<TestNode>();
 
-  onClosed(node: TestNode, session: Session): void {
-    if (isOfGlideCluster(session) && node.instance.builtIn !== null && !node.isRunning) this.#lost.add(node);
+  onClosed(node: TestNode, { name }: Session): void {
+    if (name === NAME && node.instance.builtIn !== null && !node.isRunning) this.#lost.add(node);
   }
 
   clear(): void {
@@ -45,5 +51,5 @@ export class GlideRecovery {
 }
 
 function isConnected({ instance }: TestNode): boolean {
-  return [...instance.node.sessions.values()].some(isOfGlideCluster);
+  return [...instance.node.sessions.values()].some(({ name }) => name === NAME);
 }

@@ -7,7 +7,7 @@ import { LIBRARIES } from '../../../runtime/libraries.js';
 import { areTimersFaked, holdProcessFor, realNowMs, startClientTimer } from '../../../runtime/natives.js';
 import type { Session } from '../../../server/commands/session.js';
 import { selectConnections } from '../clients/connections.js';
-import { isOfGlideCluster } from '../clients/glide-recovery.js';
+import { glideResendMs } from '../clients/glide-recovery.js';
 import type { Core } from '../core.js';
 import type { Time } from '../time/time.js';
 import { type LostConnection, LostConnections, subscriptionsOf } from './lost-connections.js';
@@ -20,8 +20,6 @@ const POLL_MS = 10;
 const QUIET_MS = 30;
 /** An ioredis Cluster has reconnected, or has sent a failed command again, after this long. */
 const CLUSTER_RETRY_MS = 150;
-/** A cluster client of valkey-glide sleeps for 1,280 ms before it sends a failed command again, even if it reconnects meanwhile. */
-const GLIDE_RETRY_MS = 1350;
 /** An application that polls never goes quiet. */
 const MAX_BUSY_MS = 300;
 /** A client of a cluster or of Sentinels needs a few retries in a row. A client of an unrelated dead server retries forever. */
@@ -97,7 +95,7 @@ export class ReturningClients {
       subscriptions,
       isOnDemand: mayBeIoredis && this.#topology.hasClusterMode && subscriptions.length === 0,
       isWatched: socket !== undefined && (mayBeIoredis || LIBRARIES['@redis/client'].libName.test(libName)),
-      resendMs: isOfGlideCluster(session) ? GLIDE_RETRY_MS : 0,
+      resendMs: glideResendMs(session),
     });
   }
 
