@@ -45,12 +45,12 @@ describe('waitFor() with a pending condition', () => {
     const cluster = await startStill({ replicas: 0 });
     await cluster.nodeForSlot(0).kill();
     const late = (): Promise<boolean> => {
-      const endMs = cluster.now() + 1000;
+      const endMs = cluster.now() + 5000;
       return cluster.when(() => cluster.now() >= endMs).then(() => sleep(20, true));
     };
-    expect(await cluster.runUntil(late, { timeout: '1s' })).toBe(true);
+    expect(await cluster.runUntil(late, { timeout: '5s' })).toBe(true);
     const failing = () => late().then(() => Promise.reject(new Error('late')));
-    await expect(cluster.runUntil(failing, { timeout: '1s' })).rejects.toThrow('late');
+    await expect(cluster.runUntil(failing, { timeout: '5s' })).rejects.toThrow('late');
   });
 
   it.each(['flowing', 'manual'] as const)('times out on a %s clock', SLOW, async (clock) => {
