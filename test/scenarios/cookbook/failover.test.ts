@@ -71,16 +71,19 @@ describe('6. blocking commands across a failover', () => {
   });
 
   it('a worker whose master dies gets its job from the new one', async ({ skip }) => {
-    needsVirtualTime(skip, 'ioredis gives up before a real failover is over');
-    const cluster = await start();
-    const redis = ioredis(cluster);
-    const job = redis.blpop(key, 0);
-    await cluster.whenBlocked(key);
-    await cluster.nodeForSlot(0).kill();
-    await cluster.waitFor('ok');
-    const [blocked] = await cluster.whenBlocked(key);
-    await blocked!.node.command('RPUSH', key, 'job');
-    expect(await job).toEqual([key, 'job']);
+    needsVirtualTime(skip, 'the client retries on the clock of the nodes');
+    const cluster = await start({ nodeTimeout: 2000 });
+    await cluster.inVirtualTime(async () => {
+      // By default, ioredis gives up after 16 attempts, before the failover.
+      const redis = ioredis(cluster, { maxRedirections: 1000 });
+      const job = redis.blpop(key, 0);
+      await cluster.whenBlocked(key);
+      await cluster.nodeForSlot(0).kill();
+      await cluster.waitFor('ok');
+      const [blocked] = await cluster.whenBlocked(key);
+      await blocked!.node.command('RPUSH', key, 'job');
+      expect(await job).toEqual([key, 'job']);
+    });
   });
 });
 
