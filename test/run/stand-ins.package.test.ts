@@ -28,7 +28,10 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
   });
 
   it('is ready when spawn() returns, has the common clock and its own data, and ends with its process', async () => {
-    const { result, stderr } = await project.run('spawned.cjs', 'life', { env, flags: ['--verbose'] });
+    const { result, stderr } = await project.run('spawned.cjs', 'life', {
+      env: { ...env, UNUSED: await closedPort() },
+      flags: ['--verbose'],
+    });
     expect(result).toEqual({
       sessions: ['open', null],
       popped: null,
