@@ -1,5 +1,5 @@
 /** The output of ps is written here in the format that the manual page of macOS describes. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { PsTable } from '../../src/run/launcher/process-table/ps-table.js';
 
 const own = process.pid;
@@ -52,6 +52,33 @@ it('finds orphans by their process group or environment, unless they are older t
     sleep: 'asleep',
     daemon: 'asleep',
   });
+});
+
+it('finds an orphan so young that the ps of Linux computes a negative age', async () => {
+  expect(await statesIn([row(3, 1, own, '441077234-00:18:40 R    job')])).toHaveProperty('job', 'running');
+});
+
+it.each([
+  ['after the launcher', 30_000, 30_010, true],
+  ['before the launcher', 30_000, 29_990, false],
+  ['after the launcher, when pids have wrapped around', 32_760, 305, true],
+  ['before the launcher, when pids have wrapped around', 305, 32_760, false],
+])('tells that an orphan of the same age has started %s', async (_, launcher, orphan, isOurs) => {
+  vi.spyOn(process, 'pid', 'get').mockReturnValue(launcher);
+  const table = new PsTable('MARK', async () => `${launcher} 9 9 00:00 S node\n${orphan} 1 9 00:00 R job`);
+  const none = { accounted: new Set<number>(), started: new Set<number>() };
+  await table.read(none);
+  expect(await table.read(none)).toMatchObject(isOurs ? [{ name: 'job' }] : []);
+});
+
+it('reads again when a shell has fallen asleep, because its new child may be missing from the list', async () => {
+  const states = ['R', 'S', 'S'];
+  const table = new PsTable('MARK', async () =>
+    [...ROWS, row(3, 1, own, `00:00 ${states.shift()} sh`)].join('\n'),
+  );
+  await table.read(known);
+  expect(await table.read(known)).toBe('changing');
+  expect(await table.read(known)).toContainEqual(expect.objectContaining({ name: 'sh', state: 'passive' }));
 });
 
 it('reports that there is no table if ps fails', async () => {

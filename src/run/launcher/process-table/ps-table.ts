@@ -14,6 +14,10 @@ const COLUMNS = ['pid', 'ppid', 'pgid', 'etime', 'state', 'ucomm'].flatMap((name
 const ROW = /^ *(\d+) +(\d+) +(\d+) +([\d:-]+) +(\S+) *(.*)$/gm;
 /** After 20 s of sleep, macOS shows I instead of S. An E marks a process that is exiting. */
 const SLEEPING = /^[SI][^E]*$/;
+/** For a process that has just started, the ps of Linux can compute a negative age, which it prints as millions of days. */
+const NEGATIVE_AGE = /^\d{7,}-/;
+/** The pids of one second lie closer together than this, unless they have wrapped around. */
+const PIDS_PER_SECOND = 16_000;
 
 interface Row extends ProcessEntry {
   readonly group: number;
@@ -33,7 +37,7 @@ export class PsTable implements ProcessTable {
   readonly #ours = new Set<number>();
   /** The processes whose environment lacks the mark. */
   readonly #others = new Set<number>();
-  /** The pids of the last reading. */
+  /** The pids of the last reading, and which of them were passive. */
   #listed = '';
 
   /** @param mark a text that is in the environment of every process of the command. */
@@ -57,7 +61,7 @@ export class PsTable implements ProcessTable {
       (row) => isListed(row.pid) && (!row.isZombie || isListed(row.parent)),
     );
     // ps reads the states after the list. A shell may have started a child in between, so a list counts when it repeats.
-    const listed = entries.map(({ pid }) => pid).join();
+    const listed = entries.map(({ pid, state }) => [pid, state === 'passive']).join();
     const isStable = listed === this.#listed;
     this.#listed = listed;
     return isComplete && isStable ? entries : 'changing';
@@ -70,7 +74,7 @@ export class PsTable implements ProcessTable {
     for (const pid of reapers) reapers.add(rows.get(pid)?.parent ?? 1);
     const unknown: number[] = [];
     for (const { pid, parent, group, age, isZombie } of rows.values()) {
-      const isNew = age < own.age || (age === own.age && pid > own.pid);
+      const isNew = age < own.age || (age === own.age && isLaterPid(pid, own.pid));
       if (!isNew || isZombie || !reapers.has(parent) || this.#ours.has(pid) || this.#others.has(pid))
         continue;
       if (this.#ours.has(group) || (parent === 1 && group === own.group)) this.#ours.add(pid);
@@ -90,6 +94,11 @@ export class PsTable implements ProcessTable {
   }
 }
 
+/** For two processes that have started within a second. */
+function isLaterPid(pid: number, other: number): boolean {
+  return Math.abs(pid - other) < PIDS_PER_SECOND ? pid > other : pid < other;
+}
+
 function rowsIn(output: string): Map<number, Row> {
   const rows = new Map<number, Row>();
   for (const [, pid, parent, group, elapsed = '', state = '', title = ''] of output.matchAll(ROW)) {
@@ -99,7 +108,7 @@ function rowsIn(output: string): Map<number, Row> {
       pid: Number(pid),
       parent: Number(parent),
       group: Number(group),
-      age: Number(elapsed.replace(/\D/g, '')),
+      age: NEGATIVE_AGE.test(elapsed) ? 0 : Number(elapsed.replace(/\D/g, '')),
       name,
       state: SLEEPING.test(state) ? sleepingStateOf(name) : 'running',
       isZombie: state.startsWith('Z'),
