@@ -1,6 +1,6 @@
 /** Where the matrix installs: what stands beside the package is kept from run to run, the package is new each time. */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { run } from './run.js';
@@ -14,14 +14,17 @@ const MAX_NAME = 255;
 export async function folderWith(packages: readonly string[]): Promise<string> {
   const name = packages.join('+').replace(/[^\w.@+-]/g, '-') || 'nothing';
   const folder = join(cache, name.length > MAX_NAME ? createHash('sha256').update(name).digest('hex') : name);
-  if (existsSync(join(folder, 'node_modules'))) return folder;
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: 'project', private: true }));
+  if (existsSync(folder)) return folder;
+  mkdirSync(cache, { recursive: true });
+  // Another worker may want the same packages, and must not find half of them.
+  const draft = mkdtempSync(join(cache, 'draft-'));
+  writeFileSync(join(draft, 'package.json'), JSON.stringify({ name: 'project', private: true }));
   try {
-    if (packages.length > 0) await install(folder, packages);
+    if (packages.length > 0) await install(draft, packages);
+    renameSync(draft, folder);
   } catch (error) {
-    rmSync(folder, { recursive: true, force: true });
-    throw error;
+    rmSync(draft, { recursive: true, force: true });
+    if (!existsSync(folder)) throw error;
   }
   return folder;
 }
