@@ -1,5 +1,6 @@
 /** The relay in front of built-in nodes, which show what a client would get without it. */
 import { describe, expect, it } from 'vitest';
+import { freePorts } from '../support/ports.js';
 import { openSocket, read, startFor } from '../testkit/testkit.js';
 import { attach, exchange, inline, withoutIds } from './relay.js';
 
@@ -70,7 +71,13 @@ describe('addresses', () => {
       'cluster-announce-hostname': 'localhost',
       'cluster-preferred-endpoint-type': 'hostname',
     };
-    const { theirs, cluster, node } = await start({ masters: 3, replicas: 1, config });
+    // A port that the nodes choose could equal a slot number in the replies.
+    const { theirs, cluster, node } = await start({
+      masters: 3,
+      replicas: 1,
+      config,
+      port: await freePorts(6),
+    });
     const views = `CLUSTER SLOTS; CLUSTER SHARDS; CLUSTER NODES; CLUSTER REPLICAS ${node.id}`;
     const replies = await exchange(
       node,

@@ -8,7 +8,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { type Cluster, type ClusterOptions, keyForSlot, startCluster } from '../../src/index.js';
 import { createCertificate } from '../../src/server/io/certificate.js';
 import { needs, redisServer } from '../support/needs.js';
-import { freePort, startRealRedis } from '../support/real-redis.js';
+import { freePort } from '../support/ports.js';
+import { startRealRedis } from '../support/real-redis.js';
 import { SLOW } from '../support/slow.js';
 import { describeWithRedisCli, runRedisCli } from './redis-cli.js';
 

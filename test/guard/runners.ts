@@ -1,6 +1,7 @@
 /** Projects that show how the guard of the setup entry treats children, other servers, and what it comes too late for. */
 import { JEST, type Runner, VITEST } from '../package/runners.js';
 import { failing } from '../setup/runners.js';
+import { freePort } from '../support/ports.js';
 
 const ENTRY = 'redis-test-cluster/setup';
 const HEAD = `
@@ -235,9 +236,8 @@ export const guardedProjects: readonly Runner[] = [
   nodeTest(
     'other servers under the setup entry',
     `it('keeps the address of a server that it starts, also after the stop', async () => {
-      const probe = net.createServer().listen(0);
-      const { port } = probe.address();
-      probe.close();
+      const port = ${await freePort()};
+      net.createServer().listen(port).close();
       const program = require.resolve('redis-test-cluster/package.json').replace('package.json', 'dist/src/cli.js');
       const server = children.spawn(process.execPath, [program, 'server', '--port', port, '--save', '', '--maxmemory', '1mb']);
       await new Promise((done) => server.stdout.on('data', (log) => /Ready to accept/.test(log) && done()));

@@ -9,7 +9,7 @@ import {
   test,
   useServer,
 } from '../../src/hooks/vitest.js';
-import { freePorts } from '../testkit/testkit.js';
+import { freePorts } from '../support/ports.js';
 
 /** Each call resolves when `count` calls have been made. */
 function barrier(count: number): () => Promise<void> {

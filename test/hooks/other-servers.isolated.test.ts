@@ -6,7 +6,7 @@ import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from '
 import { useServer } from '../../src/hooks/hooks.js';
 import { serverTest } from '../../src/hooks/vitest.js';
 import { type Server, startServer } from '../../src/index.js';
-import { freePorts } from '../testkit/testkit.js';
+import { freePorts } from '../support/ports.js';
 import { HandDrivenHooks, jestLike } from './hand-driven-hooks.js';
 
 const PING = '*1\r\n$4\r\nPING\r\n';

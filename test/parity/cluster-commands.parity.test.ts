@@ -389,8 +389,8 @@ class Side {
       .replaceAll(id.toUpperCase(), '<ME IN UPPER CASE>')
       .replaceAll(id, '<me>')
       .replace(/[0-9a-f]{40}/g, (other) => (other === NOBODY ? other : '<id>'))
-      .replace(new RegExp(`${this.#port}(@\\d{5})?`, 'g'), '<port>')
-      .replace(/\b1[0-9]{12}\b/g, '<time>');
+      .replace(/\b1[0-9]{12}\b/g, '<time>')
+      .replace(new RegExp(`${this.#port}(@\\d{5})?`, 'g'), '<port>');
     if (line !== 'CLUSTER NODES') return named;
     return named.split('\n').sort().join('\n');
   }

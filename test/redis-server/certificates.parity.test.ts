@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { expect, it } from 'vitest';
 import { createCertificate } from '../../src/server/io/certificate.js';
-import { describeParity, findRedisServer, freePort } from '../support/real-redis.js';
+import { freePort } from '../support/ports.js';
+import { describeParity, findRedisServer } from '../support/real-redis.js';
 import { COMMAND_LINE, ServerProcess } from './server-process.js';
 
 async function startWithTls(executable?: readonly string[]) {

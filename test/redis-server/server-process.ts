@@ -4,7 +4,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cachedBuild, ROOT } from '../../scripts/build/cache.js';
-import { freePort, RealConnection } from '../support/real-redis.js';
+import { freePort } from '../support/ports.js';
+import { RealConnection } from '../support/real-redis.js';
 
 const built = await cachedBuild('command-line', (directory) => {
   writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');

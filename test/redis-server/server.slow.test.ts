@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { fromByteString } from '../../src/server/resp/byte-string.js';
-import { freePort, RealConnection } from '../support/real-redis.js';
+import { freePort } from '../support/ports.js';
+import { RealConnection } from '../support/real-redis.js';
 import { COMMAND_LINE, runToEnd, ServerProcess } from './server-process.js';
 
 const LINE = /^\d+:[CMS] \d\d [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d\.\d{3} [.\-*#] .+$/;

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
-import { freePort } from '../support/real-redis.js';
+import { freePort } from '../support/ports.js';
 import { Project } from './project.js';
 
 const project = new Project();

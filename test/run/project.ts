@@ -30,7 +30,7 @@ export interface Outcome {
   readonly stderr: string;
 }
 
-interface Settings {
+export interface Settings {
   /** Those of the setup entry. */
   readonly options?: object;
   readonly flags?: readonly string[];

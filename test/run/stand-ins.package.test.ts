@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { needs, program } from '../support/needs.js';
-import { freePorts } from '../testkit/testkit.js';
-import { Project } from './project.js';
+import { freePorts } from '../support/ports.js';
+import { Project, type Settings } from './project.js';
 
 const project = new Project();
 const LONG = { timeout: 120_000 };
@@ -15,6 +15,11 @@ const env = { PATH: '/nonexistent' };
 /** The command has never listened there. */
 async function closedPort(): Promise<string> {
   return String(await freePorts(1));
+}
+
+async function runSpawned(scenario: string, settings: Settings) {
+  const variables = { ...settings.env, FIRST_PORT: String(await freePorts(3)) };
+  return await project.run('spawned.cjs', scenario, { ...settings, env: variables });
 }
 
 describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, () => {
@@ -28,8 +33,8 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
   });
 
   it('is ready when spawn() returns, has the common clock and its own data, and ends with its process', async () => {
-    const { result, stderr } = await project.run('spawned.cjs', 'life', {
-      env: { ...env, UNUSED: await closedPort() },
+    const { result, stderr } = await runSpawned('life', {
+      env,
       flags: ['--verbose'],
     });
     expect(result).toEqual({
@@ -62,12 +67,12 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
   });
 
   it('replicates to another one, hangs after SIGSTOP, and is failed over by a Sentinel', async () => {
-    const { result } = await project.run('spawned.cjs', 'failover', { env });
+    const { result } = await runSpawned('failover', { env });
     expect(result).toEqual({ hung: 'no reply', isPromoted: true, cart: 'full' });
   });
 
   it('daemonizes for a script, whose redis-cli reaches it and the nodes of the launcher', async () => {
-    const { result, stderr } = await project.run('spawned.cjs', 'script', { env, flags: ['--verbose'] });
+    const { result, stderr } = await runSpawned('script', { env, flags: ['--verbose'] });
     expect(stderr).toContain('stand-ins were used for redis-server (Redis 8.8), redis-cli');
     expect(result).toEqual({
       output: ['2\n', 'a\nb\n', 'OK\n', 'yes'],
@@ -88,7 +93,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
 
   it('keeps a redirected address from the moment at which a script file is going to start it', async () => {
     const port = await closedPort();
-    const { result } = await project.run('spawned.cjs', 'scriptFile', {
+    const { result } = await runSpawned('scriptFile', {
       env: { ...env, REDIRECTED: port },
       options: { addresses: [`localhost:${port}`] },
     });
@@ -98,7 +103,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
   it.runIf(process.platform === 'linux')(
     'is reached at each loopback address, takes bytes from redis-cli, and is silent after SIGKILL',
     async () => {
-      const { result } = await project.run('spawned.cjs', 'linux', {
+      const { result } = await runSpawned('linux', {
         env: { ...env, CLOSED: await closedPort() },
       });
       expect(result).toEqual({
@@ -114,7 +119,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
     'is ready when its input ends, closes earlier connections to its address, and has the title of Redis',
     async () => {
       const port = await closedPort();
-      const { result, stderr } = await project.run('spawned.cjs', 'late', {
+      const { result, stderr } = await runSpawned('late', {
         flags: ['--verbose'],
         env: { ...env, REDIRECTED: port },
         options: { addresses: [`localhost:${port}`] },
@@ -130,7 +135,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
 
   it('closes earlier connections also if it is installed, and another process starts it', async () => {
     const port = await closedPort();
-    const { result, stderr } = await project.run('spawned.cjs', 'installed', {
+    const { result, stderr } = await runSpawned('installed', {
       env: { ...env, REDIRECTED: port },
       options: { addresses: [`localhost:${port}`] },
     });
@@ -139,7 +144,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
 
   it('gets the clients of its address if it is installed, and only if a script takes the branch that starts it', async () => {
     const port = await closedPort();
-    const { result } = await project.run('spawned.cjs', 'conditional', {
+    const { result } = await runSpawned('conditional', {
       env: { ...env, REDIRECTED: port },
       options: { addresses: [`localhost:${port}`] },
     });
@@ -147,14 +152,14 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
   });
 
   it('has the umask of its process, follows CONFIG SET port, and leaves its socket after SIGKILL', async () => {
-    expect((await project.run('spawned.cjs', 'files', { env })).result).toEqual({
+    expect((await runSpawned('files', { env })).result).toEqual({
       output: expect.stringMatching(/^\d+:C .* \* Reading config from stdin\n$/),
       modes: [0o700, 0o600, 0o600, 0o600],
     });
   });
 
   it('holds the timers of the process that waits for its start', async () => {
-    expect((await project.run('spawned.cjs', 'timers', { env })).result).toEqual(['held', 'held']);
+    expect((await runSpawned('timers', { env })).result).toEqual(['held', 'held']);
   });
 
   for (const [tool, ...scripts] of [
@@ -172,7 +177,7 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
         const folder = project.path(`only-${tool.name}`);
         mkdirSync(folder);
         symlinkSync(tool.path, join(folder, tool.name));
-        const { result } = await project.run('spawned.cjs', 'holder', {
+        const { result } = await runSpawned('holder', {
           env: { PATH: folder, SCRIPTS: JSON.stringify(scripts) },
         });
         expect(result).toEqual({ signals: ['SIGKILL', 0], pong: 'PONG' });
@@ -194,12 +199,12 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
   );
 
   it('ends a jump of the clock when it exits without output', async () => {
-    expect((await project.run('spawned.cjs', 'silentEnd', { env })).result).toEqual({ code: 0 });
+    expect((await runSpawned('silentEnd', { env })).result).toEqual({ code: 0 });
   });
 
   it('is no engine, and is missing with --no-stand-ins', async () => {
     const outcomes = await Promise.all(
-      [[], ['--no-stand-ins']].map((flags) => project.run('spawned.cjs', 'engine', { env, flags })),
+      [[], ['--no-stand-ins']].map((flags) => runSpawned('engine', { env, flags })),
     );
     expect(outcomes.map(({ result }) => result)).toEqual([
       {

@@ -4,13 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
-import {
-  freePort,
-  RealConnection,
-  type RealRedis,
-  startRealRedis,
-  untilAnswer,
-} from '../support/real-redis.js';
+import { freePort } from '../support/ports.js';
+import { RealConnection, type RealRedis, startRealRedis, untilAnswer } from '../support/real-redis.js';
 
 export const PATIENTLY = { timeout: 45_000, interval: 50 };
 

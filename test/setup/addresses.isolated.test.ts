@@ -17,6 +17,7 @@ import type { SetupOptions } from '../../src/project/options.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
 import { needs, redisServer } from '../support/needs.js';
+import { freePort } from '../support/ports.js';
 import { SLOW } from '../support/slow.js';
 import { listening, server } from '../virtual-time/helpers.js';
 
@@ -537,9 +538,8 @@ for (const virtualTime of [true, false])
     });
 
     it('does not take a server that listens just after its client has connected for a real one', async () => {
-      const own = net.createServer((socket) => socket.resume().end('+OK\r\n')).listen(0);
-      const { port } = own.address() as net.AddressInfo;
-      await once(own.close(), 'close');
+      const own = net.createServer((socket) => socket.resume().end('+OK\r\n'));
+      const port = await freePort();
       await install();
       const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
       onTestFinished(() => warning.mockRestore());
@@ -551,9 +551,8 @@ for (const virtualTime of [true, false])
     });
 
     it("reaches the test's own server right after listen()", async () => {
-      const own = net.createServer((socket) => socket.resume().end('mine')).listen(0);
-      const { port } = own.address() as net.AddressInfo;
-      await once(own.close(), 'close');
+      const own = net.createServer((socket) => socket.resume().end('mine'));
+      const port = await freePort();
       await install({ addresses: [`*:${port}`] });
       own.listen(port);
       onTestFinished(() => void own.close());
@@ -568,9 +567,7 @@ for (const virtualTime of [true, false])
     });
 
     it('redirects an address of the environment after a check that its port is free', async () => {
-      const first = net.createServer().listen(0);
-      const { port } = first.address() as net.AddressInfo;
-      await once(first.close(), 'close');
+      const port = await freePort();
       vi.stubEnv('REDIS_PORT', String(port));
       await install();
       const probe = net.createServer().listen(port);

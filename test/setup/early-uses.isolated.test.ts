@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -14,6 +14,7 @@ import type { Runner } from '../../src/runners/adapter.js';
 import { warnOfGlobalSetup } from '../../src/setup/early-use/global-setups.js';
 import { requiredByMocha } from '../../src/setup/early-use/mocha-requires.js';
 import { Installation } from '../../src/setup/installation.js';
+import { freePort } from '../support/ports.js';
 
 beforeEach(() => {
   const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
@@ -21,9 +22,7 @@ beforeEach(() => {
 });
 const lastWarning = () => vi.mocked(process.emitWarning).mock.lastCall?.[0];
 
-const probe = createServer().listen(0);
-const { port } = probe.address() as AddressInfo;
-await once(probe.close(), 'close');
+const port = await freePort();
 
 function installationWith(passThrough?: string[]): Installation {
   const boundary = new Boundary({ env: {} });

@@ -3,9 +3,9 @@ import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { startCluster, startSentinel, startServer } from '../../src/index.js';
 import { loopbackAddress, needs } from '../support/needs.js';
+import { freePorts } from '../support/ports.js';
 import {
   failure,
-  freePorts,
   isListening,
   openSocket,
   read,

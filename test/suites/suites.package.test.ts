@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { Project } from '../run/project.js';
 import { needs, program } from '../support/needs.js';
-import { freePorts } from '../testkit/testkit.js';
+import { freePorts } from '../support/ports.js';
 
 const project = new Project();
 const WAYS = {

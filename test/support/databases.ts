@@ -5,9 +5,9 @@ import { chownSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import getPort from 'get-port';
 import { createCertificate } from '../../src/server/io/certificate.js';
 import { postgres } from './needs.js';
+import { freePort } from './ports.js';
 
 export interface Database {
   readonly port: number;
@@ -106,7 +106,7 @@ async function prepare() {
     key: file('key.pem', key),
     both: file('both.pem', cert + key),
   };
-  const port = await getPort({ host: '127.0.0.1' });
+  const port = await freePort();
   return { directory: own(directory), data: join(directory, 'data'), port, ...files };
 }
 

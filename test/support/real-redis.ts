@@ -17,14 +17,12 @@ import {
 } from '../../src/server/releases/releases.js';
 import { countComparison, keepCounts } from './compared-calls.js';
 import { needs, redisServer } from './needs.js';
+import { freePort } from './ports.js';
 import { replyEnd } from './reply-end.js';
 
 const START_TIMEOUT_MS = 10_000;
 const START_ATTEMPTS = 5;
 const ANSWER_TIMEOUT_MS = 15_000;
-/** Between the ports that nodes of ours take by themselves and those of outgoing connections; the bus port 10000 above as well. */
-const FIRST_PORT = 18_000;
-const PORT_CHOICES = 2000;
 
 const PUSH = '>'.charCodeAt(0);
 
@@ -351,13 +349,6 @@ function end(server: ChildProcessWithoutNullStreams): Promise<void> {
     server.once('exit', () => resolve());
     server.stdin.end();
   });
-}
-
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const port = FIRST_PORT + Math.floor(Math.random() * PORT_CHOICES);
-    if ((await isFree(port)) && (await isFree(port + 10_000))) return port;
-  }
 }
 
 async function expectClosed(port: number): Promise<void> {

@@ -4,7 +4,8 @@ import type { Socket } from 'node:net';
 import { Cluster as IoRedis, Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, keyForSlot, keysOnDistinctNodes } from '../../src/index.js';
-import { closed, freePorts, startStill } from './testkit.js';
+import { freePorts } from '../support/ports.js';
+import { closed, startStill } from './testkit.js';
 
 function connectIoRedis(cluster: Cluster): IoRedis {
   const redis = new IoRedis(cluster.seeds, { redisOptions: { Connector: cluster.Connector } });

@@ -8,9 +8,10 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { planOf } from '../../src/api/between-tests-plan.js';
 import { type Cluster, startCluster, startServer } from '../../src/index.js';
 import { glide, needs } from '../support/needs.js';
+import { freePorts } from '../support/ports.js';
 import { SLOW } from '../support/slow.js';
 import { retry, sleep, timed } from '../virtual-time/helpers.js';
-import { freePorts, isListening, startStill } from './testkit.js';
+import { isListening, startStill } from './testkit.js';
 
 const ignore = (): void => undefined;
 

@@ -60,23 +60,6 @@ export function isListening(port: number, host = '127.0.0.1'): Promise<boolean> 
   });
 }
 
-const PORTS_PER_WORKER = 240;
-/** Each worker takes its ports in turn from a range of its own, because a test may listen long after it has chosen them. */
-const firstOwnPort = 18_000 + (Number(process.env['VITEST_POOL_ID'] ?? 0) % 8) * PORTS_PER_WORKER;
-let portsTaken = Math.floor(Math.random() * PORTS_PER_WORKER);
-
-/** A port such that nobody listens on `count` ports from there on, nor on their bus ports; as real servers choose them. */
-export async function freePorts(count: number): Promise<number> {
-  for (;;) {
-    if (portsTaken + count > PORTS_PER_WORKER) portsTaken = 0;
-    const first = firstOwnPort + portsTaken;
-    portsTaken += count;
-    const ports = Array.from({ length: count }, (_, index) => first + index);
-    const taken = await Promise.all(ports.flatMap((port) => [isListening(port), isListening(port + 10_000)]));
-    if (!taken.includes(true)) return first;
-  }
-}
-
 /** A connected socket that ends with the test. */
 export function openSocket(port: number, host = '127.0.0.1'): Promise<Socket> {
   const socket = connect({ port, host, noDelay: true });

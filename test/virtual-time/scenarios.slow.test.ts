@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { describe, it } from 'vitest';
 import { SCENARIOS } from '../../scripts/virtual-time/scenarios.js';
 import { startCluster } from '../../src/index.js';
-import { freePorts } from '../testkit/testkit.js';
+import { freePorts } from '../support/ports.js';
 import { PATIENT } from './helpers.js';
 
 type Name = keyof typeof SCENARIOS;

@@ -7,10 +7,13 @@ const { createServer } = require('node:net');
 const { dirname } = require('node:path');
 const { connect, HOUR_MS, main, sleep } = require('./support.cjs');
 
+let nextPort = Number(process.env.FIRST_PORT);
+
+/** It listens there first, as a suite does to find a port. */
 async function freePort() {
-  const server = createServer().listen(0, '127.0.0.1');
+  const port = nextPort++;
+  const server = createServer().listen(port, '127.0.0.1');
   await once(server, 'listening');
-  const { port } = server.address();
   await new Promise((closed) => server.close(closed));
   return port;
 }
@@ -82,7 +85,7 @@ main({
   },
 
   async life() {
-    const port = process.env.UNUSED;
+    const port = await freePort();
     const server = start('redis-server', '--port', port, '--dbfilename', 'kept.rdb');
     // No wait: the server is ready when spawn() returns.
     const redis = at(port);

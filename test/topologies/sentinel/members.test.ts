@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { connectSentinel, type SentinelOptions, shareCluster, startSentinel } from '../../../src/index.js';
+import { freePorts } from '../../support/ports.js';
 import { SLOW } from '../../support/slow.js';
-import { freePorts } from '../../testkit/testkit.js';
 
 const start = (options: SentinelOptions = {}) =>
   startSentinel({ clock: 'manual', seed: 1, downAfter: '2s', ...options });

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
 import { REDIS_VERSIONS, type Server, startServer } from '../../../src/index.js';
-import { failure, freePorts, isListening, takePort } from '../../testkit/testkit.js';
+import { freePorts } from '../../support/ports.js';
+import { failure, isListening, takePort } from '../../testkit/testkit.js';
 import { behavesAsServer } from './on-every-backend.js';
 import { clientOf, serverFor } from './standalone.js';
 
