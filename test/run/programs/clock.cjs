@@ -3,7 +3,7 @@
 const { execFileSync, spawn } = require('node:child_process');
 const { once } = require('node:events');
 const { createSocket } = require('node:dgram');
-const { existsSync, unwatchFile, watch, watchFile, writeFileSync } = require('node:fs');
+const { appendFileSync, existsSync, unwatchFile, watch, watchFile, writeFileSync } = require('node:fs');
 const http = require('node:http');
 const { uptime } = require('node:os');
 const { createHistogram, monitorEventLoopDelay } = require('node:perf_hooks');
@@ -138,7 +138,7 @@ void main({
     const watcher = watch('.');
     await sleep(HOUR_MS);
     const during = (source, name) =>
-      hoursDuring(() => Promise.all([once(source, 'change'), writeFileSync(name, `${Date.now()}`)]));
+      hoursDuring(() => Promise.all([once(source, 'change'), appendFileSync(name, '.')]));
     const results = [await during(watcher, 'watched')];
     watcher.close();
     results.push(await during(poller, 'polled'), await during(poller, 'polled'));

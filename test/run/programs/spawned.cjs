@@ -85,7 +85,7 @@ main({
   },
 
   async life() {
-    const port = await freePort();
+    const port = process.env.FIRST_PORT;
     const server = start('redis-server', '--port', port, '--dbfilename', 'kept.rdb');
     // No wait: the server is ready when spawn() returns.
     const redis = at(port);
