@@ -1,5 +1,5 @@
 /**
- * Ports for a test that listens later, or expects a refusal. A port from listen(0) does not do, because another process can get it
+ * Ports for a test that listens later, or expects a refusal. A port from listen(0) is not safe, because another process can get it
  * once it is closed. These lie above the ports that nodes choose, and below the ephemeral ones.
  */
 import { randomInt } from 'node:crypto';

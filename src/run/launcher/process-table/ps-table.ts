@@ -16,8 +16,8 @@ const ROW = /^ *(\d+) +(\d+) +(\d+) +([\d:-]+) +(\S+) *(.*)$/gm;
 const SLEEPING = /^[SI][^E]*$/;
 /** For a process that has just started, the ps of Linux can compute a negative age, which it prints as millions of days. */
 const NEGATIVE_AGE = /^\d{7,}-/;
-/** The pids of one second lie closer together than this, unless they have wrapped around. */
-const PIDS_PER_SECOND = 16_000;
+/** Pids that are further apart have wrapped around. This is about half of the 32768 that Linux has by default. */
+const MAX_PID_DISTANCE = 16_000;
 
 interface Row extends ProcessEntry {
   readonly group: number;
@@ -94,9 +94,9 @@ export class PsTable implements ProcessTable {
   }
 }
 
-/** For two processes that have started within a second. */
+/** Both processes must have started within a second. */
 function isLaterPid(pid: number, other: number): boolean {
-  return Math.abs(pid - other) < PIDS_PER_SECOND ? pid > other : pid < other;
+  return Math.abs(pid - other) < MAX_PID_DISTANCE ? pid > other : pid < other;
 }
 
 function rowsIn(output: string): Map<number, Row> {
