@@ -4,8 +4,9 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type ProjectConfig, type TestSpecification } from 'vitest/node';
 import { buildTestedSources, testedSources } from './scripts/build/tested-sources.js';
-import { setCertificatesAside } from './test/support/certificates.js';
 import { RETRIES } from './test/support/needs.js';
+import { setCertificatesAside } from './test/support/registry.js';
+import { SEED_ENV } from './test/support/seed.js';
 import { skippedReporter } from './test/support/skipped-reporter.js';
 
 interface Kind extends ProjectConfig {
@@ -106,7 +107,8 @@ const COMMON: ProjectConfig = {
   hookTimeout: 30_000,
   expect: { poll: { timeout: 15_000 } },
   restoreMocks: true,
-  setupFiles: ['test/support/restore-globals.ts'],
+  env: SEED_ENV,
+  setupFiles: ['test/support/restore-globals.ts', 'test/support/seed-properties.ts'],
   server: { deps: { external: [/\/\.build\//] } },
 };
 

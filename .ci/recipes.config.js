@@ -2,6 +2,7 @@
 import { basename, resolve } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { buildTestedSources, testedSources } from '../scripts/build/tested-sources.js';
+import { SEED_ENV } from '../test/support/seed.js';
 
 /** They take six seconds or more, most of them as a master dies and is replaced. By hand they run as all others do. */
 const LONG = [
@@ -52,7 +53,7 @@ export default defineConfig({
       plugins: [testedSources(bundled)],
       test: {
         name: basename(server),
-        env: { REDIS_TEST_CLUSTER_ENGINE: server },
+        env: { ...SEED_ENV, REDIS_TEST_CLUSTER_ENGINE: server },
         include: ['test/scenarios/cookbook/*.test.ts'],
         // The list of recipes, and simulations, which have no servers.
         exclude: ['**/{index,races}.test.ts'],

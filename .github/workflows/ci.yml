@@ -6,12 +6,19 @@ on:
   pull_request:
   workflow_dispatch:
   workflow_call:
+    inputs:
+      seed:
+        description: Replaces the fixed seed of the tests.
+        type: string
+      renew:
+        description: Installs the newest packages instead of the locked ones.
+        type: boolean
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.ref }}-${{ inputs.seed }}
   cancel-in-progress: true
 
 jobs:
@@ -32,11 +39,17 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # The image has npm 10, which fails to resolve the peer dependencies of vitest 4.
+      - run: npm install --global --before "$(cat .ci/npm-date)" npm@11
+      - if: inputs.renew
+        run: npm run renew
       - run: .ci/run ${{ matrix.part }}
+        env:
+          TEST_SEED: ${{ inputs.seed }}
 
   other-systems:
     # Only Linux decides about a release: see the platforms in docs/limits.md.
-    if: github.ref_type != 'tag'
+    if: github.ref_type != 'tag' && !inputs.seed && !inputs.renew
     strategy:
       fail-fast: false
       matrix:

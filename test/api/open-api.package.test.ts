@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openApi } from '../../src/kit/control/http/open-api.js';
-import { envForRegistry } from '../support/certificates.js';
 import { needs, registry } from '../support/needs.js';
+import { envForRegistry } from '../support/registry.js';
 
 const USE = `import type { operations } from './api';
 type Result<Name extends 'nodes' | 'failover' | 'inject'> = operations[Name]['responses'][200]['content']['application/json'];
@@ -24,7 +24,7 @@ it('openapi-typescript compiles nodes[0].port', { ...needs(registry()), timeout:
   writeFileSync(join(cwd, 'api.json'), JSON.stringify(openApi('1.0.0')));
   writeFileSync(join(cwd, 'use.ts'), USE);
   // It needs the API of TypeScript 5, so it cannot be a dependency of this project.
-  execSync('npm install --prefer-offline --no-audit --no-fund openapi-typescript@7 typescript@5.4', {
+  execSync('npm install --no-audit --no-fund openapi-typescript@7 typescript@5.4', {
     cwd,
     env: envForRegistry(),
   });

@@ -17,6 +17,7 @@ import {
   type RealRedis,
   startRealRedis,
 } from '../support/real-redis.js';
+import { SEED } from '../support/seed.js';
 
 const COMMANDS = 6000;
 const FAMILIES = [
@@ -55,9 +56,7 @@ const SETTINGS = [
 const EVENT_CLASSES = ['E$gxhmn', 'E$', 'Eg', 'Eh', 'Em', 'En', 'Elszt', 'EA'];
 
 describeParity('random commands', () => {
-  const seed = Number(process.env['PARITY_SEED'] ?? Math.floor(Math.random() * 2 ** 31));
-
-  it(`cause the events and replicate what they do on redis-server (seed ${seed})`, {
+  it(`cause the events and replicate what they do on redis-server (seed ${SEED})`, {
     timeout: 60_000,
   }, async () => {
     await using server = await startRealRedis({ args: [...SETTINGS, '--enable-debug-command', 'yes'] });
@@ -70,7 +69,7 @@ describeParity('random commands', () => {
       replicated.push(argv);
       propagate(dbIndex, argv);
     };
-    const steps = new RandomSteps(new Dice(new Random(seed)), { databases: true, families: FAMILIES });
+    const steps = new RandomSteps(new Dice(new Random(SEED)), { databases: true, families: FAMILIES });
     const calls = Array.from({ length: COMMANDS }, () => steps.command().call);
     const theirEvents = await eventsOf(await server.connect(), await server.connect(), calls);
     const ourEvents = await eventsOf(await node.connect(), await node.connect(), calls);
@@ -87,7 +86,7 @@ describeParity('random commands', () => {
           events: comparable(call, ourEvents[index]!),
           replicated: withTheirTimes(ours[index]!, theirs[index]!),
         },
-        `seed ${seed}, command ${index}: ${show(call)} (after ${before})`,
+        `seed ${SEED}, command ${index}: ${show(call)} (after ${before})`,
       ).toEqual({ events: comparable(call, theirEvents[index]!), replicated: theirs[index] });
     }
   });

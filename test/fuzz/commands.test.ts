@@ -1,6 +1,6 @@
 /**
  * Every command of the table with arguments that make some sense, or none, on keys of every type: whatever comes, the node
- * answers as the protocol allows, and no exception escapes from it. FUZZ_SEED selects other arguments; CI also runs a fresh seed.
+ * answers as the protocol allows, and no exception escapes from it.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -14,9 +14,9 @@ import { Random } from '../../src/server/time/random.js';
 import { type Client, type Machine, World } from '../node/world.js';
 import { Dice } from '../parity/random/dice.js';
 import { replyEnd } from '../support/reply-end.js';
+import { SEED } from '../support/seed.js';
 import { SLOW } from '../support/slow.js';
 
-const SEED = Number(process.env['FUZZ_SEED'] ?? 889_316_560);
 /** Of each command and subcommand. */
 const CALLS = Number(process.env['FUZZ_CALLS'] ?? 6);
 
@@ -105,7 +105,7 @@ describe.each([
           check(
             machine,
             client,
-            `FUZZ_SEED=${SEED}: ${JSON.stringify(argv)}`,
+            `TEST_SEED=${SEED}: ${JSON.stringify(argv)}`,
             !WITHOUT_REPLY.test(argv.join(' ')),
           );
           client.leave();

@@ -1,10 +1,9 @@
-/** A seeded search for connections that reach a real server under the setup entry. LEAK_SEED repeats a run, or tries another. */
+/** A seeded search for connections that reach a real server under the setup entry. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { IN_NAMESPACE } from '../../scripts/comparison/namespace.js';
 import { JEST, type Runner, VITEST } from '../package/runners.js';
-
-const SEED = Number(process.env['LEAK_SEED'] ?? 1);
+import { SEED } from '../support/seed.js';
 
 /** Hosts are on loopback, where a real server that listens on all addresses can be reached. */
 const ADDRESSES = [

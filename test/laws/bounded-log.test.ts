@@ -19,7 +19,7 @@ it('keeps the newest entries, in order, within both limits', () => {
     }
     return true;
   });
-  expect(fc.check(holds, { seed: 1 }).counterexample).toBeNull();
+  expect(fc.check(holds).counterexample).toBeNull();
 });
 
 it("truncates values in a fault's log only when it is full", async () => {

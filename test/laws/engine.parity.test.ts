@@ -1,11 +1,11 @@
-/** Random sequences on built-in nodes and on an engine, side by side. ENGINE_SEED and ENGINE_RUNS choose other ones. */
+/** Random sequences on built-in nodes and on an engine, side by side. ENGINE_RUNS sets their number. */
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { needs, server } from '../support/needs.js';
+import { SEED } from '../support/seed.js';
 import { checkOnEngine } from './engine-law.js';
 import { scenarios, WITHOUT_SENTINEL } from './scenarios.js';
 
-const seed = Number(process.env['ENGINE_SEED'] ?? 1);
 const numRuns = Number(process.env['ENGINE_RUNS'] ?? 2);
 const ENGINES = {
   '7.2': server('redis-server-7.2'),
@@ -20,10 +20,10 @@ for (const [offset, [version, program]] of Object.entries(ENGINES).entries())
       scenarios({ topology: WITHOUT_SENTINEL, version: [version], clock: ['flowing'] }).filter(
         ({ steps }) => steps.length > 5,
       ),
-      { seed: 10 * seed + offset, numRuns },
+      { seed: 10 * SEED + offset, numRuns },
     );
     for (const [index, scenario] of all.entries())
-      it(`matches built-in nodes in sequence ${index} of seed ${seed}`, async ({ expect }) => {
+      it(`matches built-in nodes in sequence ${index} of seed ${SEED}`, async ({ expect }) => {
         const { compared } = await checkOnEngine(scenario, program.path).catch((error) => {
           const steps = scenario.steps.map(({ call, send, on }) =>
             on === undefined ? '-' : `${call ?? send.join(' ')}@${on}`,

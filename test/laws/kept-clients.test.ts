@@ -7,7 +7,6 @@ import { SLOW } from '../support/slow.js';
 import { ALL_ENDINGS, ENDINGS, openFile, runSteps, STEPS, seenAfter, seenAlone } from './kept-clients.js';
 import { CALLS, FIRST_STEPS, seenAfterAbandoning } from './kept-clients-abandoned.js';
 
-/** More than the default are drawn from a fresh seed. */
 const RUNS = Number(process.env['KEPT_CLIENT_RUNS'] ?? 0);
 /** Sentinel clients are slow to connect. kept-clients.slow.test.ts always covers them. */
 const TOPOLOGIES = ['standalone', 'cluster', ...(RUNS > 0 ? ['sentinel'] : [])];
@@ -42,7 +41,7 @@ it('a random test sees the same after a random test and a reset as alone', LONG,
       await using file = await openFile(setup);
       expect(await seenAfter(file, first, ending, second)).toEqual(alone);
     }),
-    RUNS > 0 ? { numRuns: RUNS } : { seed: 1, numRuns: 5 },
+    { numRuns: RUNS || 5 },
   );
 });
 
@@ -76,7 +75,7 @@ it('a random test sees the same after one that was abandoned at a random await',
       await using file = await openFile(setup);
       expect(await seenAfterAbandoning(file, first, second)).toEqual({ seen, ended: 'CANCELLED' });
     }),
-    RUNS > 0 ? { numRuns: RUNS, endOnFailure: true } : { seed: 1, numRuns: 5 },
+    RUNS > 0 ? { numRuns: RUNS, endOnFailure: true } : { numRuns: 5 },
   );
 });
 

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
+import { seeds } from '../support/seed.js';
 import { checkLaws, describeFailure } from './check.js';
 
-it.each([2, 3, 4])('the guarantees hold in the random scenarios of seed %i', async (seed) => {
+// laws.test.ts has the first seed.
+it.each(seeds(4).slice(1))('the guarantees hold in the random scenarios of seed %i', async (seed) => {
   expect(describeFailure(await checkLaws({ seed, numRuns: 50 }))).toBe('');
 });

@@ -3,5 +3,5 @@ import { SLOW } from '../support/slow.js';
 import { checkLaws, describeFailure } from './check.js';
 
 it('the guarantees hold in a few random scenarios', { ...SLOW, timeout: 120_000 }, async () => {
-  expect(describeFailure(await checkLaws({ seed: 1, numRuns: 12 }))).toBe('');
+  expect(describeFailure(await checkLaws({ numRuns: 12 }))).toBe('');
 });

@@ -9,11 +9,12 @@ import {
   type TestNode,
 } from '../../src/index.js';
 import { Random } from '../../src/server/time/random.js';
+import { seeds } from '../support/seed.js';
 import { SLOW } from '../support/slow.js';
 import { listed, pick, TAG, Witness, writeUnderFaults } from './lost-writes-law.js';
 import { isStore, TokenClient, tokensIn, tokensOn } from './lost-writes-tokens.js';
 
-const SEEDS = Array.from({ length: Number(process.env.LOST_WRITES_SEEDS ?? 8) }, (_, index) => index + 1);
+const SEEDS = seeds(Number(process.env.LOST_WRITES_SEEDS ?? 8));
 const STILL = { clock: 'manual' } as const;
 
 /** What lostWrites() says, and the keys that are left. */

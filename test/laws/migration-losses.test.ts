@@ -8,10 +8,11 @@ import {
   type TestNode,
 } from '../../src/index.js';
 import { Random } from '../../src/server/time/random.js';
+import { seeds } from '../support/seed.js';
 import { pick } from './lost-writes-law.js';
 import { ModelClient } from './migration-model.js';
 
-const SEEDS = Array.from({ length: Number(process.env.MIGRATION_SEEDS ?? 2) }, (_, index) => index + 1);
+const SEEDS = seeds(Number(process.env.MIGRATION_SEEDS ?? 2));
 /** A former target is promoted again with a key that was replaced; a deletion is followed by a flush. */
 const RARE_SEEDS = [570, 2806, 3429];
 const PAUSES = [

@@ -8,9 +8,7 @@ import { methodOf } from '../../src/api/methods/index.js';
 import { isPlainObject } from '../../src/base/arguments.js';
 import { connectCluster, connectSentinel, connectServer, shareCluster } from '../../src/index.js';
 
-/** Checks a property with a fixed seed, or with LAWS_SEED. */
-export const holds = (numRuns, ...property) =>
-  fc.assert(fc.asyncProperty(...property), { seed: Number(process.env.LAWS_SEED ?? 1), numRuns });
+export const holds = (numRuns, ...property) => fc.assert(fc.asyncProperty(...property), { numRuns });
 export const SINGLE = { masters: 1, replicas: 0 };
 
 const CONNECT = { cluster: connectCluster, standalone: connectServer, sentinel: connectSentinel };

@@ -6,13 +6,13 @@ import { startCluster, startSentinel, startServer } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Random } from '../../src/server/time/random.js';
 import { repairerOf } from '../../src/session/repair.js';
+import { SEED } from '../support/seed.js';
 import { client } from '../virtual-time/helpers.js';
 import { CALLS } from './kept-clients-abandoned.js';
 
 const KEYS = ['{a}1', '{a}2', '{a}3', 'b', 'c'];
 const NAME = 'cache.shop.test';
 /** Set it to try other seeds. */
-const FIRST_SEED = Number(process.env['REPAIR_SEED'] ?? 1);
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 const ownerOf = (handle, key = 'a') => handle.primary ?? handle.nodeForKey(key);
@@ -107,7 +107,7 @@ async function expectHealthy(handle, keepsData: boolean): Promise<void> {
 describe.for(Object.keys(TOPOLOGIES))("betweenTests: 'repair' on a %s", (topology) => {
   const { start, faults } = TOPOLOGIES[topology];
   const calls = { ...CALLS[topology], ...KEEPING };
-  const random = new Random(FIRST_SEED);
+  const random = new Random(SEED);
   const draw = (count: number): number => random.nextUint32() % count;
   const pick = (all: object): string => Object.keys(all)[draw(Object.keys(all).length)];
   const pairs = [

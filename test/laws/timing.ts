@@ -4,10 +4,9 @@ import fc from 'fast-check';
 import { keyForSlot, startCluster, startSentinel, startServer } from '../../src/index.js';
 import { membersOf } from './run.js';
 
-/** TIMING_RUNS=500 TIMING_SEED=7 runs more, and other, stories. TIMING_TOPOLOGY=sentinel draws only that topology. */
+/** TIMING_RUNS=500 runs more stories. TIMING_TOPOLOGY=sentinel draws only that topology. */
 export const runs = (numRuns: number) => ({
   numRuns: Number(process.env['TIMING_RUNS'] ?? numRuns),
-  seed: Number(process.env['TIMING_SEED'] ?? 1),
   endOnFailure: process.env['TIMING_SHRINK'] === 'no',
 });
 

@@ -3,10 +3,15 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { NPM_DATE } from '../support/registry.js';
 import { run } from './run.js';
 
 const root = join(import.meta.dirname, '../..');
-const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'redis-test-cluster/matrix');
+const cache = join(
+  process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'),
+  'redis-test-cluster/matrix',
+  NPM_DATE,
+);
 /** The longest name that file systems accept. */
 const MAX_NAME = 255;
 
@@ -30,7 +35,7 @@ export async function folderWith(packages: readonly string[]): Promise<string> {
 }
 
 export async function install(folder: string, packages: readonly string[]): Promise<void> {
-  const quiet = ['--no-audit', '--no-fund', '--no-package-lock', '--prefer-offline'];
+  const quiet = ['--no-audit', '--no-fund', '--no-package-lock'];
   await run('npm', ['install', ...quiet, ...packages], folder);
 }
 

@@ -1,6 +1,6 @@
 /** Runs a program of the matrix, with its output kept for the case that it fails. */
 import { execFile } from 'node:child_process';
-import { envForRegistry } from '../support/certificates.js';
+import { envForRegistry } from '../support/registry.js';
 
 const LIMIT_MS = 600_000;
 const MAX_OUTPUT = 64 * 1024 * 1024;

@@ -25,8 +25,8 @@ import { cliProjects, guardedProjects } from '../guard/runners.js';
 import { catalogueComparisons, lateModules } from '../runtime/runners.js';
 import { clockOfEntry } from '../setup/clock-runners.js';
 import { setupEntry } from '../setup/runners.js';
-import { envForRegistry } from '../support/certificates.js';
 import { needs, networkNamespaces, program, redisCli, redisServer, registry } from '../support/needs.js';
+import { envForRegistry } from '../support/registry.js';
 import { type Declarations, declarationsIn } from './declarations.js';
 import {
   anchorsIn,
@@ -69,7 +69,7 @@ beforeAll(async () => {
 
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), JSON.stringify({ name: 'project', private: true }));
-  npm(project, 'install', '--prefer-offline', '--no-audit', '--no-fund', join(work, pack.filename));
+  npm(project, 'install', '--no-audit', '--no-fund', join(work, pack.filename));
   declarations = declarationsIn(join(project, 'node_modules/redis-test-cluster/dist/src'));
 }, 180_000);
 
@@ -446,7 +446,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
 
   it('types check with TypeScript 5.4, however it resolves modules', { timeout: 180_000 }, () => {
     const old = join(work, 'old-compiler');
-    npm(work, 'install', '--prefix', old, '--prefer-offline', '--no-audit', '--no-fund', 'typescript@5.4');
+    npm(work, 'install', '--prefix', old, '--no-audit', '--no-fund', 'typescript@5.4');
     const check = (options: string, ...files: string[]): string => {
       const tsc = join(old, 'node_modules/typescript/bin/tsc');
       const common = `--noEmit --strict --target es2022 --lib es2023,esnext.disposable --types node ${options}`;

@@ -45,7 +45,7 @@ it('finds the same replies however the stream is split', () => {
       expect(decode(bytes, size, PLAIN)).toEqual(decode(bytes, bytes.length, PLAIN));
     },
   );
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });
 
 it('builds nested values', () => {

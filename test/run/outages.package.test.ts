@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
 import { freePort } from '../support/ports.js';
+import { SEED_ENV } from '../support/seed.js';
 import { Project } from './project.js';
 
 const project = new Project();
@@ -24,7 +25,7 @@ const KNOWN_DIFFERENCES = [
 
 async function node(args: readonly string[], variables: Record<string, string>): Promise<string> {
   const inherited = Object.entries(process.env).filter(([name]) => !/^(REDIS|VITEST)/.test(name));
-  const env = { ...Object.fromEntries(inherited), ...variables };
+  const env = { ...Object.fromEntries(inherited), ...SEED_ENV, ...variables };
   return (await promisify(execFile)(process.execPath, args, { cwd: dirname(REPLAY), env })).stdout;
 }
 

@@ -16,6 +16,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
 import { writePart } from '../../scripts/build/parts.js';
+import { SEED_ENV } from '../support/seed.js';
 
 const root = resolve(import.meta.dirname, '../..');
 
@@ -98,6 +99,7 @@ export class Project {
       cwd,
       env: {
         ...(inheritsEnv ? Object.fromEntries(inherited) : { HOME: temporary }),
+        ...SEED_ENV,
         NO_COLOR: '1',
         TMPDIR: temporary,
         ...env,

@@ -13,6 +13,7 @@ import {
 import { CommandClient } from '../../src/kit/testkit/nodes/command-client.js';
 import type { ClusterState } from '../../src/server/cluster/cluster-state.js';
 import type { ClusterNode } from '../../src/server/cluster/membership/cluster-node.js';
+import { SEED } from '../support/seed.js';
 
 /** Virtual time at which a scenario begins. */
 export const START_TIME = Date.UTC(2030, 0, 1);
@@ -21,9 +22,7 @@ export const CRON_MS = 100;
 /** The default of cluster-node-timeout. */
 export const NODE_TIMEOUT_MS = 15_000;
 
-/** Every scenario holds for every seed; `SCENARIO_SEED=7 npx vitest run test/scenarios` tries another one. */
-const SEED = Number(process.env['SCENARIO_SEED'] ?? 1);
-/** And for either bus: `SCENARIO_BUS=tcp npx vitest run test/scenarios` has every link between nodes over a socket. */
+/** Every scenario holds for either bus: `SCENARIO_BUS=tcp npx vitest run test/scenarios` has every link between nodes over a socket. */
 const BUS = process.env['SCENARIO_BUS'] === 'tcp' ? 'tcp' : 'memory';
 /** Events that a failed scenario shows. */
 const SHOWN_EVENTS = 80;

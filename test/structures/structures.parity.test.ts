@@ -4,9 +4,9 @@ import { LongDouble } from '../../src/server/resp/long-double.js';
 import { globMatches } from '../../src/server/structures/glob.js';
 import { Random } from '../../src/server/time/random.js';
 import { describeParity, startRealRedis } from '../support/real-redis.js';
+import { SEED } from '../support/seed.js';
 
 const CASES = 3000;
-const seed = Math.floor(Math.random() * 2 ** 31);
 
 function textOf(random: Random, alphabet: string, maxLength: number): string {
   return Array.from(
@@ -16,9 +16,9 @@ function textOf(random: Random, alphabet: string, maxLength: number): string {
 }
 
 describeParity('random input', () => {
-  it(`matches glob patterns as redis-server does (seed ${seed})`, async () => {
+  it(`matches glob patterns as redis-server does (seed ${SEED})`, async () => {
     await using server = await startRealRedis();
-    const random = new Random(seed);
+    const random = new Random(SEED);
     const cases = Array.from({ length: CASES }, (_, index) => ({
       key: `h${index}`,
       pattern: textOf(random, 'ab*?[]^-\\\x80\xff', 8),
@@ -37,13 +37,13 @@ describeParity('random input', () => {
     for (const [index, { pattern, text }] of cases.entries()) {
       // "*" alone is never matched: SCAN takes it for no pattern at all.
       if (pattern === '*') continue;
-      expect(globMatches(pattern, text), JSON.stringify({ seed, pattern, text })).toBe(matches[index]);
+      expect(globMatches(pattern, text), JSON.stringify({ pattern, text })).toBe(matches[index]);
     }
   });
 
-  it(`adds long doubles as redis-server does (seed ${seed})`, async () => {
+  it(`adds long doubles as redis-server does (seed ${SEED})`, async () => {
     await using server = await startRealRedis();
-    const random = new Random(seed);
+    const random = new Random(SEED);
     const cases = Array.from({ length: CASES }, () => [numberText(random), numberText(random)] as const);
     const sums = await Promise.all(
       cases.map(async ([a, b], index) => {
@@ -55,7 +55,7 @@ describeParity('random input', () => {
       }),
     );
     for (const [index, [a, b]] of cases.entries()) {
-      expect(ourSum(a, b), JSON.stringify({ seed, a, b })).toBe(sums[index]);
+      expect(ourSum(a, b), JSON.stringify({ a, b })).toBe(sums[index]);
     }
   });
 });

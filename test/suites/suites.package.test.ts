@@ -8,6 +8,7 @@ import { startServer } from '../../src/index.js';
 import { Project } from '../run/project.js';
 import { needs, program } from '../support/needs.js';
 import { freePorts } from '../support/ports.js';
+import { SEED_ENV } from '../support/seed.js';
 
 const project = new Project();
 const WAYS = {
@@ -72,6 +73,7 @@ describe.each(Object.entries(RESULTS))('%s', (file, results) => {
     const cwd = mkdtempSync(project.path('suite-'));
     cpSync(join(import.meta.dirname, 'programs'), cwd, { recursive: true });
     const env = {
+      ...SEED_ENV,
       PATH: [dirname(process.execPath), process.env['PATH']].join(delimiter),
       REDIS_URL: real.url,
       REDIS_NODES: (await freeAddresses(Object.keys(results).length)).join(),

@@ -14,7 +14,7 @@ import { createServer } from 'node:net';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { namespaceProblem } from '../../scripts/comparison/namespace.js';
-import { envForRegistry } from './certificates.js';
+import { envForRegistry } from './registry.js';
 
 export interface Need {
   readonly name: string;

@@ -101,6 +101,6 @@ it('answers any options with a result or an error of the module', { timeout: 600
       const reply = await rowsOf(words.join(' ')).catch(({ message }) => message);
       if (!Array.isArray(reply)) expect(reply).toMatch(/SEARCH_[A-Z_]+ |is not supported/);
     }),
-    { seed: Number(process.env['FUZZ_SEED'] ?? 1), numRuns: Number(process.env['FUZZ_RUNS'] ?? 200) },
+    { numRuns: Number(process.env['FUZZ_RUNS'] ?? 200) },
   );
 });

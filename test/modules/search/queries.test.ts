@@ -238,7 +238,7 @@ it.each([
         const reply = await server.primary.command(String(name), ...args).catch(({ message }) => message);
         if (!Array.isArray(reply)) expect(reply).toMatch(/SEARCH_[A-Z_]+ |is not supported/);
       }),
-      { seed: Number(process.env['FUZZ_SEED'] ?? 1), numRuns: Number(process.env['FUZZ_RUNS'] ?? 300) },
+      { numRuns: Number(process.env['FUZZ_RUNS'] ?? 300) },
     );
   },
 );

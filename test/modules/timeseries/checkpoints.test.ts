@@ -35,7 +35,7 @@ it('gives the totals of all samples after any changes, to the last digit', () =>
         expect(totalsOf(samples, rule, SPAN)).toEqual(expected);
       }
     }),
-    { seed: 1, numRuns: 40 },
+    { numRuns: 40 },
   );
 });
 

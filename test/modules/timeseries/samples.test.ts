@@ -35,5 +35,5 @@ it('agrees with a sorted list, across the edges of its blocks', () => {
       all.filter(([at]) => at < from).length,
     ]);
   });
-  fc.assert(property, { seed: 1, numRuns: 30 });
+  fc.assert(property, { numRuns: 30 });
 });

@@ -168,7 +168,7 @@ export class Lockstep {
       return (await this.#play(steps)).difference?.text ?? null;
     };
     const { cluster, protocol } = this.#options;
-    const how = `PARITY_SEED=${seed} PARITY_ROUNDS=1 PARITY_MODE=${cluster ? 'cluster' : 'standalone'}${protocol}`;
+    const how = `TEST_SEED=${seed} PARITY_ROUNDS=1 PARITY_MODE=${cluster ? 'cluster' : 'standalone'}${protocol}`;
     const repeat = `${how} npx vitest run test/parity/random`;
     const last = failing.slice(-1);
     const shortest =

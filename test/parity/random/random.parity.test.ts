@@ -1,15 +1,15 @@
 /**
- * Random commands of every type on a real redis-server and on a node of ours. By itself each run has new seeds, and prints
- * the one to repeat when replies differ. PARITY_SEED, PARITY_ROUNDS and PARITY_MODE choose.
+ * Random commands of every type on a real redis-server and on a node of ours. A difference prints the command
+ * that repeats it. TEST_SEED, PARITY_ROUNDS and PARITY_MODE choose the run.
  */
 import { expect, it } from 'vitest';
 import { describeParity } from '../../support/real-redis.js';
+import { SEED } from '../../support/seed.js';
 import { TELLS_ALL } from '../compare.js';
 import { nameOf } from './coverage.js';
 import { Lockstep } from './lockstep.js';
 
 const ROUNDS = Number(process.env['PARITY_ROUNDS'] ?? 4);
-const SEED = Number(process.env['PARITY_SEED'] ?? Math.floor(Math.random() * 1_000_000_000));
 
 const MODES = [
   { name: 'cluster2', cluster: true, protocol: 2 },

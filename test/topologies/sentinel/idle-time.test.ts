@@ -7,11 +7,12 @@ import {
   type TestNode,
 } from '../../../src/index.js';
 import { Random } from '../../../src/server/time/random.js';
+import { seeds } from '../../support/seed.js';
 import { SLOW } from '../../support/slow.js';
 import { sleep } from '../../virtual-time/helpers.js';
 
 /** SENTINEL_SEEDS=200 makes it a long run. */
-const seeds = Array.from({ length: Number(process.env['SENTINEL_SEEDS'] ?? 3) }, (_, index) => index + 1);
+const SEEDS = seeds(Number(process.env['SENTINEL_SEEDS'] ?? 3));
 
 const membersOf = (group: SentinelGroup): TestNode[] => [...group.nodes, ...group.sentinels];
 
@@ -70,7 +71,7 @@ async function commandsOn(node: TestNode): Promise<number> {
 }
 
 describe('idle time of a Sentinel group', () => {
-  it.each(seeds)(
+  it.each(SEEDS)(
     'gives the same events and states whether it is skipped or not (seed %i)',
     SLOW,
     async (seed) => {

@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
 import { startSentinel, type TestNode } from '../../../src/index.js';
 import { Random } from '../../../src/server/time/random.js';
+import { seeds } from '../../support/seed.js';
 
 /** SENTINEL_SEEDS=200 makes it a long run. */
-const seeds = Array.from({ length: Number(process.env['SENTINEL_SEEDS'] ?? 3) }, (_, index) => index + 1);
+const SEEDS = seeds(Number(process.env['SENTINEL_SEEDS'] ?? 3));
 
-it.each(seeds)(
+it.each(SEEDS)(
   'a Sentinel group recovers from random faults, and lostWrites() lists exactly the missing keys (seed %i)',
   async (seed) => {
     await using group = await startSentinel({

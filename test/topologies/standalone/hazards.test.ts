@@ -182,7 +182,7 @@ describe('on random traffic', SLOW, () => {
         else expect(reported).toEqual(refused);
         outcomes.add(refused[0] ?? 'served');
       });
-      await fc.assert(agrees, { seed: 1, numRuns: Number(process.env['HAZARD_RUNS'] ?? 80) });
+      await fc.assert(agrees, { numRuns: Number(process.env['HAZARD_RUNS'] ?? 80) });
       expect(outcomes.size).toBe(3);
     },
   );

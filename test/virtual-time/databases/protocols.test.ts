@@ -165,7 +165,7 @@ describe('a conversation', () => {
       steps,
       (first, unasked, rest) => following([...first, get(unasked), ...rest]).whyActive !== null,
     );
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    fc.assert(property, { numRuns: 300 });
   });
 });
 

@@ -1,3 +1,12 @@
+/** How tests install packages from npm's registry. */
+import { readFileSync } from 'node:fs';
+
+/**
+ * npm ignores the versions that were published from this day on, which locks every combination of packages without
+ * a lock file for each. Do not pass --prefer-offline: a cached list of versions can be older than the day.
+ */
+export const NPM_DATE = readFileSync('.ci/npm-date', 'utf8').trim();
+
 /**
  * With NODE_EXTRA_CA_CERTS, Node.js 20 parses every root certificate at its start, which doubles the cost of a short process.
  * The tests start thousands of processes, and only package managers need those certificates.
@@ -14,5 +23,5 @@ export function setCertificatesAside(): void {
 
 /** The environment for a program that connects to the registry. */
 export function envForRegistry(): NodeJS.ProcessEnv {
-  return { NODE_EXTRA_CA_CERTS: process.env[KEPT], ...process.env };
+  return { NODE_EXTRA_CA_CERTS: process.env[KEPT], ...process.env, npm_config_before: NPM_DATE };
 }
