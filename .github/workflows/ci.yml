@@ -39,8 +39,6 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # The image has npm 10, which fails to resolve the peer dependencies of vitest 4.
-      - run: npm install --global --before "$(cat .ci/npm-date)" npm@11
       - if: inputs.renew
         run: npm run renew
       - run: .ci/run ${{ matrix.part }}

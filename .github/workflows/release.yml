@@ -24,14 +24,14 @@ jobs:
       - run: node scripts/release/prepare.js "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "$GITHUB_REF_NAME"
       - run: npm ci --no-audit --no-fund
       - run: npm pack
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: package
           path: "*.tgz"
           if-no-files-found: error
 
-  # Only this job may publish, and it runs no code of a dependency.
-  publish:
+  # Only this job may stage, and it runs no code of a dependency. The owner then approves the version on npm.
+  stage:
     needs: [check, pack]
     runs-on: ubuntu-latest
     timeout-minutes: 10
@@ -41,10 +41,12 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-      - uses: actions/download-artifact@v5
+      # Staging needs npm 11.15 or newer.
+      - run: npm install --global npm@12.2.3
+      - uses: actions/download-artifact@v8
         with:
           name: package
-      - name: Publish with the token, or else as a trusted publisher
+      - name: Stage as a trusted publisher, or else with the token
         env:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
@@ -52,4 +54,5 @@ jobs:
             registry=$(npm config get registry)
             echo "${registry#*:}:_authToken=\${NPM_TOKEN}" >> ~/.npmrc
           fi
-          npm publish ./*.tgz --provenance --access public
+          npm stage publish ./*.tgz --provenance --access public
+          echo "$GITHUB_REF_NAME is staged. Approve it on npm, and then start the workflow Site." >> "$GITHUB_STEP_SUMMARY"

@@ -1,4 +1,4 @@
-/** Rewrites a throwaway checkout for `npm publish`: `node scripts/release/prepare.js REPOSITORY_URL TAG`. */
+/** Rewrites a throwaway checkout for `npm pack`: `node scripts/release/prepare.js REPOSITORY_URL TAG`. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { publishedPages, replaceLinks } from './pages.js';
 
@@ -17,6 +17,9 @@ if (/^## (\S+)/m.exec(pages.get('CHANGELOG.md') ?? '')?.[1] !== manifest.version
 manifest.repository = { type: 'git', url: `git+${repository}.git` };
 manifest.bugs ??= { url: `${repository}/issues` };
 manifest.homepage ??= `${repository}#readme`;
+// Only a clone and a git URL need `prepare`, and npm 12 warns of it in a tarball. `npm pack` must still build.
+const { prepare, ...scripts } = manifest.scripts;
+manifest.scripts = { prepack: prepare, ...scripts };
 writeFileSync('package.json', `${JSON.stringify(manifest, null, 2)}\n`);
 
 // npm shows README without the other files, and the package has no examples.

@@ -42,7 +42,8 @@ export async function install(folder: string, packages: readonly string[]): Prom
 /** @returns the packed file, named by what is in it: npm takes a file of the same name for the same package. */
 export async function pack(folder: string): Promise<string> {
   const printed = await run('npm', ['pack', '--json', '--pack-destination', folder], root);
-  const [{ filename }] = JSON.parse(printed) as [{ filename: string }];
+  // npm 12 prints an object, and earlier releases an array.
+  const [{ filename }] = Object.values(JSON.parse(printed)) as [{ filename: string }];
   const bytes = readFileSync(join(folder, filename));
   const path = join(
     folder,

@@ -62,8 +62,9 @@ beforeAll(async () => {
   }
   symlinkSync(join(root, 'node_modules'), join(source, 'node_modules'), 'dir');
   await writePackage(source);
-  const [pack] = JSON.parse(
-    npm(source, 'pack', '--json', '--ignore-scripts', '--pack-destination', work),
+  // npm 12 prints an object, and earlier releases an array.
+  const [pack] = Object.values(
+    JSON.parse(npm(source, 'pack', '--json', '--ignore-scripts', '--pack-destination', work)),
   ) as [{ filename: string; files: { path: string }[] }];
   packed = pack.files.map(({ path }) => path);
 

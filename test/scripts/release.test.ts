@@ -13,7 +13,7 @@ function prepare(tag: string, section = '1.2.3') {
   const cwd = mkdtempSync(join(tmpdir(), 'rtc-release-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   for (const file of ['README.md', 'docs/README.md', STARTER]) cpSync(join(root, file), join(cwd, file));
-  writeFileSync(join(cwd, 'package.json'), '{ "version": "1.2.3" }');
+  writeFileSync(join(cwd, 'package.json'), '{ "version": "1.2.3", "scripts": { "prepare": "build" } }');
   writeFileSync(join(cwd, 'CHANGELOG.md'), `# Changelog\n\n## ${section}\n`);
   writeFileSync(join(cwd, 'docs/guide.md'), '[a](../examples/hono/) [b](time.md#c) `d[0](../examples)`');
   const args = [join(root, 'scripts/release/prepare.js'), REPOSITORY, tag];
@@ -32,6 +32,10 @@ it('puts the address of the repository into the manifest and the links of a rele
   expect(read('docs/guide.md')).toBe(
     `[a](${REPOSITORY}/blob/v1.2.3/examples/hono) [b](time.md#c) \`d[0](../examples)\``,
   );
+});
+
+it('builds a release when it is packed, and runs no script when it is installed', () => {
+  expect(JSON.parse(prepare('v1.2.3').read('package.json')).scripts).toEqual({ prepack: 'build' });
 });
 
 it.each([

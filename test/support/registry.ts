@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 /**
  * npm ignores the versions that were published from this day on, which locks every combination of packages without
  * a lock file for each. Do not pass --prefer-offline: a cached list of versions can be older than the day.
+ * The path starts at the project's root, because scripts bundle this module into other folders.
  */
 export const NPM_DATE = readFileSync('.ci/npm-date', 'utf8').trim();
 
