@@ -13,7 +13,6 @@ describeWithBrowser('the playground', () => {
   it('elects a new master without a network, and answers commands and scripts', async () => {
     const page = await openPage(`${pathToFileURL(file).href}#scene=master-dies&seed=7`, { offline: true });
     await page.getByRole('button', { name: '127.0.0.1:7000, master, stopped' }).waitFor();
-    await page.getByLabel('How far to advance').fill('30s');
     await page.getByRole('button', { name: 'Advance' }).click();
     await page.getByRole('button', { name: '127.0.0.1:7003, master, running' }).waitFor();
     await page.getByRole('tab', { name: 'Shell' }).click();

@@ -15,7 +15,7 @@ export interface ClientPath {
 }
 
 export class ClientBuffers {
-  /** Of those that the node has read at once. */
+  /** The largest write that did not have to wait, in bytes. */
   largestWrite = 0;
   readonly #path: ClientPath;
   #largestRead = 0;

@@ -46,7 +46,8 @@ export function Header({
 }
 
 function TimeControls(): JSX.Element {
-  const duration = useSignal('15s');
+  // One press gets past a failover with the default node timeout.
+  const duration = useSignal('30s');
   const isFlowing = picture.value?.isFlowing === true;
   return (
     <form
