@@ -47,6 +47,12 @@ export const STRICT_EFFECTS: readonly {
     needsLatest: true,
   },
   {
+    subject: 'Commands under way when `waitFor()`, `runUntil()` or `advance()` ends, in virtual time',
+    byDefault: 'Up to 100 round trips complete at once',
+    withStrict: '[Take their time](time.md#stop-halfway)',
+    needsLatest: true,
+  },
+  {
     subject: 'An expired key that nobody reads, among more than 20 keys with a TTL',
     byDefault: 'Is removed on time',
     withStrict: 'Is removed, with its `expired` event, out of order and up to 5 s late per 1,000 such keys',

@@ -45,8 +45,8 @@ async function time(call, cluster, local) {
       },
     },
   });
-  await call('advance', { duration: '10ms', skipIdle: false, ...timers });
-  await call('advanceTo', { time: start + 20, skipIdle: false, ...timers });
+  await call('advance', { duration: '10ms', skipIdle: false, suspend: false, ...timers });
+  await call('advanceTo', { time: start + 20, skipIdle: false, suspend: false, ...timers });
   expect(ticked).toBe('timers' in timers ? 20 : 0);
   expect(start + 20 + (await call('next'))).toBe(cluster.now());
   await call('resume');

@@ -312,13 +312,14 @@ describe('roundTrip', () => {
     ['failover()', (nodes) => nodes.failover(nodes.nodeForKey('b'))],
     ['addNode()', (nodes) => nodes.addNode()],
   ])('takes its time during %s', async (_, wait) => {
-    const nodes = await cluster({ strict: true });
+    const nodes = await cluster({ strict: 'latest' });
     await nodes.inVirtualTime(async () => {
       const app = client(nodes.nodeForKey('a'));
-      // From then on it is a load loop, which the end of a wait does not complete.
-      await pings(app, 100);
-      const [tookMs] = await Promise.all([pings(app, 40), wait(nodes)]);
-      expect(tookMs).toBe(20);
+      await once(app, 'ready');
+      const [tookMs] = await Promise.all([pings(app, 80), wait(nodes)]);
+      // A round trip takes between 0.5 and 1 ms, and 80 of them stay close to the mean.
+      expect(tookMs).toBeGreaterThanOrEqual(55);
+      expect(tookMs).toBeLessThanOrEqual(65);
     });
   });
 });

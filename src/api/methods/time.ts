@@ -36,6 +36,7 @@ const timers = () =>
 
 const advanceOptions = () => ({
   skipIdle: nullish(flag(), 'Skip heartbeats while nothing else happens. Default true.'),
+  suspend: nullish(flag(), 'Run the application only in the first and the last minute. Default false.'),
   timers: timers(),
 });
 

@@ -35,6 +35,14 @@ export interface AdvanceOptions extends StepOptions {
    * await cluster.advance('1h', { skipIdle: false });
    */
   readonly skipIdle?: boolean;
+  /**
+   * Runs your code only in the first and the last minute (default false). The nodes live through all of the time, and each
+   * timer that came due in between fires once. So repeated jobs are left out, and a long job can lose its lock.
+   * It has an effect only in virtual time and under `run`, and cannot be combined with `timers`.
+   * @example
+   * await cluster.advance('30d', { suspend: true });
+   */
+  readonly suspend?: boolean;
 }
 
 /** Options of `inVirtualTime()`. */

@@ -1,4 +1,5 @@
 import { clearTimeout, setTimeout } from 'node:timers';
+import { assertCanSuspend } from '../../api/advance-options.js';
 import { unlessCancelled } from '../../api/calls/cancellation.js';
 import type { Welcome } from '../../api/protocol.js';
 import type { AdvanceOptions, WhenOptions } from '../../api/types/time.js';
@@ -38,6 +39,7 @@ export class RemoteTime {
 
   async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
     assertSocketsCanWork('advance()');
+    assertCanSuspend('advance()', options);
     const { timers, ...others } = options;
     if (timers === undefined) await this.#owner.call('advance', { duration, ...others });
     else await this.#advanceInStep(toMilliseconds(duration, 'advance(duration)'), new TimersInStep(timers));

@@ -28,7 +28,7 @@ import type {
 } from '../../api/types/time.js';
 import { asked } from '../../api/user-condition.js';
 import { tracedAsync } from '../../base/call-site.js';
-import { type Duration, toMilliseconds } from '../../base/duration.js';
+import type { Duration } from '../../base/duration.js';
 import { type TlsMaterial, tlsMaterialOf } from '../../server/io/tls-material.js';
 import type { Counters } from '../testkit/clients/counters.js';
 import type { Foundation } from '../testkit/core.js';
@@ -180,21 +180,19 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /**
    * Moves virtual time forward and fires every timer on the way, in order. Commands that clients have already sent
-   * run first, and replies are delivered before time moves on. Where a `roundTrip` applies, they take that time instead, but a
-   * short series of commands that is under way at the end completes at once.
+   * run first, and replies are delivered before time moves on. Where a `roundTrip` applies, they take that time instead.
+   * After a timer that fires at the very end, and for `advance(0)`, up to 100 round trips complete without moving the clock.
    * @param duration milliseconds, or a string such as '15s'.
    * @param options `timers`: fake timers to advance in step. `skipIdle`: whether to skip idle heartbeats.
+   *   `suspend`: run the application only in the first and the last minute.
    * @throws RedisTestClusterError INVALID_ARGUMENT, STOPPED; FAKED_TIMERS when process.nextTick is faked.
    * @example
    * await cluster.advance('20s');
-   * await cluster.advance('30d');
+   * await cluster.advance('30d', { suspend: true });
    * await cluster.advance('1m', { timers: vi });
    */
   async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
-    if (this.parts.time.transit() !== null && toMilliseconds(duration, 'advance(duration)') === 0)
-      await this.parts.time.finishCommands(true);
-    await this.parts.time.advance(duration, options);
-    await this.parts.time.finishCommands();
+    await this.parts.time.advanceAndComplete(duration, options);
   }
 
   /**
@@ -203,7 +201,6 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    */
   async advanceTo(time: number | Date, options: AdvanceOptions = {}): Promise<void> {
     await this.parts.time.advanceTo(time, options);
-    await this.parts.time.finishCommands();
   }
 
   /**
@@ -237,7 +234,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     const wait = time.waitFor(this.#conditionOf('waitFor()', condition, options), options);
     const elapsedMs = await this.#services.reported(this, wait);
     if (condition === 'ok') await clients.glide.afterFastForward(elapsedMs);
-    await time.finishCommands();
+    await time.completion?.afterWait();
     return elapsedMs;
   }
 
@@ -250,7 +247,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    */
   async runUntil(condition: WaitCondition<this> | NamedMoment, options: WaitOptions = {}): Promise<boolean> {
     const held = await this.parts.time.runUntil(this.#conditionOf('runUntil()', condition, options), options);
-    await this.parts.time.finishCommands();
+    await this.parts.time.completion?.afterWait();
     return held;
   }
 

@@ -175,6 +175,7 @@ export class Application implements ApplicationParts {
     this.#host = null;
     if (!this.#lingers) this.#lastHost = null;
     this.clock.detach();
+    this.timers.onDue = undefined;
     this.connections.transit.roundTripMs = 0;
     if (this.#keepers === 0) this.#deactivate();
     this.#exchangeWithoutScope();

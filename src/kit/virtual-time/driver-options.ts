@@ -14,6 +14,8 @@ export interface DriverOptions {
   readonly isWholeFile: boolean;
   /** Bytes move only in rounds, whose order the replay strings record. */
   readonly isExploration: boolean;
+  /** `strict: 'latest'`, except in an exploration, whose stored replay strings need the earlier timing. */
+  readonly isLatest: boolean;
 }
 
 export const DEFAULTS: DriverOptions = {
@@ -23,6 +25,7 @@ export const DEFAULTS: DriverOptions = {
   roundTripMs: 0,
   isWholeFile: false,
   isExploration: false,
+  isLatest: false,
 };
 
 export function withOptions(

@@ -5,6 +5,7 @@
 import { holdProcessFor, nextTurn, realNowMs, startRealTimer } from '../../runtime/natives.js';
 import { areTimeoutsFaked, areTimersSelfAdvancing } from '../../server/io/fake-timers.js';
 import type { Application } from './application.js';
+import { Completion } from './completion.js';
 import { inside } from './context.js';
 import type { DriverOptions } from './driver-options.js';
 import type { DriverState, Obstacles } from './driver-state.js';
@@ -89,6 +90,7 @@ export interface DriverHost {
 
 export class Driver implements DriverState {
   readonly observer: SpeedObserver;
+  readonly completion: Completion;
   rounds = 0;
   readonly #nodes: NodeClocks;
   readonly #application: Application;
@@ -118,6 +120,8 @@ export class Driver implements DriverState {
     this.#host = host;
     this.#otherPrograms = new OtherPrograms(nodes, application);
     this.observer = new SpeedObserver(nodes, application, this);
+    this.completion = new Completion(nodes, application.connections, this);
+    application.timers.onDue = () => this.completion.onEvent();
     this.#lateTimers = host.options.isWholeFile ? new LateTimers(application, this, MAX_TURNS) : null;
     this.#series = new WorkSeries(nodes, application, (deliver) => {
       if (host.isOpen && !host.options.isExploration) this.#withinTurn(deliver);
@@ -261,6 +265,12 @@ export class Driver implements DriverState {
       return this.#hold.isBrief ? 'acted' : 'sleep';
     }
 
+    // Run only the nodes in a suspension. It begins at a rest, because a command on its way would time out.
+    if (this.#nodes.isSuspending && !isHeld && !this.isFlowing && (this.rounds === 0 || this.isRestless)) {
+      this.#passSuspension();
+      return 'acted';
+    }
+
     // Bring the nodes to the present of the application, and on to the next arrival of bytes.
     if (connections.deliverSetAside(this.#catchUp)) this.#catchUp(clock.monotonicMs);
     if (clock.aheadMs > 0 && clock.isRunning) this.#advance(clock.aheadMs);
@@ -281,7 +291,7 @@ export class Driver implements DriverState {
     // Let time creep for a busy application. Work that has just ended may have closed a handle or written to a socket.
     if (hasFired || hasDelivered || (hadWork && holding.length === 0) || quiet === 0) {
       const isRefused = this.#isRefusedInLoop();
-      this.#onBusyRound(isHeld);
+      this.#onBusyRound(isHeld, hasDelivered);
       if (!hasFired && !hasDelivered) this.#passMessageTime(isHeld);
       this.observer.onBusyRound(
         this.rounds > FREE_ROUNDS && !isHeld && !this.isFlowing,
@@ -364,6 +374,12 @@ export class Driver implements DriverState {
     while (clock.isRunning && behindMs() > 0) this.#advance(behindMs());
   };
 
+  #passSuspension(): void {
+    if (!this.#endWaits()) this.#advance(Math.min(this.#nodes.msToNextWait, this.#msToTimeout()));
+    // What the nodes have sent meanwhile comes before the overdue timers, which include its timeouts.
+    else if (!this.#nodes.isSuspending) this.#deliver();
+  }
+
   #passMessageTime(isHeld: boolean): void {
     const dueMs = Math.floor((this.#application.messages - this.#paidMessages) / MESSAGES_PER_MS);
     if (dueMs <= 0) return;
@@ -376,7 +392,7 @@ export class Driver implements DriverState {
 
   /**
    * Moves the clock towards the next arrival of bytes. They take no time at real speed, on a frozen clock and after a timeout.
-   * Neither does a short series of commands at the end of the user's own wait: see Time.finishCommands().
+   * Neither do the commands that the end of a test's wait completes.
    * @returns whether a wait of the test has ended instead, because it is due before they arrive.
    */
   #passTransitTime(): boolean {
@@ -384,8 +400,7 @@ export class Driver implements DriverState {
     if (!connections.hasPending) return false;
     const { roundTripMs } = this.options;
     const takesTime = roundTripMs > 0 && !this.isFlowing && clock.isRunning && this.#msToTimeout() > 0;
-    const isFinishing = this.#nodes.isFinishing && this.rounds < RESTLESS_ROUNDS;
-    connections.transit.roundTripMs = takesTime && !isFinishing ? roundTripMs : 0;
+    connections.transit.roundTripMs = takesTime && !this.completion.isActive ? roundTripMs : 0;
     const { msToNextArrival } = connections;
     if (msToNextArrival === 0 || timers.msToNext <= 0) return false;
     this.#nodes.prolongSettling(msToNextArrival, Math.ceil(SETTLING_ROUND_TRIPS * roundTripMs));
@@ -421,7 +436,7 @@ export class Driver implements DriverState {
     this.rounds = 0;
   }
 
-  #onBusyRound(isHeld: boolean): void {
+  #onBusyRound(isHeld: boolean, hasDelivered: boolean): void {
     this.#probeMs = FIRST_PROBE_MS;
     const rounds = ++this.rounds;
     const isPolling = rounds > FREE_ROUNDS;
@@ -429,11 +444,20 @@ export class Driver implements DriverState {
     const isReconnecting =
       attempts > this.#seenAttempts && isPolling && ++this.#connectingRounds > FREE_ATTEMPTS;
     this.#seenAttempts = attempts;
-    if (this.#host.isOverdue && this.#nodes.endDueWaits()) return;
+    const completion = this.completion.onBusyRound();
+    if (completion === 'running') return;
+    if ((completion === 'used-up' || this.#host.isOverdue) && this.#nodes.endDueWaits()) return;
     if (!isReconnecting && rounds % (isPolling ? ROUNDS_PER_MS : RESTLESS_ROUNDS) !== 0) return;
     if (this.#endWaits() || isHeld) return;
     if (this.#flow !== null) this.#advance(this.#allowedMs());
-    else if (isPolling) this.#advance(Math.min(isReconnecting ? RECONNECT_MS : 1, this.#allowedMs()));
+    else if (isReconnecting) this.#advance(Math.min(RECONNECT_MS, this.#allowedMs()));
+    else if (isPolling && !(hasDelivered && this.#isPacedByRoundTrips))
+      this.#advance(Math.min(1, this.#allowedMs()));
+  }
+
+  /** A test's waits add rounds, so their count must not move a clock that round trips move at least as fast. */
+  get #isPacedByRoundTrips(): boolean {
+    return this.options.isLatest && this.options.roundTripMs >= 2 / ROUNDS_PER_MS;
   }
 
   #jump(): 'acted' | 'sleep' {

@@ -26,9 +26,14 @@ export class NodeClocks {
   readonly clock: VirtualClock;
   readonly #parts: Part[];
   readonly #returns: (() => void)[] = [];
+  readonly #skipsEagerly: boolean;
 
-  /** @param kits or the clock of a deployment that is going to join(). */
-  constructor(kits: readonly [Kit, ...Kit[]] | VirtualClock) {
+  /**
+   * @param kits or the clock of a deployment that is going to join().
+   * @param skipsEagerly see IdleTime.stepBetweenCommands().
+   */
+  constructor(kits: readonly [Kit, ...Kit[]] | VirtualClock, skipsEagerly: boolean) {
+    this.#skipsEagerly = skipsEagerly;
     this.#parts = 'length' in kits ? kits.map(partOf) : [];
     this.clock = 'length' in kits ? kits[0].pump.clock : kits;
   }
@@ -110,9 +115,14 @@ export class NodeClocks {
     return this.#parts.reduce((sum, { waits }) => sum + waits.askedMs, 0);
   }
 
-  /** A wait of the user's is about to return. */
-  get isFinishing(): boolean {
-    return this.#parts.some(({ waits }) => waits.finishing > 0);
+  /** An advance() with `suspend` is between its first and its last minute. */
+  get isSuspending(): boolean {
+    return this.#parts.some(({ waits }) => waits.isSuspending);
+  }
+
+  /** Resolves before the clock next moves. */
+  async endOfInstant(): Promise<void> {
+    await this.#parts[0]?.waits.nextInstant(0);
   }
 
   prolongSettling(durationMs: number, limitMs: number): void {
@@ -175,7 +185,7 @@ export class NodeClocks {
     const mustStop = (): boolean => stepsOnce || ++instants >= MAX_INSTANTS || noticed() !== before;
     const [first] = this.#parts;
     if (first === undefined) this.clock.moveTo(this.clock.nowMs() + durationMs);
-    else if (this.#parts.length === 1) run(first, durationMs, isRunning, mustStop);
+    else if (this.#parts.length === 1) run(first, durationMs, isRunning, this.#skipsEagerly, mustStop);
     else this.#runTogether(durationMs, isRunning, mustStop);
     for (const { waits } of this.#parts) waits.onInstant();
   }
@@ -185,7 +195,7 @@ export class NodeClocks {
     let leftMs = durationMs;
     do {
       const stepMs = Math.min(leftMs, ...this.#parts.map((part) => silentMsOf(part, leftMs)));
-      for (const part of this.#parts) run(part, stepMs, isRunning, () => false);
+      for (const part of this.#parts) run(part, stepMs, isRunning, this.#skipsEagerly, () => false);
       leftMs -= stepMs;
     } while (leftMs > 0 && !mustStop());
   }
@@ -209,6 +219,7 @@ function run(
   { kit: { pump, time }, waits: { pace } }: Part,
   durationMs: number,
   isRunning: boolean,
+  skipsEagerly: boolean,
   mustStop: () => boolean,
 ): void {
   const { clock } = pump;
@@ -219,7 +230,7 @@ function run(
       const targetMs = clock.nowMs() + endMs - clock.steadyMs();
       if (pace === 'instant') clock.advanceTo(Math.min(targetMs, clock.nextDueAtMs() ?? targetMs));
       else if (pace === 'heartbeat') time.idle.step(targetMs, false);
-      else time.idle.stepBetweenCommands(targetMs);
+      else time.idle.stepBetweenCommands(targetMs, skipsEagerly);
       if (mustStop()) break;
     }
   }, isRunning);

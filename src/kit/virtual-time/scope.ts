@@ -177,14 +177,18 @@ export class Scope implements DriverHost {
     const { strict = false } = isStarted ? first.foundation : first;
     // An exploration decides by itself when each command runs.
     const roundTripMs = strict && !isExploration ? STRICT_ROUND_TRIP_MS : DEFAULTS.roundTripMs;
-    this.#ownOptions = withOptions({ ...DEFAULTS, roundTripMs, isWholeFile, isExploration }, options);
+    const isLatest = strict === 'latest' && !isExploration;
+    this.#ownOptions = withOptions(
+      { ...DEFAULTS, roundTripMs, isWholeFile, isExploration, isLatest },
+      options,
+    );
     this.options = this.#ownOptions;
     this.application = application ?? applicationOf(this.#kit);
     if (application === undefined) {
       this.application.sockets.enterTest(this.#kit.life.testNumber);
       this.application.timers.known = new KnownCallbacks();
     }
-    this.#nodes = new NodeClocks(isStarted ? [first, ...others] : first.clock);
+    this.#nodes = new NodeClocks(isStarted ? [first, ...others] : first.clock, isLatest);
     const isFixed = isStarted && first.pump.mode === 'manual' && first.foundation.isSeedGiven === true;
     this.#returnClocks = this.#nodes.takeOver();
     try {
@@ -200,11 +204,11 @@ export class Scope implements DriverHost {
       throw error;
     }
     this.#applyOutsidePeers();
+    this.#driver = new Driver(this.#nodes, this.application, this);
     for (const one of this.#kits) this.#include(one);
     this.#unsent = this.application.policy.refusesEarlierClients
       ? new UnsentCommands(this.#kit, this.application)
       : null;
-    this.#driver = new Driver(this.#nodes, this.application, this);
     const running = inside(this.application, () => this.#driver.run());
     (background === undefined ? holdProcessFor(running) : running).catch((error) => {
       // In a whole file there may be no action to fail, and the runner reports an unhandled rejection.
@@ -223,10 +227,8 @@ export class Scope implements DriverHost {
   }
 
   #include(kit: Kit): void {
-    const { timers, connections } = this.application;
-    kit.time.clientTimers = timers;
-    kit.time.transit = () =>
-      this.options.roundTripMs === 0 ? null : connections.hasPending ? 'busy' : 'idle';
+    kit.time.clientTimers = this.application.timers;
+    kit.time.completion = this.#driver.completion;
     scopes.set(kit, this);
     this.#rules.push(...kit.rules);
     kit.pump.moveToOwner = () => this.#driver.reachPresent();

@@ -51,6 +51,8 @@ export class Timers {
   longestMs = 0;
   /** Called for the timers of the test runner, which stay real. */
   onRunnerTimer: ((resource: object, kind: RunnerTimer) => void) | undefined;
+  /** Called when a timer comes due that the application has set, unlike those of when(). */
+  onDue: (() => void) | undefined;
   /** Called for each timer that is due. @returns true to hold it back until `fire` is called. */
   delayer:
     | ((timer: { resource: object; delayMs: number; site: string }, fire: () => void) => boolean)
@@ -150,6 +152,7 @@ export class Timers {
   fireDue(): boolean {
     if (this.msToNext > 0) return false;
     for (const entry of this.#takeDue()) {
+      if (!isOwnTimer(entry.resource)) this.onDue?.();
       const { queued } = entry;
       const fire = (): void => {
         if (entry.queued === queued) this.#fire(entry);

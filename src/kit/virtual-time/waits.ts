@@ -13,15 +13,15 @@ interface Wait {
   readonly settlesSinceMs: number | null;
   readonly pace: Pace;
   /** The pump's count. The wait ends early when that changes. */
-  readonly traffic: number | undefined;
+  readonly traffic?: number;
+  /** Only the nodes run until it ends. */
+  readonly suspends?: true;
   readonly end: () => void;
 }
 
 export class Waits implements ClockOwner {
   /** The time that the test has asked to pass. */
   askedMs = 0;
-  /** The pending calls of finishCommands(). */
-  finishing = 0;
   readonly #pump: RealTimePump;
   readonly #waits = new Set<Wait>();
 
@@ -45,23 +45,27 @@ export class Waits implements ClockOwner {
     return pace;
   }
 
+  get isSuspending(): boolean {
+    for (const wait of this.#waits) if (wait.suspends) return true;
+    return false;
+  }
+
   sleep(durationMs: number, skipsIdle: boolean, endsAtTraffic = false): Promise<void> {
     this.askedMs += durationMs;
     return this.#wait(
       durationMs,
       skipsIdle ? 'skipping' : 'heartbeat',
-      endsAtTraffic ? this.#pump.traffic : undefined,
+      endsAtTraffic ? { traffic: this.#pump.traffic } : {},
     );
+  }
+
+  suspend(durationMs: number, skipsIdle: boolean): Promise<void> {
+    this.askedMs += durationMs;
+    return this.#wait(durationMs, skipsIdle ? 'skipping' : 'heartbeat', { suspends: true });
   }
 
   nextInstant(limitMs: number): Promise<void> {
     return this.#wait(limitMs, 'instant');
-  }
-
-  async finishCommands(): Promise<void> {
-    this.finishing++;
-    await this.nextInstant(0);
-    this.finishing--;
   }
 
   onInstant(): void {
@@ -92,10 +96,10 @@ export class Waits implements ClockOwner {
     return this.#waits.size < size;
   }
 
-  #wait(durationMs: number, pace: Pace, traffic?: number): Promise<void> {
+  #wait(durationMs: number, pace: Pace, extras?: Pick<Wait, 'traffic' | 'suspends'>): Promise<void> {
     const dueAtMs = this.#pump.clock.steadyMs() + Math.floor(durationMs);
     const settlesSinceMs = durationMs === 0 && pace !== 'instant' ? dueAtMs : null;
-    const wait: Wait = { dueAtMs, settlesSinceMs, pace, traffic, end: () => undefined };
+    const wait: Wait = { dueAtMs, settlesSinceMs, pace, end: () => undefined, ...extras };
     const ended = new Promise<void>((end) => this.#waits.add(Object.assign(wait, { end })));
     // A cleanup may still let the sockets settle.
     return durationMs === 0 ? ended : unlessCancelled(ended, () => this.#waits.delete(wait));

@@ -5,7 +5,7 @@ import { clockOwners } from '../../kit/testkit/time/time-control.js';
 import { NodeClocks } from '../../kit/virtual-time/node-clocks.js';
 import type { Waits } from '../../kit/virtual-time/waits.js';
 import { Advances } from '../../kit/waiting/advances.js';
-import { type RealTimer, startRealTimer } from '../../runtime/natives.js';
+import { type RealTimer, realMonotonicMs, startRealTimer } from '../../runtime/natives.js';
 import { CRON_PERIOD_MS } from '../../server/cluster/constants.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
 
@@ -13,6 +13,11 @@ import type { RealTimePump } from '../../server/io/real-time-pump.js';
 const LONGEST_DELAY_MS = 2 ** 31 - 1;
 /** The timers of guests that one jump runs: a few milliseconds of CPU. */
 const MAX_STEPS = 2000;
+/**
+ * Real time after which a suspension is interrupted. Members wait only 5 s for a jump, and during one neither a
+ * signal nor the timeout of a test can end the call.
+ */
+const LONGEST_JUMP_MS = 3000;
 
 /** Servers that belong to no deployment, and share its clock. */
 export interface Guests {
@@ -38,7 +43,7 @@ export class NodeTime {
   constructor(kits: readonly [Kit, ...Kit[]], guests: Guests) {
     this.#guests = guests;
     this.#kits = kits;
-    this.#clocks = new NodeClocks(kits);
+    this.#clocks = new NodeClocks(kits, kits[0].foundation.strict === 'latest');
     for (const [index, { pump, log }] of kits.entries()) {
       const waits = this.#clocks.waits[index] as Waits;
       const begin = (start: () => Promise<void>): Promise<void> => {
@@ -51,6 +56,8 @@ export class NodeTime {
       clockOwners.set(pump, {
         sleep: (durationMs, skipsIdle) =>
           begin(() => this.#withExactExpiry(waits.sleep(durationMs, skipsIdle))),
+        suspend: (durationMs, skipsIdle) =>
+          begin(() => this.#withExactExpiry(waits.suspend(durationMs, skipsIdle))),
         nextInstant: (limitMs) => begin(() => waits.nextInstant(limitMs)),
         isCommon: true,
         assertCanPause: refusePause,
@@ -107,13 +114,16 @@ export class NodeTime {
     this.#guests.pump?.sync();
   }
 
-  /** Runs the nodes for that long, or until a client could notice something. @returns the whole milliseconds that were skipped. */
+  /**
+   * Runs the nodes for that long, or until a client could notice something. A suspension goes past both.
+   * @returns the whole milliseconds that were skipped.
+   */
   skip(durationMs: number): number {
     const leads = this.#kits.map(({ pump }) => pump.leadMs);
     const startMs = this.#clocks.steadyMs;
     const guests = this.#guests.pump;
-    if (guests === undefined) this.#clocks.advance(durationMs, { activity: 0 });
-    else this.#advanceWith(guests, durationMs);
+    if (this.#clocks.isSuspending) this.#passSuspension();
+    else this.#advance(durationMs);
     this.#expireOverdue();
     const skippedMs = Math.round(this.#clocks.steadyMs - startMs);
     for (const [index, { pump }] of this.#kits.entries())
@@ -149,6 +159,18 @@ export class NodeTime {
       pump.jump(() => pump.clock.runDue());
       time.idle.expireOnTime(false);
     }
+  }
+
+  /** A member that wakes during a jump waits for its end, so one jump suspends them all. */
+  #passSuspension(): void {
+    const endMs = realMonotonicMs() + LONGEST_JUMP_MS;
+    while (this.msToNextWait > 0 && realMonotonicMs() < endMs) this.#advance(Math.ceil(this.msToNextWait));
+  }
+
+  #advance(durationMs: number): void {
+    const guests = this.#guests.pump;
+    if (guests === undefined) this.#clocks.advance(durationMs, { activity: 0 });
+    else this.#advanceWith(guests, durationMs);
   }
 
   /** No clock can go back, so each step ends at the next timer of the guests. */

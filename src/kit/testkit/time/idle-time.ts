@@ -76,16 +76,22 @@ export class IdleTime {
   /**
    * Like step(), but healthy nodes also skip the time between the polls of a client. That needs neither checkpoints nor whole
    * seconds, because no other way of passing the same time has to give the same result.
+   * @param isEager it tries again right after the target. Otherwise a try just before an application's timer
+   *   suppresses the one after it, which repeats for ever with a period of a second. Seeded timelines differ.
    */
-  stepBetweenCommands(targetMs: number): void {
-    const isDue = this.#noteActivity() || this.#clock.steadyMs() >= this.#retryAtMs;
-    if (!isDue || !this.#skipBetweenCommands(targetMs)) this.step(targetMs, true);
+  stepBetweenCommands(targetMs: number, isEager: boolean): void {
+    const clock = this.#clock;
+    if (this.#noteActivity() || clock.steadyMs() >= this.#retryAtMs) {
+      const pauseMs = isEager ? Math.min(RETRY_MS, targetMs - clock.nowMs()) : RETRY_MS;
+      this.#retryAtMs = clock.steadyMs() + pauseMs;
+      if (this.#skipBetweenCommands(targetMs)) return;
+    }
+    this.step(targetMs, true);
   }
 
   /** Skips to the target or to the nodes' next deadline, and runs what is due then. @returns false if nothing happened. */
   #skipBetweenCommands(targetMs: number): boolean {
     const clock = this.#clock;
-    this.#retryAtMs = clock.steadyMs() + RETRY_MS;
     const limitMs = Math.min(targetMs, clock.nextEventMs) - clock.nowMs();
     if (!this.#isPastMargin() || limitMs < MIN_SKIP_MS) return false;
     if (limitMs >= ACK_PERIOD_MS && !this.#acknowledgeWrites()) return true;

@@ -24,6 +24,8 @@ const INSTANTS_PER_TURN = 500;
 const ASK_MS = 100;
 /** The maximum number of steps when the fake timers do not expose their next due time. */
 const BLIND_STEPS = 1000;
+/** Before a suspension, work under way ends in this time. After it, clients reconnect and do what is overdue. */
+export const AWAKE_MS = 60_000;
 /** The last moment that a Date can be, in the year 275760. */
 const LAST_MS = 8.64e15;
 /** Awaiting `undefined` creates one more promise, and before Node.js 24 each one runs the async hooks that track pending calls. */
@@ -35,12 +37,22 @@ export interface ClockOwner {
   readonly isCommon?: boolean;
   /** @param endsAtTraffic it may end as soon as a node has written, before the client reacts. */
   sleep(durationMs: number, skipsIdle: boolean, endsAtTraffic?: boolean): Promise<void>;
+  /** Like sleep(), but the application gets neither timers nor replies meanwhile. */
+  suspend(durationMs: number, skipsIdle: boolean): Promise<void>;
   /** Resolves after the next timer of the nodes or the clients, or after `limitMs`. */
   nextInstant(limitMs: number): Promise<void>;
-  /** Completes a short series of commands without moving the clock. A client that never rests keeps its round trips. */
-  finishCommands?(): Promise<void>;
   /** Throws if the clock cannot stand still. */
   assertCanPause?(): void;
+}
+
+/** Completes commands at the end of a test's own wait. Each method returns null if it completes none. */
+export interface CommandCompletion {
+  /** Only advance(0) and a timer at the end of an advance complete any. */
+  readonly isExact: boolean;
+  /** At the start of advance(0), when clients may have yet to write their commands. */
+  flush(): Promise<void> | null;
+  afterAdvance(): Promise<void> | null;
+  afterWait(): Promise<void> | null;
 }
 
 /** While a pump has an owner, every TimeControl waits for it instead of moving the clock. */
@@ -93,17 +105,33 @@ export class TimeControl implements BackendTime {
     await this.settle(timers);
   }
 
+  /** Like advanceBy(), but the owner's application runs only in the first and the last minute. */
+  async advanceSuspended(owner: ClockOwner, durationMs: number, skipsIdle: boolean): Promise<void> {
+    const pump = this.#pump;
+    pump.sync();
+    assertBeforeTheEnd(this.nowMs, durationMs);
+    // Each part can end late on a clock that flows, and the owner can leave in any of them.
+    const endMs = pump.clock.steadyMs() + durationMs;
+    const leftMs = (): number =>
+      pump.isStopped || clockOwners.get(pump) !== owner ? 0 : endMs - pump.clock.steadyMs();
+    await owner.sleep(AWAKE_MS, skipsIdle);
+    if (leftMs() > AWAKE_MS) await owner.suspend(leftMs() - AWAKE_MS, skipsIdle);
+    if (leftMs() > 0) await owner.sleep(leftMs(), skipsIdle);
+  }
+
   /**
    * Moves virtual time forward until the condition holds.
+   * @param isExact an owner's clock does not move before the first check or after the limit.
    * @returns true when it held within `limitMs` of virtual time.
    */
   async advanceUntil(
     condition: () => boolean | Promise<boolean>,
     limitMs: number,
     timers: SteppedTimers | null = null,
+    isExact = false,
   ): Promise<boolean> {
-    await this.#begin(timers);
     const pump = this.#pump;
+    await (isExact ? clockOwners.get(pump)?.nextInstant(0) : this.#begin(timers));
     const startMs = pump.clock.steadyMs();
     if (await condition()) return true;
     const leftMs = limitMs - (pump.clock.steadyMs() - startMs);
@@ -128,7 +156,7 @@ export class TimeControl implements BackendTime {
         answer = this.idleTime.runUntil(condition, this.nowMs + endMs - clock.steadyMs());
       if (answer !== false && (await answer)) return true;
     }
-    await this.settle();
+    if (!isExact) await this.settle();
     return condition();
   }
 

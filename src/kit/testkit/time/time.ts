@@ -1,5 +1,6 @@
 /** The time of a cluster, and waiting for what happens in it. */
 
+import { assertCanSuspend } from '../../../api/advance-options.js';
 import { assertNotCancelled, unlessCancelled } from '../../../api/calls/cancellation.js';
 import type { AdvanceOptions, StepOptions, WaitOptions, WhenOptions } from '../../../api/types/time.js';
 import { CLIENT_PATIENCE_MS, UserCondition } from '../../../api/user-condition.js';
@@ -17,7 +18,13 @@ import { type Condition, withPredicate } from './conditions.js';
 import { IdleTime } from './idle-time.js';
 import { RealTimeWaits } from './real-time-waits.js';
 import { SkippingTime } from './skipping-time.js';
-import { type ClockOwner, clockOwners, TimeControl } from './time-control.js';
+import {
+  AWAKE_MS,
+  type ClockOwner,
+  type CommandCompletion,
+  clockOwners,
+  TimeControl,
+} from './time-control.js';
 import { TwoClocks } from './two-clocks.js';
 
 const DEFAULT_WAIT_MS = 120_000;
@@ -35,8 +42,8 @@ export class Time {
   readonly twoClocks: TwoClocks;
   /** The timers of the user's code while it runs in virtual time. */
   clientTimers: { readonly msToNext: number } | null = null;
-  /** Its connections, which are idle or have bytes on their way. Null where round trips take no time. */
-  transit: () => 'idle' | 'busy' | null = () => null;
+  /** Null outside virtual time. */
+  completion: CommandCompletion | null = null;
   readonly #kit: Parts;
   readonly #virtual: TimeControl;
   /** The same, unless the nodes have a clock of their own. */
@@ -78,12 +85,26 @@ export class Time {
     return this.#control.nowMs;
   }
 
+  /** For our own steps, which complete no commands. */
   async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
     await this.#advanceBy(toMilliseconds(duration, 'advance(duration)'), options);
   }
 
+  /** The test's own advance(). */
+  async advanceAndComplete(duration: Duration, options: AdvanceOptions): Promise<void> {
+    assertCanSuspend('advance()', options);
+    const durationMs = toMilliseconds(duration, 'advance(duration)');
+    const flushing = durationMs === 0 ? this.completion?.flush() : null;
+    if (flushing) await flushing;
+    // Beside a client that never rests, a wait for the sockets to settle would move the clock.
+    if (flushing && this.completion?.isExact) return this.#kit.assertRunning();
+    await this.#advanceBy(durationMs, options);
+    await this.completion?.afterAdvance();
+  }
+
   async advanceTo(time: number | Date, options: AdvanceOptions = {}): Promise<void> {
     const call = 'advanceTo()';
+    assertCanSuspend(call, options);
     const nowMs = this.now();
     // What looks like seconds is before now, unless the cluster began in 1970.
     const targetMs = Number(time) >= nowMs ? Number(time) : toUnixMs(call, 'its argument', time);
@@ -92,11 +113,18 @@ export class Time {
         call,
         `takes Unix milliseconds or a Date that is not in the past (now is ${nowMs}); virtual time never goes back; got ${String(time)}`,
       );
+    if (targetMs === nowMs && this.completion?.isExact) return await this.advanceAndComplete(0, options);
     await this.#advanceBy(targetMs - nowMs, options);
+    await this.completion?.afterAdvance();
   }
 
   async #advanceBy(durationMs: number, options: AdvanceOptions): Promise<void> {
-    const advance = () => this.#control.advanceBy(durationMs, inStep(options), options.skipIdle ?? true);
+    const skipsIdle = options.skipIdle ?? true;
+    const owner = clockOwners.get(this.#kit.pump);
+    const advance = () =>
+      options.suspend && owner !== undefined && durationMs > 2 * AWAKE_MS
+        ? this.#virtual.advanceSuspended(owner, durationMs, skipsIdle)
+        : this.#control.advanceBy(durationMs, inStep(options), skipsIdle);
     await (durationMs > 0 && options.timers === undefined ? this.twoClocks.during(advance) : advance());
     this.#kit.assertRunning();
   }
@@ -115,9 +143,13 @@ export class Time {
   ): Promise<boolean> {
     const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
     const isUsers = condition instanceof UserCondition;
+    // A condition such as 'in-sync' is about the commands that clients have sent, so those arrive first.
+    const isExact = isUsers && this.completion?.isExact === true;
     const advance = () =>
       withPredicate(this.#kit, isUsers ? condition.holds : condition, (holds) =>
-        this.#control.advanceUntil(cancellable(holds, isUsers), limitMs, inStep(options)),
+        isExact
+          ? this.#virtual.advanceUntil(cancellable(holds, isUsers), limitMs, inStep(options), isExact)
+          : this.#control.advanceUntil(cancellable(holds, isUsers), limitMs, inStep(options)),
       );
     const held = await (options.timers === undefined
       ? this.twoClocks.during(advance, () => isUsers && condition.isAsync)
@@ -184,7 +216,7 @@ export class Time {
       const nextMode = this.#lentMode ?? mode;
       this.#lentMode = null;
       this.clientTimers = null;
-      this.transit = () => null;
+      this.completion = null;
       clockOwners.delete(pump);
       pump.hasOwner = false;
       if (pump.isStopped) return;
@@ -264,16 +296,6 @@ export class Time {
   /** Waits until nothing moves on the sockets any more. */
   settle(): Promise<void> {
     return this.#control.settle();
-  }
-
-  /**
-   * Tests advance by a timer's delay, and then assert both the time and what the timer has done. So their own waits end with this.
-   * @param includesUnsent also for commands that clients have yet to write, as at the start of a call.
-   */
-  async finishCommands(includesUnsent = false): Promise<void> {
-    const transit = this.transit();
-    if (transit === 'busy' || (transit === 'idle' && includesUnsent))
-      await clockOwners.get(this.#kit.pump)?.finishCommands?.();
   }
 
   /**

@@ -1,0 +1,86 @@
+/**
+ * Decides which commands complete at the end of a test's wait, without moving the clock. Tests advance by a
+ * timer's delay, or by 0, and then assert both the time and the result. So each of those two events gets its
+ * own count of rounds. Without `strict: 'latest'`, any other wait gets the rounds that the application has
+ * not used since it was last quiet.
+ */
+import type { CommandCompletion } from '../testkit/time/time-control.js';
+import type { Connections } from './connections.js';
+import type { DriverState } from './driver-state.js';
+import type { NodeClocks } from './node-clocks.js';
+
+/** Two rounds make a round trip. The manual promises this number, and seeded runs depend on it. */
+const COMPLETING_ROUNDS = 200;
+
+export class Completion implements CommandCompletion {
+  readonly #nodes: NodeClocks;
+  readonly #connections: Connections;
+  readonly #driver: DriverState;
+  /** Unlike the driver's count of busy rounds, this one never restarts. */
+  #round = 0;
+  /** The latest timer of the application or advance(0), on the steady clock. */
+  #event: { readonly atMs: number; readonly lastRound: number } | null = null;
+  /** Set while the commands of an event are being completed. */
+  #lastRound: number | null = null;
+  /** The waits that are ending without such an event. */
+  #otherWaits = 0;
+
+  constructor(nodes: NodeClocks, connections: Connections, driver: DriverState) {
+    this.#nodes = nodes;
+    this.#connections = connections;
+    this.#driver = driver;
+  }
+
+  get isExact(): boolean {
+    return this.#driver.options.isLatest;
+  }
+
+  /** Whether bytes take no time in this round. */
+  get isActive(): boolean {
+    return this.#lastRound !== null || (this.#otherWaits > 0 && this.#driver.rounds < COMPLETING_ROUNDS);
+  }
+
+  onEvent(): void {
+    // Stored replay strings depend on the round in which each wait ends.
+    if (this.#driver.options.isExploration) return;
+    this.#event = { atMs: this.#driver.steadyMs, lastRound: this.#round + COMPLETING_ROUNDS };
+  }
+
+  /** @returns how far the completion for an event has got. */
+  onBusyRound(): 'none' | 'running' | 'used-up' {
+    this.#round++;
+    if (this.#lastRound === null) return 'none';
+    return this.#round < this.#lastRound ? 'running' : 'used-up';
+  }
+
+  flush(): Promise<void> | null {
+    this.onEvent();
+    if (this.#driver.options.roundTripMs === 0 && !this.isExact) return null;
+    return this.#completeEvent() ?? this.#completeOther();
+  }
+
+  afterAdvance(): Promise<void> | null {
+    const isBusy = this.#driver.rounds > 0;
+    return (isBusy ? this.#completeEvent() : null) ?? this.afterWait();
+  }
+
+  afterWait(): Promise<void> | null {
+    const isInTransit = this.#driver.options.roundTripMs > 0 && this.#connections.hasPending;
+    return isInTransit && !this.isExact ? this.#completeOther() : null;
+  }
+
+  #completeEvent(): Promise<void> | null {
+    const event = this.#event;
+    if (event?.atMs !== this.#driver.steadyMs || this.#round >= event.lastRound) return null;
+    this.#lastRound ??= event.lastRound;
+    return this.#nodes.endOfInstant().then(() => {
+      this.#lastRound = null;
+    });
+  }
+
+  async #completeOther(): Promise<void> {
+    this.#otherWaits++;
+    await this.#nodes.endOfInstant();
+    this.#otherWaits--;
+  }
+}
