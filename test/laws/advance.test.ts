@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SLOW } from '../support/slow.js';
+import { APPLICATIONS, stepsOf, waysToWait } from './busy-applications.js';
 import { assertSame, calmStories, play, runs, setups, start, stories } from './timing.js';
 
 /** When it is detected depends on the heartbeats before it. */
@@ -62,6 +63,22 @@ it('advance(a + b) equals advance(a) then advance(b), with or without skipping',
     runs(6),
   );
 });
+
+it.for(Object.entries(APPLICATIONS))(
+  "with 'latest', no way to wait changes %s",
+  SLOW,
+  async ([, application]) => {
+    const [seeds, roundTrips] = [fc.noShrink(fc.nat()), fc.constantFrom(0.5, 0.1, 3)];
+    await fc.assert(
+      fc.asyncProperty(seeds, roundTrips, waysToWait, async (seed, roundTrip, ways) => {
+        const expected = await stepsOf(application, seed, roundTrip, []);
+        expect(expected.length).toBeGreaterThanOrEqual(40);
+        assertSame(await stepsOf(application, seed, roundTrip, ways), expected);
+      }),
+      runs(5),
+    );
+  },
+);
 
 it('skipping changes nothing during a long advance under faults', SLOW, async () => {
   await fc.assert(
