@@ -2,8 +2,8 @@
 export interface BetweenTestsPlan {
   /** A function repairs the nodes. It has seen them before the test, so it can undo only what the test has done. */
   readonly nodes: 'keep' | 'reset' | (() => Promise<void>);
-  /** A reset always deletes the data. */
-  readonly data: 'keep' | 'delete';
+  /** A reset deletes or replaces the data. */
+  readonly data: 'keep' | 'delete' | TestData;
   /** A reset sets the date back to the present, or to `startTime`. */
   readonly rewinds: boolean;
   /** The longest wait for clients to reconnect. */
@@ -11,6 +11,9 @@ export interface BetweenTestsPlan {
   /** The clock of an application that may outlive the test, for which time must not run backwards. A direct reset() has none. */
   readonly application?: 'real-time' | 'virtual-time';
 }
+
+/** Fills built-in nodes that have just been reset, at one instant. */
+export type TestData = () => void;
 
 /** The plan of a hook or a fixture. */
 export function planOf(how: 'flush' | 'reset', waitMs: number, isVirtual = false): BetweenTestsPlan {

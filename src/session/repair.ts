@@ -2,10 +2,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Deployment } from '../index.js';
 import type { Kit } from '../kit/testkit/kit.js';
+import { keepingLead, leadOf, restartWithData } from '../kit/testkit/lifecycle/outage.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import { clockOwners } from '../kit/testkit/time/time-control.js';
 import { isHeldBack } from '../kit/topologies/replication.js';
-import { realNowMs } from '../runtime/natives.js';
 import { runningFakeTicks } from '../server/io/fake-timers.js';
 import { clientWaitMs } from './client-wait.js';
 import { importsFromReplacedMaster, watchMigrations } from './unfinished-migrations.js';
@@ -50,8 +50,7 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
   const tilting = watchTilts(parts);
   const isBusy = (): boolean => isFailingOver(parts) || isSleeping(parts);
   let problem: string | null = null;
-  const recover = async (): Promise<void> => {
-    const leadMs = leadOf(parts);
+  const untilHealthy = async (): Promise<void> => {
     if (tilting().length > 0) {
       await parts.time.runUntil(() => tilting().length === 0, { timeout: TILT_RECOVERY });
       parts.pump.input(() => {
@@ -74,8 +73,9 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
       const isAsBefore = (): boolean => [null, formerProblem].includes(currentProblem());
       await parts.time.runUntil(isAsBefore, { timeout: MAX_UNCERTAIN_RECOVERY });
     }
-    // The application's Date has not taken part in that fast-forward.
-    if (leadMs !== null) parts.pump.shift(Math.min(0, leadMs - (leadOf(parts) ?? leadMs)));
+  };
+  const recover = async (): Promise<void> => {
+    await keepingLead(parts, untilHealthy);
     // A name that follows the primary may have begun to move meanwhile.
     completeMoves();
   };
@@ -152,16 +152,6 @@ function isSleeping({ builtIn, pump }: Kit): boolean {
   return builtIn.some(({ isRunning, frozenUntilMs }) => isRunning && frozenUntilMs > pump.clock.nowMs());
 }
 
-/** A real server that was killed while it was paused could not save its data. The next test still needs the server. */
-async function restartWithData(node: TestNode): Promise<void> {
-  try {
-    await node.restart({ data: 'kept' });
-  } catch (error) {
-    if (Object(error).code !== 'UNSUPPORTED') throw error;
-    await node.restart();
-  }
-}
-
 /**
  * Sentinels never find a replica that was added to a primary during its failover, so it would follow a replica for good.
  * @returns whether there was one.
@@ -225,12 +215,6 @@ function watchRealLoading(kit: Kit): () => Promise<boolean> {
     await Promise.all(late.map((finish) => finish()));
     return late.length > 0;
   };
-}
-
-/** How far the clock of built-in nodes is ahead of the wall clock; null unless it flows with it. */
-function leadOf({ isStopped, builtIn, pump, time }: Kit): number | null {
-  if (isStopped || builtIn.length === 0 || pump.mode !== 'flowing' || time.hasCommonClock) return null;
-  return Math.round(time.now() - realNowMs());
 }
 
 /** @returns what restarts a flowing clock that is paused from now on, and makes up the time that it has lost. */

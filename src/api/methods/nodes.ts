@@ -198,6 +198,13 @@ export const NODE_METHODS = {
     skipsTime: true,
     only: 'rpc',
   },
+  endOutage: {
+    summary:
+      'Ends the faults of shared nodes and restarts the stopped ones, for the hooks that follow a test.',
+    params: () => ({ waitMs: integer(0, 60_000) }),
+    skipsTime: true,
+    only: 'rpc',
+  },
   stop: { summary: 'Stops all nodes and the HTTP API.', only: 'http' },
   info: {
     summary:

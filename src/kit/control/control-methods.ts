@@ -83,6 +83,7 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
     context.cluster.parts.time.when(changeDetector(context), options),
   beforeTest: ({ cluster }, { resets, waitMs }) =>
     cluster.betweenTests(planOf(resets ? 'reset' : 'flush', waitMs)),
+  endOutage: ({ cluster }, { waitMs }) => cluster.parts.life.endOutage(waitMs),
   dispose: ({ handles }, { handle }) => endOf(handles.get('dispose()', handle)),
   'message.deliver': ({ handles }, { number }) => {
     const message = handles.message('deliver()', number);

@@ -110,6 +110,8 @@ export class Config {
   readonly #texts = new Map<DirectiveName, ByteString>();
   /** Of the directives that may not change to any value later. */
   readonly #atStart = new Map<DirectiveName, unknown>();
+  /** Those that CONFIG SET has changed. */
+  readonly #changed = new Set<DirectiveName>();
   readonly #mirrors = new Map<DirectiveName, () => ByteString>();
   /** Grows whenever directives are set, and with the other settings that can change the answer to a heartbeat: users, and those of a Sentinel. */
   changes = 0;
@@ -190,6 +192,21 @@ export class Config {
   assign<N extends DirectiveName>(name: N, value: ConfigValues[N]): void {
     this.#store(name, { value, text: DIRECTIVES[name].print(value as never) });
     this.#apply(new Set([name]));
+  }
+
+  /** The present values of the directives that CONFIG SET has changed. */
+  saveChanges(): ReadonlyMap<DirectiveName, Accepted<unknown>> {
+    return new Map(
+      [...this.#changed].map((name) => [name, { value: this.#values[name], text: this.#storedText(name) }]),
+    );
+  }
+
+  restoreChanges(saved: ReadonlyMap<DirectiveName, Accepted<unknown>>): void {
+    for (const [name, accepted] of saved) {
+      this.#store(name, accepted);
+      this.#changed.add(name);
+    }
+    this.#apply(new Set(saved.keys()));
   }
 
   /** CONFIG GET of `name` prints what `read` gives: for values that other parts of the node own (replicaof, dir). */
@@ -285,7 +302,10 @@ export class Config {
       this.#store(directiveName, result);
     }
     const refused = this.#apply(changed);
-    if (refused === undefined) return null;
+    if (refused === undefined) {
+      for (const name of changed) this.#changed.add(name);
+      return null;
+    }
     restore();
     this.#apply(changed);
     return setFailed(

@@ -133,6 +133,8 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   replaying = false;
   /** The node is in DEBUG SLEEP or shutting down: it handles no input and sends no output. */
   halted = false;
+  /** It has directives, users or scripts that no command has given it. See lifecycle/saved-settings.ts. */
+  hasRestoredSettings = false;
   readonly #host: NodeHost;
   readonly #dispatcher: Dispatcher;
   readonly #masterSession: ClientSession;

@@ -12,8 +12,15 @@ import type {
   MigrationTarget,
   TargetWait,
 } from '../commands/generic/migration-link.js';
+import type { Waiter } from '../node/clients/blocked-on-keys.js';
 import type { ClientSession } from '../node/clients/client-session.js';
-import { attachClients, type DetachedClients, detachClients } from '../node/lifecycle/client-handover.js';
+import {
+  attachClients,
+  type DetachedClients,
+  detachClients,
+  holdClients,
+  releaseClients,
+} from '../node/lifecycle/client-handover.js';
 import { renewContacts, restartTiming, shiftTime } from '../node/lifecycle/timestamps.js';
 import { Node } from '../node/node.js';
 import type {
@@ -131,6 +138,8 @@ export class NodeProcess implements NodeHost {
   #preconfigured: PreconfiguredState | null;
   /** Between discard() and start(). */
   #keptClients: DetachedClients | null = null;
+  /** Between holdClients() and releaseClients(): the blocked clients. */
+  #heldWaiters: readonly Waiter[] | null = null;
   /** What the node was when it last ended; null before. */
   lastIdentity: { readonly id: string; readonly isReplica: boolean } | null = null;
 
@@ -309,6 +318,7 @@ export class NodeProcess implements NodeHost {
           this.refusesOtherHosts && end.peerHost !== this.name ? null : acceptStream(this, end),
       }),
     ]);
+    node.unread.areHeld = this.#heldWaiters !== null;
     const kept = this.#keptClients;
     this.#keptClients = null;
     if (kept !== null) this.deliver(() => attachClients(node, kept));
@@ -355,6 +365,17 @@ export class NodeProcess implements NodeHost {
     this.#ended = null;
     this.#clockAheadMs = 0;
     this.#preconfigured = this.options.preconfigured ?? null;
+  }
+
+  /** Serves no client until releaseClients(), even if it is started anew. */
+  holdClients(): void {
+    this.#heldWaiters ??= this.#node === null ? [] : holdClients(this.#node);
+  }
+
+  releaseClients(): void {
+    const waiters = this.#heldWaiters;
+    this.#heldWaiters = null;
+    if (waiters !== null) this.deliver(() => releaseClients(this.node, waiters));
   }
 
   /** Whether this address is another node connecting to the client port. Built-in nodes use separate links. */

@@ -1,4 +1,4 @@
-/** The one sequence between two tests: end the faults, let the clients return, and delete the data last. */
+/** The one sequence between two tests: end the faults, let the clients return, and delete or replace the data last. */
 
 import type { BetweenTestsPlan } from '../../../api/between-tests-plan.js';
 import { realNowMs } from '../../../runtime/natives.js';
@@ -6,9 +6,16 @@ import type { Baseline } from '../../backends/backend.js';
 import type { Clients } from '../clients/clients.js';
 import type { Core } from '../core.js';
 import type { ActiveFaults } from '../faults/active-faults.js';
+import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
 import type { FormerPorts } from './former-ports.js';
-import { awaitReleasedCommands, markScriptsLost, repairConnections } from './kept-clients.js';
+import {
+  awaitReleasedCommands,
+  holdClients,
+  markScriptsLost,
+  releaseClients,
+  repairConnections,
+} from './kept-clients.js';
 
 export type Parts = Core & {
   readonly time: Time;
@@ -29,19 +36,41 @@ export async function runBetweenTests(kit: Parts, baseline: Baseline, plan: Betw
   // End the faults.
   if (nodes === 'reset') await resetNodes(kit, baseline, plan);
   else if (nodes !== 'keep') await nodes();
-  const staysDown = nodes === 'keep' && kit.members.some(({ state }) => state !== 'running');
+  const staysDown = nodes !== 'reset' && kit.members.some(refusesClients);
 
   // Let the clients return. They subscribe again, and send the commands that they have queued.
-  const canReturn = !staysDown || kit.nodes.masters.some(({ state }) => state === 'running');
-  if (plan.waitMs > 0 && canReturn) await returning.wait(plan, staysDown);
+  const canReturn = !staysDown || !kit.nodes.masters.every(refusesClients);
+  const waits = plan.waitMs > 0 && canReturn && (await returning.areWorthAWait());
+  if (waits) {
+    giveData(kit, plan);
+    await returning.wait(plan, staysDown);
+  }
 
-  // Delete the data, with what those commands have written.
+  // Delete or replace the data, with what those commands have written.
   if (nodes === 'reset') {
-    if (plan.waitMs > 0 && returning.haveReturned) await restoreBaseline(kit, baseline, plan);
+    const isUsed = (waits && hasData(plan)) || (plan.waitMs > 0 && returning.haveReturned);
+    if (isUsed) await restoreBaseline(kit, baseline, plan);
     streamIds.beginTest(outlivesTest(kit, plan), plan.application !== undefined);
     kit.clearHistory(rewinds(kit, plan));
+    // The TTLs count from the date at which the test begins.
+    giveData(kit, plan);
   } else if (plan.data === 'delete') await kit.life.flush();
   returning.beginTest(staysDown);
+}
+
+function refusesClients({ state, ports }: TestNode): boolean {
+  return state !== 'running' || ports.isRefusing;
+}
+
+function hasData({ data }: BetweenTestsPlan): boolean {
+  return typeof data === 'function';
+}
+
+/** The clients have been held since restoreBaseline(), so none of them has seen the empty nodes. */
+function giveData(kit: Parts, { data }: BetweenTestsPlan): void {
+  if (typeof data !== 'function') return;
+  kit.pump.input(data);
+  releaseClients(kit);
 }
 
 async function resetNodes(kit: Parts, baseline: Baseline, plan: BetweenTestsPlan): Promise<void> {
@@ -77,6 +106,7 @@ async function restoreBaseline(
   if (plan.rewinds && !rewinds(kit, plan)) await kit.time.settle();
   // Before the nodes load their files, whose keys may have expired by the later date. Starting can take time, so again after it.
   if (rewinds(kit, plan)) kit.time.rewind();
+  if (hasData(plan)) await holdClients(kit);
   await baseline.restore();
   await afterStart?.();
   markScriptsLost(kit);
@@ -92,5 +122,7 @@ function outlivesTest({ foundation, clients }: Parts, { application }: BetweenTe
 /** In virtual time the application reads the nodes' clock, so a rewind would set its Date back. */
 function rewinds(kit: Parts, plan: BetweenTestsPlan): boolean {
   const sharesClock = plan.application === 'virtual-time' && outlivesTest(kit, plan);
-  return plan.rewinds && !(sharesClock && kit.time.now() > realNowMs());
+  if (!plan.rewinds || !sharesClock) return plan.rewinds;
+  // A date that has fallen behind catches up. With 'latest' it does not, because real time would enter a seeded run.
+  return kit.foundation.strict !== 'latest' && kit.time.now() <= realNowMs();
 }

@@ -27,6 +27,20 @@ export async function awaitReleasedCommands(kit: Core & { readonly time: Time })
   for (let poll = 0; poll < MAX_POLLS && kit.members.some(owesReply); poll++) await kit.time.settle();
 }
 
+/** Built-in nodes run the commands that have been sent, and then no further ones until releaseClients(). */
+export async function holdClients({ time, pump, members }: Core & { readonly time: Time }): Promise<void> {
+  await time.settle();
+  pump.input(() => {
+    for (const { process } of members) process.holdClients();
+  });
+}
+
+export function releaseClients({ pump, members }: Core): void {
+  pump.input(() => {
+    for (const { instance } of members) instance.builtIn?.releaseClients();
+  });
+}
+
 export function markScriptsLost(kit: Core): void {
   forEachClient(kit, (session) => session.sentScripts?.markLost());
 }

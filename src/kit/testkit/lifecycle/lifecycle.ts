@@ -13,7 +13,8 @@ import type { TestNode } from '../nodes/test-node.js';
 import { BuiltInBaseline } from './baseline.js';
 import { type Parts, runBetweenTests } from './between-tests.js';
 import { FormerPorts } from './former-ports.js';
-import { awaitReleasedCommands } from './kept-clients.js';
+import { awaitReleasedCommands, releaseClients } from './kept-clients.js';
+import { endOutage, hasOutage } from './outage.js';
 
 /** Turns of the event loop in which a client reads the end of its socket, closes it and emits `close`. */
 const CLOSE_TURNS = 3;
@@ -79,6 +80,7 @@ export class Lifecycle {
     if (this.#resetting !== null) {
       const { plan, done } = this.#resetting;
       Object.assign(plan, {
+        data: given.data === 'delete' ? plan.data : given.data,
         rewinds: plan.rewinds || given.rewinds,
         waitMs: Math.max(plan.waitMs, given.waitMs),
         application: plan.application ?? given.application,
@@ -89,9 +91,31 @@ export class Lifecycle {
     const plan = { ...given };
     const done = uninterrupted(() => runBetweenTests(this.#kit, baseline, plan)).finally(() => {
       this.#resetting = null;
+      // After an error, they are still held.
+      if (plan.data !== 'delete') releaseClients(this.#kit);
     });
     this.#resetting = { plan, done };
     return done;
+  }
+
+  /**
+   * Brings the nodes and their clients back with the data, if a test has left an outage.
+   * @param waitMs real time, half for the nodes and half for the clients.
+   */
+  async endOutage(waitMs: number): Promise<void> {
+    const kit = this.#kit;
+    if (kit.isStopped || this.#resetting !== null || !(hasOutage(kit) || kit.clients.returning.areExpected))
+      return;
+    const nodes = (): Promise<void> => endOutage(kit, waitMs / 2);
+    await runningFakeTicks(
+      this.betweenTests({
+        nodes,
+        data: 'keep',
+        rewinds: false,
+        waitMs: waitMs / 2,
+        application: 'real-time',
+      }),
+    );
   }
 
   async flush(): Promise<void> {

@@ -37,6 +37,12 @@ export class RetryTimers {
     return this.#timers.some(({ timeout }) => !timeout.hasEnded) || fakeRetries().length > 0;
   }
 
+  /** @returns what tells whether the retries that are pending now have all been made. */
+  watchPending(): () => boolean {
+    const timers = [...this.#timers];
+    return () => timers.every(({ timeout }) => timeout.hasEnded);
+  }
+
   /** Also fires those among the fake timers of sinon, Jest or vitest, which would be lost when the test turns them off. */
   fire(): void {
     for (const { timeout, context } of this.#timers.splice(0))

@@ -4,162 +4,227 @@ import { type BetweenTestsPlan, SHORT_WAIT_MS } from '../../../api/between-tests
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import { canListSockets, socketFrom } from '../../../runtime/internals/active-sockets.js';
 import { LIBRARIES } from '../../../runtime/libraries.js';
-import { areTimersFaked, holdProcessFor, realNowMs, startClientTimer } from '../../../runtime/natives.js';
+import { areTimersFaked, realNowMs } from '../../../runtime/natives.js';
 import type { Session } from '../../../server/commands/session.js';
 import { selectConnections } from '../clients/connections.js';
 import { glideResendMs } from '../clients/glide-recovery.js';
 import type { Core } from '../core.js';
+import { beginsOutage } from '../events/begins-outage.js';
 import type { Time } from '../time/time.js';
 import { type LostConnection, LostConnections, subscriptionsOf } from './lost-connections.js';
+import { isSilent, untilQuiet } from './quiet-clients.js';
 import { RetryTimers } from './retry-timers.js';
 
 type Parts = Core & { readonly time: Time; readonly clients: { readonly commandCount: number } };
 
-const POLL_MS = 10;
-/** After this long without a connection or a command, clients have subscribed, and have sent what they had queued. */
-const QUIET_MS = 30;
 /** An ioredis Cluster has reconnected, or has sent a failed command again, after this long. */
 const CLUSTER_RETRY_MS = 150;
-/** An application that polls never goes quiet. */
-const MAX_BUSY_MS = 300;
 /** A client of a cluster or of Sentinels needs a few retries in a row. A client of an unrelated dead server retries forever. */
 const MAX_FIRINGS = 8;
+/** The events after which clients may reach other nodes than before. */
+const CHANGES = new Set(['started', 'stopped', 'process', 'fault']);
+
+/** `returned`: since the test has ended, a client has connected. `retried`: so far, only retry timers were fired. */
+type Phase = 'test' | 'ended' | 'retried' | 'returned';
+
+/**
+ * The clients that were there when the test began or ended. An ioredis Cluster is ready without a connection, so they count as
+ * `alive` until a client closes a connection, and as `uncertain` after that. Once a node has `cut off` such a client, a close
+ * counts only if it cannot be that of one of the test's own clients.
+ */
+type KeptClients = 'none' | 'alive' | 'uncertain' | 'cut off';
+
+/** It lasts from the first fault or lost connection until all nodes are back between two tests. */
+interface Outage {
+  /** `awaited`: a node stays down, and nothing has changed since the last wait. */
+  state: 'new' | 'awaited';
+  /** On the clients' clock. */
+  readonly sinceMs: number;
+  readonly retries: RetryTimers;
+  /** The client's end of the latest lost connection in this thread. The close may still be on its way there. */
+  closing?: Socket | undefined;
+}
 
 /** The deployments of this thread whose clients may be retrying. */
 const disturbed = new Set<Core>();
 
 export class ReturningClients {
-  /** Clients were there when the test began. Without that, those that the test has cut off are taken to be closed. */
-  #areKept = false;
   /** False where nothing follows the test, as in an exploration. */
   isEnabled = true;
   readonly #kit: Parts;
   readonly #lost = new LostConnections();
-  /** The subscriptions at the start of the test. A client that reconnected during the test may not have renewed them yet. */
+  #phase: Phase = 'test';
+  #kept: KeptClients = 'none';
+  #outage: Outage | null = null;
+  /** The connections at the start of the test. */
+  #keptSessions = new WeakSet<Session>();
+  /** Their subscriptions. A client that reconnected during the test may not have renewed them yet. */
   #keptSubscriptions: readonly string[] = [];
-  #retries: RetryTimers | null = null;
-  /** The client's end of the latest lost connection in this thread. The close may still be on its way there. */
-  #closing: Socket | undefined;
   #handshakes = 0;
-  /** No connection has opened or closed since the test began. */
-  #isUnchanged = false;
-  /** Null during a test. */
-  #handshakesAfterTest: number | null = null;
-  #hasFired = false;
 
   constructor(kit: Parts) {
     this.#kit = kit;
-    kit.log.onEvent(({ event }) => {
-      if (event.kind === 'fault' || event.kind === 'process') this.#watch();
+    kit.log.onEvent((entry) => {
+      // A reset stops nodes too, but clients notice that only if their connections close.
+      if (this.#phase === 'test' && beginsOutage(entry)) this.#watch();
+      if (this.#outage !== null && CHANGES.has(entry.event.kind)) this.#outage.state = 'new';
     });
   }
 
   /** Since the test has ended, a client has reconnected or has sent a command again. */
   get haveReturned(): boolean {
-    return this.#hasFired || this.#hasNewHandshakes;
+    return this.#phase === 'retried' || this.#phase === 'returned';
   }
 
   /** A client has lost its connection, and may come back. */
   get areExpected(): boolean {
+    const outage = this.#outage;
     return (
-      this.#lost.all.length > 0 || this.#closing?.destroyed === false || this.#retries?.arePending === true
+      this.#lost.all.length > 0 || outage?.closing?.destroyed === false || outage?.retries.arePending === true
     );
   }
 
   get mayLiveOn(): boolean {
-    // An ioredis Cluster is ready without a connection, and stays so during a test that does not use it.
-    if (this.#areKept && this.#isUnchanged) return true;
-    return this.#isAnyOpen || this.#hasNewHandshakes || this.areExpected;
+    if (this.#kept === 'alive' || this.#kept === 'cut off') return true;
+    return this.#isAnyOpen || this.#phase === 'returned' || this.areExpected;
   }
 
   onAccepted(): void {
-    this.#isUnchanged = false;
     this.#handshakes++;
-    this.#lost.onHandshake(this.#handshakesAfterTest !== null);
+    if (this.#phase !== 'test') this.#phase = 'returned';
+    this.#lost.onHandshake(this.#phase !== 'test');
   }
 
   onClosed(session: Session): void {
-    this.#isUnchanged = false;
-    if (session.isClosedByClient || session.isReplica || !this.isEnabled || this.#kit.isStopped) return;
-    this.#watch();
-    this.#noteLibrary(session);
+    if (session.isReplica || !this.isEnabled || this.#kit.isStopped) return;
+    if (session.isClosedByClient) this.#onLeft(session);
+    else this.#onLost(session);
+  }
+
+  /** The clients that are connected now belong to the file. */
+  noteKept(): void {
+    const sessions = this.#sessions;
+    if (this.#kept === 'none' && this.#isAnyOpen) this.#kept = 'alive';
+    this.#keptSessions = new WeakSet(sessions);
+    this.#keptSubscriptions = sessions.flatMap(subscriptionsOf);
+  }
+
+  endTest(): void {
+    this.#phase = 'ended';
+  }
+
+  async areWorthAWait(): Promise<boolean> {
+    if (this.#outage === null) return this.areExpected;
+    if (this.#outage.state === 'awaited') return false;
+    // A client may have yet to hear that its connection is closed.
+    await this.#kit.time.settle();
+    return this.areExpected || this.#phase === 'returned' || this.#newSessions.some(isSilent);
+  }
+
+  /** Ends silently at the plan's limit, on the clients' clock. @param staysDown as for beginTest(). */
+  async wait({ waitMs, application }: BetweenTestsPlan, staysDown: boolean): Promise<void> {
+    // A retry timer does not show which server it is for, and the timers of a concurrent test must keep their delays.
+    const isAlone = ![...disturbed].some((kit) => kit !== this.#kit && kit.calls.owners.size > 0);
+    const outage = isAlone ? this.#outage : null;
+    const areOthersBack = this.#expectationOf(outage?.retries ?? null);
+    // An early retry at a node that stays down would use up one of the client's attempts.
+    const haveRetried = outage !== null && staysDown ? this.#awaiting(outage) : () => true;
+    await untilQuiet(this.#kit, {
+      limitMs: waitMs,
+      // The timeout of a hook counts real time. Other waits must not depend on the speed of the machine.
+      realLimitMs: application === undefined ? Number.POSITIVE_INFINITY : waitMs,
+      activity: () => this.#activity,
+      newSessions: () => this.#newSessions,
+      wake: outage !== null && !staysDown ? this.#firing(outage) : () => false,
+      areBack: (waitedMs) => areOthersBack(waitedMs) && haveRetried(waitedMs),
+    });
+    if (!staysDown) return this.forgetLosses();
+    this.#lost.clear();
+    if (this.#outage !== null) this.#outage.state = 'awaited';
+  }
+
+  /** Waits for the connections and commands that an application has begun at its start, and has not awaited. */
+  untilStarted(limitMs: number): Promise<void> {
+    return untilQuiet(this.#kit, {
+      limitMs,
+      realLimitMs: limitMs,
+      activity: () => this.#activity,
+      newSessions: () => this.#sessions,
+    });
+  }
+
+  /** @param staysDown a node stays down in the next test, so its clients go on retrying. */
+  beginTest(staysDown: boolean): void {
+    this.#kept = this.mayLiveOn ? 'alive' : 'none';
+    this.#phase = 'test';
+    if (!staysDown) this.forgetLosses();
+    this.noteKept();
+  }
+
+  forgetLosses(): void {
+    this.#outage?.retries.stop();
+    this.#outage = null;
+    this.#lost.clear();
+    disturbed.delete(this.#kit);
+  }
+
+  #onLeft(session: Session): void {
+    // A cluster client opens and closes a connection whenever it refreshes its slot map.
+    if (this.#kept === 'none' || session.lastCommand === 'cluster|slots') return;
+    const isOfFile =
+      this.#keptSessions.has(session) || (this.#phase === 'test' && this.#kit.calls.owners.size === 0);
+    if (this.#kept === 'alive' || isOfFile) this.#kept = 'uncertain';
+  }
+
+  #onLost(session: Session): void {
     const { libName, address } = session;
-    const socket = this.#retries === null ? undefined : socketFrom(address);
-    this.#closing = socket ?? this.#closing;
-    if (!this.#areKept && this.#handshakesAfterTest === null) return;
+    const outage = this.#watch();
+    const socket = outage === null ? undefined : socketFrom(address);
+    if (outage !== null) {
+      outage.state = 'new';
+      outage.closing = socket ?? outage.closing;
+      outage.retries.includesSleeps ||= !isIoredis(session);
+    }
+    // The test's own clients are taken to be closed by its end.
+    if (this.#kept === 'none' && this.#phase === 'test') return;
     const subscriptions = subscriptionsOf(session);
     // Redis has CLIENT SETINFO only since 7.2.
-    const mayBeIoredis = libName === '' || LIBRARIES.ioredis.libName.test(libName);
+    const mayBeIoredis = libName === '' || isIoredis(session);
+    const isOnDemand = mayBeIoredis && this.#topology.hasClusterMode && subscriptions.length === 0;
+    // Any other client shows that it lives by reconnecting.
+    if (this.#kept !== 'cut off') this.#kept = isOnDemand ? 'cut off' : 'uncertain';
     this.#lost.add({
       atMs: this.#nowMs,
       subscriptions,
-      isOnDemand: mayBeIoredis && this.#topology.hasClusterMode && subscriptions.length === 0,
+      isOnDemand,
       isWatched: socket !== undefined && (mayBeIoredis || LIBRARIES['@redis/client'].libName.test(libName)),
       resendMs: glideResendMs(session),
     });
   }
 
-  /** The clients that are connected now belong to the file. */
-  noteKept(): void {
-    this.#areKept ||= this.#isAnyOpen;
-    this.#keptSubscriptions = this.#sessions.flatMap(subscriptionsOf);
+  /** @returns what cuts the pending retries short, and tells whether there were any. */
+  #firing({ retries }: Outage): () => boolean {
+    let [firings, firedAt] = [0, -1];
+    return () => {
+      // Retries that have led to no connection are for another server.
+      if (!retries.arePending || this.#handshakes === firedAt || firings++ >= MAX_FIRINGS) return false;
+      firedAt = this.#handshakes;
+      if (this.#phase === 'ended') this.#phase = 'retried';
+      retries.fire();
+      return true;
+    };
   }
 
-  endTest(): void {
-    this.#handshakesAfterTest = this.#handshakes;
+  /** @returns what tells whether each client has made its next retry, or is not worth a longer wait. */
+  #awaiting({ retries, sinceMs }: Outage): (waitedMs: number) => boolean {
+    const haveRetried = retries.watchPending();
+    const patienceMs = this.#patienceSince(sinceMs);
+    return (waitedMs) => haveRetried() || waitedMs >= patienceMs;
   }
 
-  /** Ends silently at the plan's limit, on the clients' clock. @param staysDown as for beginTest(). */
-  async wait({ waitMs: limitMs, application }: BetweenTestsPlan, staysDown: boolean): Promise<void> {
-    // A client may have yet to hear that its connection is closed.
-    if (this.#retries !== null) await this.#kit.time.settle();
-    if (!this.areExpected && !(this.#retries !== null && this.#hasNewHandshakes)) return;
-    // A retry timer does not show which server it is for, and the timers of a concurrent test must keep their delays.
-    const isAlone = ![...disturbed].some((kit) => kit !== this.#kit && kit.calls.owners.size > 0);
-    const retries = isAlone ? this.#retries : null;
-    const areBack = this.#expectationOf(retries);
-    // The timeout of a hook counts real time. Other waits must not depend on the speed of the machine.
-    const realEndMs = application === undefined ? Number.POSITIVE_INFINITY : realNowMs() + limitMs;
-    let [firings, firedAt, quietMs, busyMs] = [0, -1, 0, 0];
-    for (let waitedMs = POLL_MS; waitedMs <= limitMs && realNowMs() < realEndMs; waitedMs += POLL_MS) {
-      const [before, commands] = [this.#handshakes, this.#kit.clients.commandCount];
-      // Retries that have led to no connection are for another server, or for a node that stays down.
-      const fires = retries?.arePending === true && before !== firedAt && firings++ < MAX_FIRINGS;
-      if (fires) {
-        firedAt = before;
-        this.#hasFired = true;
-        retries.fire();
-      }
-      await this.#sleep();
-      await this.#kit.time.settle();
-      this.#kit.assertRunning();
-      const isQuiet = !fires && this.#handshakes === before && this.#kit.clients.commandCount === commands;
-      quietMs = isQuiet ? quietMs + POLL_MS : 0;
-      if (!areBack(waitedMs)) continue;
-      busyMs += POLL_MS;
-      if (quietMs >= QUIET_MS || busyMs >= MAX_BUSY_MS) break;
-    }
-    if (staysDown) this.#lost.clear();
-    else this.forgetLosses();
-  }
-
-  /** @param staysDown a node stays down in the next test, so its clients go on retrying. */
-  beginTest(staysDown: boolean): void {
-    const wereExpected = this.areExpected;
-    if (!staysDown) this.forgetLosses();
-    this.#areKept = wereExpected || this.mayLiveOn;
-    this.noteKept();
-    this.#isUnchanged = true;
-    this.#handshakesAfterTest = null;
-    this.#hasFired = false;
-  }
-
-  forgetLosses(): void {
-    this.#retries?.stop();
-    this.#retries = null;
-    this.#closing = undefined;
-    this.#lost.clear();
-    disturbed.delete(this.#kit);
+  /** A backoff that doubles is about as long as the outage so far. */
+  #patienceSince(sinceMs: number): number {
+    return SHORT_WAIT_MS + Math.max(0, this.#nowMs - sinceMs);
   }
 
   /** For the clients whose timers cannot be fired. @returns what tells whether they are back, or are not worth a longer wait. */
@@ -169,15 +234,14 @@ export class ReturningClients {
     const lost = this.#lost.all.filter(isAwaited);
     // Under fake timers, a client's retry timer would not fire.
     if (lost[0] === undefined || areTimersFaked()) return () => true;
-    // A backoff that doubles is about as long as the outage so far.
-    const patienceMs = SHORT_WAIT_MS + Math.max(0, this.#nowMs - lost[0].atMs);
+    const patienceMs = this.#patienceSince(lost[0].atMs);
     const leastMs = lost.some(({ isOnDemand }) => isOnDemand) ? CLUSTER_RETRY_MS : 0;
     const wanted = [...this.#keptSubscriptions, ...lost.flatMap(({ subscriptions }) => subscriptions)];
     let resentAtMs: number | undefined;
     return (waitedMs) => {
       if (waitedMs < leastMs) return false;
       const isAnyMissing = this.#lost.missing.some((one) => isAwaited(one) && !one.isOnDemand);
-      if (!this.#hasNewHandshakes && (isAnyMissing || !this.#isAnyOpen)) return waitedMs >= patienceMs;
+      if (this.#phase !== 'returned' && (isAnyMissing || !this.#isAnyOpen)) return waitedMs >= patienceMs;
       // Some clients come back with fewer connections than they had.
       if (isAnyMissing && waitedMs < patienceMs) return false;
       resentAtMs ??= waitedMs + Math.max(...lost.map(({ resendMs }) => resendMs));
@@ -189,22 +253,24 @@ export class ReturningClients {
   }
 
   /** An async hook slows down every promise, so it runs only from the first fault until the next reset, repair or stop. */
-  #watch(): void {
-    if (this.#retries !== null || this.#handshakes === 0 || !this.isEnabled || this.#kit.isStopped) return;
-    if (!canListSockets() || !this.#kit.members.some(({ ports }) => ports.hasSockets)) return;
-    this.#retries = new RetryTimers();
-    this.#retries.includesSleeps = this.#topology.hasSentinels;
-    for (const session of this.#sessions) this.#noteLibrary(session);
+  #watch(): Outage | null {
+    if (this.#outage !== null || !this.isEnabled || this.#kit.isStopped) return this.#outage;
+    if (!canListSockets() || !this.#kit.members.some(({ ports }) => ports.hasSockets)) return null;
+    const retries = new RetryTimers();
+    // A client that has never connected can be of any library.
+    retries.includesSleeps =
+      this.#topology.hasSentinels || this.#handshakes === 0 || !this.#sessions.every(isIoredis);
     disturbed.add(this.#kit);
+    this.#outage = { state: 'new', sinceMs: this.#nowMs, retries };
+    return this.#outage;
   }
 
-  #noteLibrary({ libName }: Session): void {
-    if (this.#retries !== null && !LIBRARIES.ioredis.libName.test(libName))
-      this.#retries.includesSleeps = true;
+  get #activity(): number {
+    return this.#handshakes + this.#kit.clients.commandCount;
   }
 
-  get #hasNewHandshakes(): boolean {
-    return this.#handshakes > (this.#handshakesAfterTest ?? this.#handshakes);
+  get #newSessions(): Session[] {
+    return this.#sessions.filter((session) => !this.#keptSessions.has(session));
   }
 
   get #isAnyOpen(): boolean {
@@ -223,11 +289,8 @@ export class ReturningClients {
   get #nowMs(): number {
     return realNowMs() + (this.#kit.pump.hasOwner ? this.#kit.pump.clock.steadyMs() : 0);
   }
+}
 
-  /** On the clients' clock. Under `run` they are in other processes, and share the clock of the nodes. */
-  #sleep(): Promise<void> {
-    const { time } = this.#kit;
-    if (time.hasCommonClock) return time.advance(POLL_MS);
-    return holdProcessFor(new Promise((resolve) => startClientTimer(POLL_MS, resolve)));
-  }
+function isIoredis({ libName }: Session): boolean {
+  return LIBRARIES.ioredis.libName.test(libName);
 }

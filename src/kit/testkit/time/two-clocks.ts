@@ -9,6 +9,7 @@ import type { KnownCommand } from '../../../server/commands/known-command.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { ErrorReply } from '../../../server/resp/reply.js';
 import type { Core } from '../core.js';
+import { beginsOutage } from '../events/begins-outage.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { QueuedRequests } from './queued-requests.js';
 import { clockOwners } from './time-control.js';
@@ -37,9 +38,8 @@ export class TwoClocks {
 
   constructor(kit: Core) {
     this.#kit = kit;
-    kit.log.onEvent(({ event }) => {
-      const step = event.kind === 'fault' || event.kind === 'process' ? event.step : event.kind;
-      if (step === 'stopped' || step === 'paused' || step === 'begins') this.expectOutage();
+    kit.log.onEvent((entry) => {
+      if (beginsOutage(entry)) this.expectOutage();
     });
   }
 

@@ -135,6 +135,26 @@ export class AccessControl {
     return true;
   }
 
+  copyUsers(): User[] {
+    return this.users.map((user) => {
+      const copy = this.#newUser(user.name);
+      copy.become(user);
+      return copy;
+    });
+  }
+
+  /** Replaces the users with those of copyUsers(). Those that the test kit has provided since then stay. */
+  restoreUsers(saved: readonly User[]): void {
+    const kept = new Set([...saved.map(({ name }) => name), ...this.providedUsers.keys()]);
+    for (const name of this.#users.keys()) if (!kept.has(name)) this.deleteUser(name);
+    for (const copy of saved) {
+      const user = this.#users.get(copy.name) ?? this.#newUser(copy.name);
+      user.become(copy);
+      this.#users.set(user.name, user);
+    }
+    this.#host.config.changes++;
+  }
+
   /** ACL LOAD. Null = done; an error: nothing has changed. */
   load(): ErrorReply | null {
     const errors = this.#loadFile();

@@ -5,6 +5,8 @@
 import type { ClientReading } from '../../replication/ports.js';
 
 export class UnreadClients<Client> {
+  /** No client is read until releaseClients() in lifecycle/client-handover.ts. */
+  areHeld = false;
   readonly #goOn: (client: Client) => void;
   readonly #unread = new Set<Client>();
   readonly #due = new Set<Client>();
@@ -16,6 +18,7 @@ export class UnreadClients<Client> {
 
   /** True if the client's input must wait. The callback resumes it. */
   holds(client: Client): boolean {
+    if (this.areHeld) return true;
     if (this.#isReading || this.#due.delete(client)) return false;
     this.#unread.add(client);
     return true;

@@ -83,6 +83,7 @@ type Rewound =
 /** Every other part must pass a check. A new part of Node does not compile until it is here or in one of the two lists above. */
 const IS_CLEAN: Readonly<Record<Exclude<Part, Unaffected | Rewound>, (node: Node) => boolean>> = {
   sentinel: ({ sentinel }) => sentinel === null,
+  hasRestoredSettings: ({ hasRestoredSettings }) => !hasRestoredSettings,
   stats: (node) => [...node.stats.commands.keys()].every((name) => isDataCommand(node, name)),
   acl: ({ stats }) => Object.values(stats.aclDenied).every((count) => count === 0),
   modules: ({ modules }) => !modules.hasState,

@@ -1,5 +1,6 @@
 /** Moves connected clients from a node to the new node that replaces it at reset(), without their noticing. */
 import type { WatchedKey } from '../../commands/session.js';
+import { NULL_ARRAY } from '../../resp/reply.js';
 import type { Waiter } from '../clients/blocked-on-keys.js';
 import type { ClientSession } from '../clients/client-session.js';
 import type { Node } from '../node.js';
@@ -13,12 +14,7 @@ export interface DetachedClients {
 
 /** Takes the clients out of a node that is about to stop. They see what they would see of CLIENT UNPAUSE and FLUSHALL. */
 export function detachClients(node: Node): DetachedClients {
-  node.handle(() => node.pause.unpause('client-command'));
-  node.handle(() => {
-    for (const session of node.sessions.values()) {
-      if (session.blocked?.kind === 'wait') session.unblock(session.blocked.onTimeout());
-    }
-  });
+  endWaits(node);
   node.handle(() => node.keyspace.flush(null));
   const sessions = [...node.sessions.values()].filter(
     ({ isIntercepted, isReplica, migration, blocked }) =>
@@ -41,6 +37,34 @@ export function attachClients(node: Node, { sessions, waiters, providedUsers }: 
   for (const session of sessions) attach(node, session);
   node.clients.restartIds(1);
   for (const waiter of waiters) node.waiting.blockAgain(waiter);
+}
+
+/**
+ * Keeps the clients from seeing the empty node between a reset and the data that follows it: their commands are not read, and
+ * blocked ones are not woken. @returns the blocked ones.
+ */
+export function holdClients(node: Node): readonly Waiter[] {
+  // Such a node is replaced, and loses its clients.
+  if (node.halted || node.isInScript) return [];
+  endWaits(node);
+  node.unread.areHeld = true;
+  const { waiters } = node.blockedOnKeys;
+  for (const waiter of waiters) {
+    const session = node.sessions.get(waiter.session.id);
+    // It waits for no key, and retry() keeps its deadline.
+    session?.retry(() => session.block({ kind: 'keys', timeoutAtMs: 0, onTimeout: () => NULL_ARRAY }));
+  }
+  return waiters;
+}
+
+/** Call it within an input, on that node or on the one that has replaced it. */
+export function releaseClients(node: Node, waiters: readonly Waiter[]): void {
+  node.unread.areHeld = false;
+  for (const session of [...node.sessions.values()].filter(({ isIntercepted }) => isIntercepted)) {
+    node.waiting.onUnblocked(session);
+    findUser(node, session);
+  }
+  for (const waiter of waiters) if (waiter.session.blocked !== null) node.waiting.blockAgain(waiter);
 }
 
 /** The idle time and the buffers of the last test must not count towards `timeout` and `maxmemory` in the next. */
@@ -67,7 +91,21 @@ function attach(node: Node, session: ClientSession): void {
     node.pubSub.subscribe(session, 'shard-channel', name);
   if (tracking !== null) node.tracking.enable(session, tracking);
   if (session.isMonitor) node.monitors.add(session);
+  // The user of a held client may have yet to be restored.
+  if (!node.unread.areHeld) findUser(node, session);
+}
+
+function findUser(node: Node, session: ClientSession): void {
   const user = session.user === null ? null : node.acl.userOf(session.user.name);
   if (user === undefined) session.close('its user was deleted');
   else session.user = user;
+}
+
+function endWaits(node: Node): void {
+  node.handle(() => node.pause.unpause('client-command'));
+  node.handle(() => {
+    for (const session of node.sessions.values()) {
+      if (session.blocked?.kind === 'wait') session.unblock(session.blocked.onTimeout());
+    }
+  });
 }

@@ -23,6 +23,8 @@ export interface CachedScript {
   readonly flags: ReadonlySet<ScriptFlag> | null;
 }
 
+export type CacheEntry = readonly [script: CachedScript, isEvictable: boolean];
+
 export class ScriptCache {
   readonly #bySha = new Map<string, CachedScript>();
   /** By their text, which saves the digest. */
@@ -37,6 +39,10 @@ export class ScriptCache {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  get entries(): CacheEntry[] {
+    return [...this.#bySha.values()].map((script) => [script, this.#evictable.has(script)]);
   }
 
   /** @param sha in any case. */

@@ -19,7 +19,14 @@ import { ScriptEnvironment } from '../../scripting/environment.js';
 import { Random48 } from '../../scripting/random48.js';
 import type { Monitors } from '../notifications/monitors.js';
 import type { ScriptingHost } from '../ports.js';
-import { type CachedScript, readScript, ScriptCache, SHA_LENGTH, traitsWith } from './script-cache.js';
+import {
+  type CachedScript,
+  type CacheEntry,
+  readScript,
+  ScriptCache,
+  SHA_LENGTH,
+  traitsWith,
+} from './script-cache.js';
 import { ScriptRunner, type ScriptRunnerHost } from './script-runner.js';
 
 /** Bytes of a Lua state in which no script has run: it is made at the first one. */
@@ -141,6 +148,16 @@ export class Scripts implements ScriptingPort<CommandContext> {
 
   sourceOf(sha: ByteString): ByteString | null {
     return this.#cache.get(sha)?.text ?? null;
+  }
+
+  saveCache(): CacheEntry[] {
+    return this.#cache.entries;
+  }
+
+  /** Each script is compiled when it first runs. */
+  restoreCache(saved: readonly CacheEntry[]): void {
+    for (const [script, isEvictable] of saved)
+      if (!this.has(script.sha)) this.#cache.add(script, isEvictable);
   }
 
   flush(): void {

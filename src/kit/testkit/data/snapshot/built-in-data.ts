@@ -69,6 +69,15 @@ export function restoreBuiltIn(masters: Masters, saved: ClusterSnapshot, pump: R
       plan.node.process.node.functions?.problemWith(plan.libraries);
     if (problem != null) fail('restore()', plan.node, problem);
   }
+  fill(plans, pump);
+}
+
+/** The same for data that these nodes have held. It also comes back if they would now refuse a client's writes. */
+export function putBackBuiltIn(masters: Masters, saved: ClusterSnapshot, pump: RealTimePump): void {
+  fill(planRestore(saved, masters, masters.nodes.map(targetOf)), pump);
+}
+
+function fill(plans: readonly Plan[], pump: RealTimePump): void {
   for (const plan of plans) plan.node.process.deliver(() => empty(plan.node.process.node, plan));
   for (const plan of plans) {
     for (const [db, keys] of plan.databases) {

@@ -1,0 +1,58 @@
+/** Waits on the clients' clock until they have connected, and have sent what they had to send. */
+import { SHORT_WAIT_MS } from '../../../api/between-tests-plan.js';
+import { holdProcessFor, realNowMs, startClientTimer } from '../../../runtime/natives.js';
+import type { Session } from '../../../server/commands/session.js';
+import type { Core } from '../core.js';
+import type { Time } from '../time/time.js';
+
+const POLL_MS = 10;
+/** After this long without a connection or a command, clients have subscribed, and have sent what they had queued. */
+const QUIET_MS = 30;
+/** An application that polls never goes quiet. */
+const MAX_BUSY_MS = 300;
+
+interface QuietWait {
+  /** The wait ends silently after this long on the clients' clock, or after `realLimitMs` of real time. */
+  readonly limitMs: number;
+  readonly realLimitMs: number;
+  /** Grows with each connection and command. */
+  activity(): number;
+  /** The connections whose handshakes are awaited. */
+  newSessions(): readonly Session[];
+  /** Runs before each sleep. @returns whether it has given the clients something to do. */
+  wake?(): boolean;
+  /** Silence counts only once this holds. */
+  areBack?(waitedMs: number): boolean;
+}
+
+export async function untilQuiet(kit: Core & { readonly time: Time }, wait: QuietWait): Promise<void> {
+  const realEndMs = realNowMs() + wait.realLimitMs;
+  let [quietMs, busyMs] = [0, 0];
+  for (let waitedMs = POLL_MS; waitedMs <= wait.limitMs && realNowMs() < realEndMs; waitedMs += POLL_MS) {
+    const before = wait.activity();
+    const hasWoken = wait.wake?.() === true;
+    await sleep(kit.time);
+    await kit.time.settle();
+    kit.assertRunning();
+    quietMs = !hasWoken && wait.activity() === before ? quietMs + POLL_MS : 0;
+    if (wait.areBack?.(waitedMs) === false) continue;
+    if (wait.newSessions().some((session) => owesHandshake(session, waitedMs))) continue;
+    busyMs += POLL_MS;
+    if (quietMs >= QUIET_MS || busyMs >= MAX_BUSY_MS) return;
+  }
+}
+
+export function isSilent({ bytesIn }: Session): boolean {
+  return bytesIn === 0;
+}
+
+/** A silent client may be fetching its credentials. One that needs no login may also have no handshake at all. */
+function owesHandshake(session: Session, waitedMs: number): boolean {
+  return isSilent(session) && (!session.authenticated || waitedMs < SHORT_WAIT_MS);
+}
+
+/** Under `run` the clients are in other processes, and share the clock of the nodes. */
+function sleep(time: Time): Promise<void> {
+  if (time.hasCommonClock) return time.advance(POLL_MS);
+  return holdProcessFor(new Promise((resolve) => startClientTimer(POLL_MS, resolve)));
+}

@@ -1,0 +1,17 @@
+/** What clients have set up on a node besides its data: directives, users and cached scripts. */
+import type { Node } from '../node.js';
+
+/** @returns what gives them to a node that is as new, within an input. */
+export function saveSettings({ config, acl, scripting }: Node): (node: Node) => void {
+  const scripts = scripting?.saveCache() ?? [];
+  if (config.changes === 0 && scripts.length === 0) return () => undefined;
+  const directives = config.saveChanges();
+  const users = acl.copyUsers();
+  return (node) => {
+    node.hasRestoredSettings = true;
+    // Directives come first, because some of them change the default user or empty the script cache.
+    node.config.restoreChanges(directives);
+    node.acl.restoreUsers(users);
+    node.scripting?.restoreCache(scripts);
+  };
+}
