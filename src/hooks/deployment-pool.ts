@@ -1,11 +1,26 @@
 /** The deployments behind a fixture. Each running test has its own, and tests that run one after the other reuse the first. */
 
-import { planOf } from '../api/between-tests-plan.js';
+import { type BetweenTestsPlan, planOf } from '../api/between-tests-plan.js';
 import { BY_RESET } from '../api/calls/cancelled-error.js';
+import { checkValue } from '../api/check-value.js';
+import { oneOf } from '../api/schema.js';
 import { type Deployment, RedisTestClusterError } from '../index.js';
 import { outsideTests } from '../runners/fixture-lifetime.js';
-import { stopAfterCalls } from '../runners/running-test.js';
+import { type RunningTest, stopAfterCalls } from '../runners/running-test.js';
 import { clientWaitMs } from '../session/client-wait.js';
+import { Rollback } from '../session/rollback.js';
+
+const CALL = 'the fixture';
+
+export interface PoolOptions {
+  /** The tests run in virtual time. */
+  readonly isVirtual: boolean;
+  readonly betweenTests: 'reset' | 'rollback';
+}
+
+export function checkPoolOptions({ betweenTests }: PoolOptions): void {
+  if (betweenTests !== 'reset') checkValue(CALL, oneOf('reset', 'rollback'), betweenTests, 'betweenTests');
+}
 
 export interface Loan<Handle> {
   /** Resolves when the deployment has been reset. */
@@ -19,24 +34,28 @@ interface Place<Handle> {
   users: number;
   /** Resolves when the last of them has given it back. */
   free: Promise<unknown>;
+  /** With `'rollback'`, once it has started. `file` counts the files of a worker. */
+  start?: { readonly rollback: Rollback; readonly file: number } | undefined;
 }
 
 export class DeploymentPool<Handle extends Deployment> {
+  /** A worker-scoped fixture uses the nodes, so what it has stored must last into the next file. */
+  hasWorkerFixture = false;
   readonly #start: () => Promise<Handle>;
-  readonly #isVirtual: boolean;
+  readonly #options: PoolOptions;
   readonly #places: Place<Handle>[] = [];
   #owners = 0;
+  #file = 0;
 
-  /** @param isVirtual the tests run in virtual time. */
-  constructor(start: () => Promise<Handle>, isVirtual = false) {
-    this.#isVirtual = isVirtual;
+  constructor(start: () => Promise<Handle>, options: PoolOptions) {
+    this.#options = options;
     this.#start = start;
   }
 
   /** @param isSingle concurrent tests take turns on the first deployment. @param timeoutMs of the test. */
-  borrow(isSingle: boolean, timeoutMs?: number): Loan<Handle> {
+  borrow(isSingle: boolean, timeoutMs?: number, test?: RunningTest): Loan<Handle> {
     const place = this.#places.find(({ users }) => users === 0 || isSingle) ?? this.#addPlace();
-    const handle = outsideTests(() => place.free.then(() => this.#prepare(place, timeoutMs)));
+    const handle = outsideTests(() => place.free.then(() => this.#prepare(place, timeoutMs, test)));
     let giveBack = (): void => undefined;
     const returned = new Promise<void>((resolve) => {
       giveBack = resolve;
@@ -54,6 +73,15 @@ export class DeploymentPool<Handle extends Deployment> {
     const loan = this.borrow(true);
     loan.giveBack();
     return loan.handle;
+  }
+
+  beginFile(): void {
+    this.#file++;
+  }
+
+  /** A scoped fixture that uses the first deployment has been set up. */
+  async onScopedFixture(): Promise<void> {
+    await outsideTests(() => this.#places[0]?.start?.rollback.onLateFixture(clientWaitMs()));
   }
 
   /** @returns a function that releases the pool. The last release stops the deployments. */
@@ -78,13 +106,13 @@ export class DeploymentPool<Handle extends Deployment> {
     return place;
   }
 
-  async #prepare(place: Place<Handle>, timeoutMs: number | undefined): Promise<Handle> {
-    const plan = planOf('reset', Math.min(clientWaitMs(), clientWaitMs(timeoutMs)), this.#isVirtual);
+  async #prepare(place: Place<Handle>, timeoutMs?: number, test?: RunningTest): Promise<Handle> {
+    const plan = planOf('reset', Math.min(clientWaitMs(), clientWaitMs(timeoutMs)), this.#options.isVirtual);
     const used = await place.handle?.catch(() => undefined);
     if (used !== undefined) {
       try {
         used.parts.calls.cancelAll(BY_RESET);
-        await used.betweenTests(plan);
+        await this.#clean(place, used, plan, test);
         return used;
       } catch (error) {
         // An earlier test stopped it, and perhaps another program has taken its port.
@@ -93,10 +121,29 @@ export class DeploymentPool<Handle extends Deployment> {
         await used.stop();
       }
     }
+    place.start = undefined;
     place.handle = this.#start();
     const started = await place.handle;
     // Otherwise only the first test would see the events of the start.
-    await started.betweenTests(plan);
+    await this.#clean(place, started, plan, test);
     return started;
+  }
+
+  /** @param test undefined for a scoped fixture that is set up outside of one. */
+  async #clean(
+    place: Place<Handle>,
+    handle: Handle,
+    plan: BetweenTestsPlan,
+    test?: RunningTest,
+  ): Promise<void> {
+    if (this.#options.betweenTests === 'reset') return await handle.betweenTests(plan);
+    handle.parts.assertRunning();
+    if (place.start?.file !== this.#file) {
+      const rollback = new Rollback(CALL, [handle]);
+      const earlier = this.hasWorkerFixture ? place.start?.rollback : undefined;
+      await (earlier?.endFile(plan) ?? handle.betweenTests(plan));
+      place.start = { rollback, file: this.#file };
+    }
+    if (test !== undefined) await place.start.rollback.beginTest(test, plan);
   }
 }

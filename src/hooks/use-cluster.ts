@@ -9,7 +9,8 @@ export interface UseClusterOptions extends ClusterOptions, UseOptions {
   /**
    * What to do before each test: `'reset'` (default) resets the nodes and lets their clients reconnect, `'flush'` only deletes
    * the data, and `'nothing'` lets tests build on each other. A snapshot is restored after a reset.
-   * Nothing is done while another test is running.
+   * `'rollback'` resets the nodes too, and gives each test the data, scripts, users and configuration that the `beforeAll`
+   * hooks have left. Nothing is done while another test is running.
    */
   readonly betweenTests?: BetweenTests;
 }

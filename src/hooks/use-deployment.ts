@@ -5,13 +5,13 @@ import { planOf } from '../api/between-tests-plan.js';
 import { checkValue } from '../api/check-value.js';
 import { noted, oneOf, text } from '../api/schema.js';
 import { startOptions, testOptions } from '../api/start-options.js';
-import type { Cluster } from '../index.js';
 import { isInConcurrentJestTest } from '../runners/jest.js';
-import type { WithCalls } from '../runners/running-test.js';
+import type { RunningTest } from '../runners/running-test.js';
 import { clientWaitMs } from '../session/client-wait.js';
 import { explainFailedHook } from '../session/failed-hook.js';
 import { FileTime, type FileTimeOptions } from '../session/file-time.js';
 import { watchForOtherServers } from '../session/other-servers.js';
+import { type Resettable, Rollback, resetAndRestore } from '../session/rollback.js';
 import { Session } from '../session/session.js';
 import { type BetweenTests, hooksOf, optionsAmong, type TestHooks } from '../session/test-hooks.js';
 import { handleProxy } from './handle-proxy.js';
@@ -54,13 +54,18 @@ export function resetsBetweenTests(betweenTests: BetweenTests): boolean {
 }
 
 /** @internal */
-export function useDeployment<Handle extends Pick<Cluster, 'betweenTests' | 'restore'> & WithCalls>(
+export function useDeployment<Handle extends Resettable>(
   call: string,
   prototype: Handle,
   { hooks, betweenTests, virtualTime, example, timeoutMs, begin, end }: Usage<Handle>,
 ): Handle {
   const snapshot = noted(v.looseObject({ format: text() }), { expects: 'a snapshot' });
-  checkValue(call, v.union([oneOf('reset', 'flush', 'nothing'), snapshot]), betweenTests, 'betweenTests');
+  checkValue(
+    call,
+    v.union([oneOf('reset', 'flush', 'nothing', 'rollback'), snapshot]),
+    betweenTests,
+    'betweenTests',
+  );
   const time = FileTime.of(call, virtualTime);
   const { around, beforeEach } = hooksOf(call, example, hooks, betweenTests);
   let current: Handle | null = null;
@@ -78,15 +83,18 @@ export function useDeployment<Handle extends Pick<Cluster, 'betweenTests' | 'res
     current = handle;
     endWatch = watchForOtherServers(call);
     const how = betweenTests === 'flush' ? 'flush' : 'reset';
-    const cleanUp = (): Promise<void> => handle.betweenTests(planOf(how, clientWaitMs(), time !== null));
-    const prepare = async (): Promise<void> => {
-      await cleanUp();
-      if (typeof betweenTests === 'object') await handle.restore(betweenTests);
-    };
+    const plan = () => planOf(how, clientWaitMs(), time !== null);
+    const cleanUp = (): Promise<void> => handle.betweenTests(plan());
+    const rollback = betweenTests === 'rollback' ? new Rollback(call, [handle]) : null;
+    const prepare = (test: RunningTest): Promise<void> =>
+      typeof betweenTests === 'object'
+        ? resetAndRestore(handle, plan(), betweenTests)
+        : (rollback?.beginTest(test, plan()) ?? cleanUp());
     session = await Session.open([handle], {
       call,
       time,
       prepare: betweenTests === 'nothing' ? undefined : prepare,
+      endsOutages: resetsBetweenTests(betweenTests),
     });
     // Another suite of this process may hold the same lease.
     if (resetsBetweenTests(betweenTests)) await session.resetGuard.cleanUpAfterEarlier(cleanUp);

@@ -13,6 +13,7 @@ type Use<Value> = (value: Value) => Promise<void>;
 
 interface FixtureOptions {
   readonly scope?: 'file' | 'worker';
+  readonly betweenTests?: 'reset' | 'rollback';
   readonly port?: number | undefined;
   readonly sentinelPort?: number | undefined;
   readonly virtualTime?: boolean | VirtualTimeOptions;
@@ -27,11 +28,11 @@ export function withDeployment<
 >(
   api: TestAPI<Fixtures>,
   name: Name,
-  start: (options: Omit<Options, 'scope' | 'virtualTime'>) => Promise<Handle>,
+  start: (options: Omit<Options, 'scope' | 'betweenTests' | 'virtualTime'>) => Promise<Handle>,
   given: Options,
 ): TestAPI<Fixtures & { readonly [Key in Name]: Handle }> {
-  const { scope = 'file', virtualTime = false, ...options } = given;
-  const lender = new Lender(() => start(options), scope, virtualTime !== false);
+  const { scope = 'file', betweenTests = 'reset', virtualTime = false, ...options } = given;
+  const lender = new Lender(() => start(options), scope, { isVirtual: virtualTime !== false, betweenTests });
   lender.isSingle = Boolean(given.port || given.sentinelPort);
   const ofWorker = lender.workerPool === undefined ? {} : fixtureThatOwns(lender.workerPool);
   const provide = async (context: TestContext, use: Use<Handle>): Promise<void> => {

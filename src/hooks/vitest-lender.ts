@@ -5,7 +5,7 @@ import type { RunningTest } from '../runners/running-test.js';
 import { vitestTestOf } from '../runners/vitest-adapter.js';
 import { watchForOtherServers } from '../session/other-servers.js';
 import { Session } from '../session/session.js';
-import { DeploymentPool } from './deployment-pool.js';
+import { checkPoolOptions, DeploymentPool, type PoolOptions } from './deployment-pool.js';
 import { afterHooksOf, internals } from './vitest-internals.js';
 
 interface TestLoan<Handle> {
@@ -25,8 +25,9 @@ export class Lender<Handle extends Deployment> {
   readonly #pools = new WeakMap<RunnerTestSuite, DeploymentPool<Handle>>();
   readonly #loans = new WeakMap<RunningTest, TestLoan<Handle>>();
 
-  constructor(start: () => Promise<Handle>, scope: 'file' | 'worker', isVirtual: boolean) {
-    this.#createPool = () => new DeploymentPool(start, isVirtual);
+  constructor(start: () => Promise<Handle>, scope: 'file' | 'worker', options: PoolOptions) {
+    checkPoolOptions(options);
+    this.#createPool = () => new DeploymentPool(start, options);
     // Vitest refuses scoped fixtures in a describe block, whose tests are all in one file anyway.
     this.workerPool = scope === 'worker' && this.#block === undefined ? this.#createPool() : undefined;
   }
@@ -39,7 +40,8 @@ export class Lender<Handle extends Deployment> {
     if (known !== undefined) return known;
     const pool = this.workerPool ?? this.#createPool();
     this.#pools.set(owner, pool);
-    if (pool !== this.workerPool) afterHooksOf(owner, pool.retain());
+    if (pool === this.workerPool) pool.beginFile();
+    else afterHooksOf(owner, pool.retain());
     const endWatch = watchForOtherServers('the fixture');
     afterHooksOf(owner, async () => endWatch());
     return pool;
@@ -54,7 +56,7 @@ export class Lender<Handle extends Deployment> {
   }
 
   #lend(test: RunningTest, task: TestContext['task']): TestLoan<Handle> {
-    const loan = this.poolOf(task).borrow(this.isSingle, task.timeout);
+    const loan = this.poolOf(task).borrow(this.isSingle, task.timeout, test);
     let holders = 0;
     const retain = (): (() => void) => {
       holders++;
@@ -65,7 +67,8 @@ export class Lender<Handle extends Deployment> {
     test.onEnd(retain());
     const handle = loan.handle.then(async (prepared) => {
       // The test may have timed out meanwhile. The pool has reset the nodes, and no other test shares them.
-      if (holders > 0) await (await Session.open([prepared], { call: 'the fixture' })).beginTest(test);
+      if (holders > 0)
+        await (await Session.open([prepared], { call: 'the fixture', endsOutages: true })).beginTest(test);
       return prepared;
     });
     return { handle, retain };

@@ -6,8 +6,14 @@ import type { RunnerTask, TestAPI } from 'vitest';
 import { type Deployment, RedisTestClusterError } from '../index.js';
 import { type Fixture, interceptExtend, mapFixtures, withSource } from '../runners/fixture-definitions.js';
 import { FixtureLifetime } from '../runners/fixture-lifetime.js';
+import type { DeploymentPool } from './deployment-pool.js';
 import { currentTask } from './vitest-internals.js';
 import type { Lender } from './vitest-lender.js';
+
+interface Lent {
+  readonly pool: DeploymentPool<Deployment>;
+  readonly handle: Deployment;
+}
 
 /** @param name of the deployment's fixture. */
 export function allowScopedDependents(api: TestAPI, name: string, lender: Lender<Deployment>): TestAPI {
@@ -20,13 +26,13 @@ export function allowScopedDependents(api: TestAPI, name: string, lender: Lender
       ([other, text]) =>
         !seen.has(other) && dependencyOn(other).test(source) && reachesNodes(text, seen.add(other)),
     );
-  let lent: Deployment | undefined;
+  let lent: Lent | undefined;
   const withDeployment = (fixture: Fixture): Fixture =>
     // `task` is a dependency that vitest accepts in every scope.
     withSource(String(fixture).replace(dependency, '$1task'), async (context, helpers) => {
       const pool = lender.poolOf(currentTask() as RunnerTask);
       FixtureLifetime.current()?.onEnd(pool.retain());
-      lent = await pool.first();
+      lent = { pool, handle: await pool.first() };
       return await setUpOn(lent, name, fixture, context, helpers);
     });
   // It has not asked for the deployment, but needs it to join virtual time. Vitest has set up the fixtures between them first.
@@ -48,6 +54,7 @@ export function allowScopedDependents(api: TestAPI, name: string, lender: Lender
           'INVALID_ARGUMENT',
           `a fixture with scope: 'worker' depends on ${name}, which stops after each file. Pass scope: 'worker' to clusterTest(), serverTest() or sentinelTest() too.`,
         );
+      if (scope === 'worker' && lender.workerPool !== undefined) lender.workerPool.hasWorkerFixture = true;
       hasDependent = true;
       return withDeployment(fixture);
     });
@@ -66,17 +73,19 @@ function dependencyOn(name: string): RegExp {
 
 /** Vitest sets a scoped fixture up during the first test, but its clients belong to the file. */
 async function setUpOn(
-  handle: Deployment,
+  { pool, handle }: Lent,
   name: string,
   fixture: Fixture,
   context: object,
   helpers: unknown,
 ): Promise<unknown> {
-  const ready = <Value>(value: Value): Value => {
+  const ready = async (): Promise<void> => {
+    await pool.onScopedFixture();
     handle.parts.clients.returning.noteKept();
-    return value;
   };
-  const given = typeof helpers === 'function' ? (value: unknown) => helpers(ready(value)) : helpers;
+  const given =
+    typeof helpers === 'function' ? (value: unknown) => ready().then(() => helpers(value)) : helpers;
   const result = await fixture({ ...context, [name]: handle }, given as never);
-  return given === helpers ? ready(result) : result;
+  if (given === helpers) await ready();
+  return result;
 }

@@ -158,6 +158,12 @@ export interface ClusterTestOptions extends ClusterOptions {
    */
   readonly scope?: 'file' | 'worker';
   /**
+   * `'reset'` (default) gives each test empty nodes. `'rollback'` gives it the data, scripts, users and configuration that the
+   * file's scoped fixtures have left.
+   * @since 0.7.0
+   */
+  readonly betweenTests?: 'reset' | 'rollback';
+  /**
    * Runs the function of every test inside `inVirtualTime()`; an object is passed to it as options. Hooks, other fixtures and the
    * test's timeout stay in real time. The clients and timers of `beforeEach` hooks and fixtures join the test's virtual time.
    */
@@ -179,7 +185,9 @@ export interface ServerFixtures {
   readonly server: Server;
 }
 
-export interface ServerTestOptions extends ServerOptions, Pick<ClusterTestOptions, 'scope' | 'virtualTime'> {}
+export interface ServerTestOptions
+  extends ServerOptions,
+    Pick<ClusterTestOptions, 'scope' | 'betweenTests' | 'virtualTime'> {}
 
 /**
  * Returns a `test` with the fixture `server`, which starts with the first test that uses it.
@@ -198,7 +206,7 @@ export interface SentinelFixtures {
 
 export interface SentinelTestOptions
   extends SentinelOptions,
-    Pick<ClusterTestOptions, 'scope' | 'virtualTime'> {}
+    Pick<ClusterTestOptions, 'scope' | 'betweenTests' | 'virtualTime'> {}
 
 /**
  * Returns a `test` with the fixture `group`: a primary, replicas and Sentinels, which start with the first test that uses them.

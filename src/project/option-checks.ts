@@ -37,7 +37,7 @@ function setupOptions() {
       addresses,
       unreachable: addresses,
       passThrough: addresses,
-      betweenTests: optional(oneOf('repair', 'flush', 'reset', 'nothing')),
+      betweenTests: optional(oneOf('repair', 'flush', 'reset', 'nothing', 'rollback')),
       strict: optional(flagOrLatest()),
       virtualTime: optional(flag()),
       // `run --explore` checks the rest.

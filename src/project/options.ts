@@ -57,8 +57,10 @@ export interface SetupOptions extends FileTimeOptions {
    * `'repair'` (default) keeps the data, and after each test ends its faults, clock skews and slot migrations, and starts
    * the nodes that it has stopped or paused.
    * `'flush'` also deletes the data before each test but the first, and `'reset'` calls reset() then. `'nothing'` does none of it.
+   * `'rollback'` resets the nodes too, and gives each test the data, scripts, users and configuration that the imports, the
+   * `beforeAll` hooks and the file-scoped fixtures have left.
    */
-  readonly betweenTests?: 'repair' | 'flush' | 'reset' | 'nothing';
+  readonly betweenTests?: 'repair' | 'flush' | 'reset' | 'rollback' | 'nothing';
   /**
    * Turns off the defaults that are kinder than production, also for nodes that the tests start themselves. Default: the
    * environment variable REDIS_TEST_CLUSTER_STRICT, else false.

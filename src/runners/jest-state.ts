@@ -6,10 +6,11 @@ type Callable = (...args: unknown[]) => unknown;
 export interface JestBlock {
   readonly name: string;
   readonly parent?: JestBlock;
-  readonly hooks: { readonly fn: object }[];
+  readonly hooks: { fn: Callable; readonly type: string }[];
+  readonly children: readonly (JestBlock | JestTest)[];
 }
 
-export interface JestTest extends Omit<JestBlock, 'hooks'> {
+export interface JestTest extends Omit<JestBlock, 'hooks' | 'children'> {
   fn: Callable;
   readonly concurrent: boolean;
   readonly failing?: boolean;
@@ -17,7 +18,7 @@ export interface JestTest extends Omit<JestBlock, 'hooks'> {
 }
 
 interface JestState {
-  readonly rootDescribeBlock: JestBlock & { readonly children: readonly object[] };
+  readonly rootDescribeBlock: JestBlock;
   readonly testTimeout: number;
   readonly currentDescribeBlock: JestBlock;
   readonly currentlyRunningTest: JestTest | null;

@@ -4,15 +4,18 @@ import type { RunnerAdapter } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
 import { isInJest, type JestBlock, type JestTest, jestTestPath, stateOfJest } from './jest-state.js';
 import { RunningTest } from './running-test.js';
+import { beforeSuiteHook } from './suite-hooks.js';
 
 interface JestEvent {
   readonly name: string;
   readonly test?: JestTest;
   readonly error?: unknown;
   readonly describeBlock?: JestBlock;
+  readonly hook?: { readonly type: string };
 }
 
 const tests = new Map<JestTest, { readonly test: RunningTest; readonly fn: JestTest['fn'] }>();
+const watchedBlocks = new WeakSet<JestBlock>();
 const lastHooks = new WeakSet<object>();
 /** Jest runs no beforeEach hook for a concurrent test. These are called instead. */
 export const onConcurrentJestTest = new Set<(test: RunningTest) => Promise<void>>();
@@ -116,6 +119,22 @@ export function followJest29(
   };
 }
 
+function watchSuitesOfJest29(block: JestBlock | undefined): boolean {
+  if (block === undefined || watchedBlocks.has(block)) return block !== undefined;
+  watchedBlocks.add(block);
+  // A generator has to be returned at once.
+  for (const hook of block.hooks.filter(
+    ({ type, fn }) => type.endsWith('All') && fn.constructor.name !== 'GeneratorFunction',
+  )) {
+    hook.fn = new Proxy(hook.fn, {
+      apply: (target, self, args) =>
+        beforeSuiteHook.beforeHook(() => Reflect.apply(target, self, args), args),
+    });
+  }
+  for (const child of block.children) if ('hooks' in child) watchSuitesOfJest29(child);
+  return true;
+}
+
 function sortHooks({ hooks }: JestBlock): JestBlock['hooks'] {
   return hooks.sort((one, other) => Number(lastHooks.has(one.fn)) - Number(lastHooks.has(other.fn)));
 }
@@ -140,9 +159,10 @@ export function isInConcurrentJestTest(): boolean {
   );
 }
 
-function onEvent({ name, test, error, describeBlock }: JestEvent): Promise<void> | undefined {
+function onEvent({ name, test, error, describeBlock, hook }: JestEvent): Promise<void> | undefined {
   if (name === 'run_describe_start' && describeBlock !== undefined) sortHooks(describeBlock);
   if (name === 'run_finish') return endFile();
+  if (name === 'hook_start' && hook?.type.endsWith('All')) return beforeSuiteHook.run();
   if (test === undefined) return undefined;
   if (name === 'test_fn_failure' || name === 'hook_failure') onFailure(test, error);
   if (name === 'test_started') return begin(test);
@@ -153,6 +173,7 @@ async function begin(entry: JestTest): Promise<void> {
   const test = new RunningTest();
   test.name = nameOf(entry);
   test.expectsFailure = entry.failing === true;
+  test.watchSuiteHooks = () => followJest() || watchSuitesOfJest29(stateOfJest()?.rootDescribeBlock);
   const { fn } = entry;
   tests.set(entry, { test, fn });
   // Jest looks at the function's length and kind.

@@ -8,12 +8,14 @@ import type { MochaHooks, RunnerAdapter } from './adapter.js';
 import { mainFile } from './main-file.js';
 import { addToError, RunningTest } from './running-test.js';
 import { stopwatches } from './stopwatches.js';
+import { beforeNextFile, beforeSuiteHook } from './suite-hooks.js';
 
 type Done = (error?: unknown) => void;
 
 interface Runnable {
   readonly type?: string;
   readonly title?: string;
+  readonly file?: string;
   readonly parent: MochaSuite;
   readonly timedOut?: boolean;
   fullTitle(): string;
@@ -25,7 +27,7 @@ interface Runnable {
 
 interface MochaSuite {
   readonly parent?: MochaSuite;
-  getHooks(name: 'afterAll'): readonly Runnable[];
+  getHooks(name: 'beforeAll' | 'afterAll'): readonly Runnable[];
   afterEach(title: string, hook: (this: { timeout(ms: number): void }) => Promise<void>): void;
 }
 
@@ -38,6 +40,8 @@ interface MochaContext {
 }
 
 let latest: { readonly runnable: Runnable; readonly test: RunningTest } | undefined;
+/** That of the last test that has begun. */
+let latestFile: string | undefined;
 const roots = new WeakSet<MochaSuite>();
 const timed = new WeakSet<object>();
 
@@ -88,7 +92,17 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
       );
     });
   };
-  new Patches().intercept('Runnable.run', timing, prototype);
+  const waiting: Handler = (run, self, args) =>
+    void afterDueWork(self as Runnable, () => timing(run, self, args));
+  new Patches().intercept('Runnable.run', waiting, prototype);
+}
+
+function afterDueWork(runnable: Runnable, run: () => unknown): unknown {
+  const isIn = (name: 'beforeAll' | 'afterAll'): boolean =>
+    runnable.parent?.getHooks(name).includes(runnable);
+  if (isIn('beforeAll') && runnable.file !== latestFile)
+    return beforeSuiteHook.before(() => beforeNextFile.before(run));
+  return isIn('beforeAll') || isIn('afterAll') ? beforeSuiteHook.before(run) : run();
 }
 
 let hookTimeoutMs: number | undefined;
@@ -103,7 +117,10 @@ function mochaTestOf(context: MochaContext): RunningTest | undefined {
   void latest?.test.end();
   const test = new RunningTest();
   test.name = runnable.fullTitle();
+  test.watchSuiteHooks = () => true;
+  test.sharesHooksWithOtherFiles = true;
   latest = { runnable, test };
+  latestFile = runnable.file;
   endAfterAllHooks(runnable.parent);
   const { run } = runnable;
   runnable.run = (done) => {

@@ -14,6 +14,7 @@ import type { RunnerAdapter } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
 import { mainFile } from './main-file.js';
 import { RunningTest } from './running-test.js';
+import { beforeSuiteHook } from './suite-hooks.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
@@ -121,6 +122,7 @@ function nodeTestOf(context: NodeTestContext): RunningTest {
   test.name = context.fullName ?? '';
   tests.set(context, test);
   ownFunctions();
+  test.watchSuiteHooks = () => ownsFunctions;
   let resource: NodeTest | undefined;
   // The error of a timeout is printed without its message's further lines.
   const print = (text: string): void => {
@@ -241,7 +243,9 @@ function ownFunctions(): void {
     const runTest = Object.getPrototypeOf(resource) === ofTests ? functions.get(Object(self)) : undefined;
     const run = runTest === undefined ? fn : () => runTest(resource as NodeTest, () => fn.apply(self, args));
     // The inherited method gets and loses a wrapper of its own later.
-    return (isOverridden ? next : inherited.runInAsyncScope).call(resource, run, self, ...args);
+    const call = () => (isOverridden ? next : inherited.runInAsyncScope).call(resource, run, self, ...args);
+    const { hookType } = resource as NodeTest;
+    return hookType === 'before' || hookType === 'after' ? beforeSuiteHook.beforeHook(call, args) : call();
   };
   new Patches().intercept('Test.runInAsyncScope', owning, ofTests);
 }

@@ -23,6 +23,12 @@ export class RunningTest {
   isAbandoned = false;
   /** For a runner whose timeout outlasts the test's hooks: it calls this right after it has started that timer. Once `isMoot`, the timer cannot fail the test. */
   onTimeoutStarted: ((isMoot: () => boolean) => void) | undefined;
+  /** Makes the later hooks of its suites wait for `beforeSuiteHook`. @returns false if the runner does not allow that. */
+  watchSuiteHooks: (() => boolean) | undefined;
+  /** In vitest: sets up the file- and worker-scoped fixtures now. */
+  setUpScopedFixtures: (() => Promise<void>) | undefined;
+  /** As in Mocha, which runs `beforeNextFile`. */
+  sharesHooksWithOtherFiles = false;
   readonly #owner = new CallOwner();
   readonly #endings: (() => void)[] = [];
   readonly #cleanUps: (() => Promise<void>)[] = [];
@@ -44,6 +50,10 @@ export class RunningTest {
   /** What the runner has reported so far. */
   get outcome(): 'passing' | 'failed' | 'timed out' {
     return this.#outcome;
+  }
+
+  get hasEnded(): boolean {
+    return this.#cleaning !== undefined;
   }
 
   onEnd(callback: () => void): void {

@@ -5,6 +5,14 @@ import type { RunnerAdapter } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
 import { addToError, RunningTest } from './running-test.js';
 import { stopwatches } from './stopwatches.js';
+import {
+  setUpScopedFixtures,
+  type TaskInFile,
+  type VitestHooks,
+  type VitestIndex,
+  type VitestSuite,
+  watchVitestSuites,
+} from './vitest-suites.js';
 import { type VitestWorker, vitestWorker } from './vitest-worker.js';
 
 /** The fields of a test of vitest that are used here. */
@@ -20,12 +28,6 @@ interface VitestContext {
   onTestFinished(callback: () => Promise<void>, timeoutMs: number): void;
 }
 
-interface VitestSuite {
-  /** A test has none. */
-  readonly tasks?: readonly VitestSuite[];
-  readonly result?: { readonly hooks?: { readonly beforeAll?: string } };
-}
-
 interface VitestRunnerClass {
   readonly prototype: object;
 }
@@ -35,7 +37,7 @@ interface VitestSuites {
   getTestFn(task: never): () => unknown;
   getCurrentSuite(): { on(name: 'beforeAll' | 'beforeEach', hook: (given: never) => unknown): void };
   /** From 4.1 on, like aroundEach(). */
-  getSuiteHooks?(suite: VitestSuite): { readonly aroundEach: object[] };
+  getSuiteHooks?(suite: VitestSuite): VitestHooks;
 }
 
 const tests = new WeakMap<object, RunningTest>();
@@ -184,6 +186,8 @@ export function vitestTestOf({ task, signal, onTestFinished }: VitestContext): R
   if (known !== undefined) return known;
   const test = new RunningTest();
   test.name = nameOf(task);
+  test.watchSuiteHooks = () => watchSuitesOf(task as TaskInFile);
+  test.setUpScopedFixtures = () => setUpFixturesOf(task as TaskInFile);
   const errors = (): readonly unknown[] => (task as VitestTask).result?.errors ?? [];
   // Those of earlier attempts.
   const earlier = errors().length;
@@ -210,6 +214,26 @@ export function vitestTestOf({ task, signal, onTestFinished }: VitestContext): R
   signal?.addEventListener('abort', onAbort);
   tests.set(task, test);
   return test;
+}
+
+function watchSuitesOf({ file }: TaskInFile): boolean {
+  const hooksOf =
+    indexOfVitest()?.TestRunner?.getSuiteHooks ??
+    moduleOfVitest3<{ getHooks: VitestSuites['getSuiteHooks'] }>('vitest/suite')?.getHooks;
+  if (hooksOf !== undefined) watchVitestSuites(file, hooksOf);
+  return hooksOf !== undefined;
+}
+
+async function setUpFixturesOf(task: TaskInFile & { readonly timeout?: number }): Promise<void> {
+  const index = indexOfVitest();
+  // They would otherwise be set up in the test or in a hook. 0 means no limit.
+  const timeouts = [task.timeout ?? 0, vitestWorker()?.config.hookTimeout ?? 0];
+  if (index?.TestRunner !== undefined)
+    await setUpScopedFixtures(
+      index as unknown as VitestIndex,
+      task,
+      Math.min(...timeouts) && Math.max(...timeouts),
+    );
 }
 
 /** If the test has failed, writes its reports now, for nodes that stop before its end. */

@@ -3,6 +3,7 @@ import type { ComingNodes } from '../kit/virtual-time/scope.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
 import { useInTest } from './failure-report.js';
 import type { FileTime } from './file-time.js';
+import { endOutageAfter } from './outages.js';
 import { ResetGuard } from './reset-guard.js';
 
 export interface SessionOptions {
@@ -13,7 +14,9 @@ export interface SessionOptions {
   /** With `time` and without handles: the clock and the seed of the deployment that may join() later. */
   readonly coming?: ComingNodes | undefined;
   /** Runs before each test, unless another one is using the nodes. */
-  readonly prepare?: (() => Promise<void>) | undefined;
+  readonly prepare?: ((test: RunningTest) => Promise<void>) | undefined;
+  /** A test's outage ends before the next `beforeAll` or `afterAll` hook. */
+  readonly endsOutages?: boolean;
   /** Runs before the first of the tests that overlap. @returns what runs after the last of them and its hooks. */
   readonly aroundTests?: () => () => Promise<void>;
 }
@@ -64,7 +67,7 @@ export class Session {
 
   /** The test owns its calls of the handles from now on. @param isInHook false for a concurrent test of Jest. */
   async beginTest(test: RunningTest, isInHook = true): Promise<void> {
-    const { call, time, prepare, aroundTests } = this.#options;
+    const { call, time, prepare, aroundTests, endsOutages } = this.#options;
     for (const earlier of this.#unfinished) if (earlier.isAbandoned) await earlier.end();
     time?.beginTest(test);
     if (this.#handles.length === 0 && test.willEnd) {
@@ -72,7 +75,8 @@ export class Session {
       test.onEnd(() => this.#tests.delete(test));
     }
     for (const handle of this.#handles) if (handle.parts.isStopped !== true) await useInTest(test, handle);
-    if (prepare !== undefined && isInHook) await this.resetGuard.begin(call, test, prepare);
+    if (endsOutages) for (const handle of this.#handles) endOutageAfter(test, handle);
+    if (prepare !== undefined && isInHook) await this.resetGuard.begin(call, test, () => prepare(test));
     if (!test.willEnd) return;
     if (this.#runningTests++ === 0) this.#afterTests = aroundTests?.();
     this.#unfinished.add(test);

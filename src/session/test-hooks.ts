@@ -8,7 +8,7 @@ import { type FoundHooks, registrationOf } from '../runners/registration.js';
 export type { TestHooks };
 
 /** What is done before each test. */
-export type BetweenTests = 'reset' | 'flush' | 'nothing' | ClusterSnapshot;
+export type BetweenTests = 'reset' | 'rollback' | 'flush' | 'nothing' | ClusterSnapshot;
 
 /** Whether it has the hooks of a runner, as the function `test` of node:test does too. */
 export function areHooks(given: unknown): given is TestHooks {

@@ -1,5 +1,5 @@
 /** What the setup entry puts in place for a file: the guard, the deployments behind it, and the session. */
-import { planOf } from '../api/between-tests-plan.js';
+import { type BetweenTestsPlan, planOf } from '../api/between-tests-plan.js';
 import { isStrict, suiteOptions } from '../base/strict.js';
 import { within } from '../kit/backends/process/real-time.js';
 import type { Boundary } from '../kit/guard/boundary.js';
@@ -19,6 +19,7 @@ import { VirtualClock } from '../server/time/virtual-clock.js';
 import { clientWaitMs } from '../session/client-wait.js';
 import { FileTime } from '../session/file-time.js';
 import { type Repairer, repairerOf } from '../session/repair.js';
+import { Rollback } from '../session/rollback.js';
 import { Session } from '../session/session.js';
 import { AddressLender } from './lender.js';
 import { RedirectNotes } from './redirect-notes.js';
@@ -41,6 +42,7 @@ export class Installation {
   #reservation: Reservation | null = null;
   /** Those of the tests that are running. */
   #repairers: Repairer[] | null = null;
+  #rollback: Rollback | null = null;
   #hasHadTests = false;
 
   /** From now on, connections to the addresses of Redis wait for start(). */
@@ -71,10 +73,10 @@ export class Installation {
       const { onlyServer } = deployments;
       const { betweenTests } = this.options;
       // reset() begins a seeded run with each test, which a server that starts within a test would miss.
-      if (onlyServer !== undefined && betweenTests !== 'reset')
-        this.#reservation = await reserveServer(onlyServer);
+      if (onlyServer !== undefined && !this.#resets) this.#reservation = await reserveServer(onlyServer);
       const reservation = this.#reservation;
       if (reservation === null) await deployments.start();
+      if (betweenTests === 'rollback') this.#rollback = new Rollback(ENTRY, handles);
       const { virtualTime = handles.every(({ hasVirtualTime }) => hasVirtualTime) } = this.options;
       const coming =
         reservation !== null && virtualTime
@@ -84,10 +86,7 @@ export class Installation {
         call: ENTRY,
         time: virtualTime ? this.#time : null,
         coming,
-        prepare:
-          betweenTests === 'flush' || betweenTests === 'reset'
-            ? () => this.#prepare(betweenTests)
-            : undefined,
+        prepare: this.#resets || betweenTests === 'flush' ? (test) => this.#prepare(test) : undefined,
         aroundTests: () => this.#aroundTests(),
       });
       if (reservation !== null)
@@ -122,12 +121,17 @@ export class Installation {
   }
 
   readonly #onUnhealthy = (problem: string): void => {
-    if (this.options.betweenTests === 'reset') return;
+    if (this.#resets) return;
     const hasMoved = this.#deployments.handles.some(({ parts }) => parts.hostnames.addresses.hasMoved);
     warn(
       `The nodes are not healthy after the repair between tests: ${problem}. The repair does not undo changes of roles, slots or membership. Undo them in the test, or set betweenTests: 'reset'.${hasMoved ? MOVED : ''}`,
     );
   };
+
+  /** Another file is going to use the same nodes. */
+  async endFile(): Promise<void> {
+    await this.#rollback?.endFile(this.#plan);
+  }
 
   /** No further test of this file runs. */
   endUse(): void {
@@ -185,12 +189,22 @@ export class Installation {
     return this.#deployments.handles.filter(({ parts }) => !parts.isStopped);
   }
 
-  /** The first test keeps what the import and the hooks have stored. The date never goes back, as the application lives on. */
-  async #prepare(how: 'flush' | 'reset'): Promise<void> {
-    const running = this.#hasHadTests ? this.#running : [];
-    // The deployments share the timeout of one hook.
-    for (const handle of running)
-      await handle.betweenTests({ ...planOf(how, clientWaitMs() / running.length), rewinds: false });
+  get #resets(): boolean {
+    return this.options.betweenTests === 'reset' || this.options.betweenTests === 'rollback';
+  }
+
+  /** The deployments share the timeout of one hook. The date never goes back, as the application lives on. */
+  get #plan(): BetweenTestsPlan {
+    return {
+      ...planOf(this.#resets ? 'reset' : 'flush', clientWaitMs() / this.#running.length),
+      rewinds: false,
+    };
+  }
+
+  /** The first test keeps what the import and the hooks have stored. */
+  async #prepare(test: RunningTest): Promise<void> {
+    if (this.#rollback !== null) await this.#rollback.beginTest(test, this.#plan);
+    else if (this.#hasHadTests) for (const handle of this.#running) await handle.betweenTests(this.#plan);
     this.#hasHadTests = true;
   }
 

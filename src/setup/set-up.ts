@@ -201,6 +201,7 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
   };
   const end = async (): Promise<void> => {
     own.pending = null;
+    if (!endsWithFile && runner.file !== undefined) await installation.endFile();
     session.endTests();
     installation.endUse();
     installation.boundary.releaseChildren();

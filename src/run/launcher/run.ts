@@ -76,7 +76,7 @@ function assertCanLaunch(): void {
 function noteOptions(summary: Summary, { betweenTests }: SetupOptions, hasEngine: boolean): void {
   if (hasEngine)
     summary.notice('No time is skipped, because the nodes are real servers (the option engine).');
-  if (betweenTests === 'flush' || betweenTests === 'reset')
+  if (betweenTests === 'flush' || betweenTests === 'reset' || betweenTests === 'rollback')
     summary.notice(
       `betweenTests: '${betweenTests}' applies only to files that use the setup entry. The launcher knows no tests, so its data stays.`,
     );

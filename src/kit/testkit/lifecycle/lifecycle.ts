@@ -24,6 +24,7 @@ export class Lifecycle {
   readonly #kit: Parts;
   #stopping: Promise<void> | null = null;
   #resetting: { readonly plan: BetweenTestsPlan; readonly done: Promise<void> } | null = null;
+  #endingOutage: Promise<void> | null = null;
   #resets = 0;
   #baseline: Baseline | null = null;
   readonly #afterUse: (() => void)[] = [];
@@ -76,6 +77,7 @@ export class Lifecycle {
   betweenTests(given: BetweenTestsPlan): Promise<void> {
     const baseline = this.#baseline;
     if (baseline === null) return Promise.resolve();
+    if (this.#endingOutage !== null) return this.#endingOutage.then(() => this.betweenTests(given));
     if (given.nodes !== 'reset') return runBetweenTests(this.#kit, baseline, given);
     if (this.#resetting !== null) {
       const { plan, done } = this.#resetting;
@@ -98,24 +100,25 @@ export class Lifecycle {
     return done;
   }
 
-  /**
-   * Brings the nodes and their clients back with the data, if a test has left an outage.
-   * @param waitMs real time, half for the nodes and half for the clients.
-   */
-  async endOutage(waitMs: number): Promise<void> {
+  /** A test has left stopped nodes, faults or disconnected clients. */
+  get hasOutage(): boolean {
     const kit = this.#kit;
-    if (kit.isStopped || this.#resetting !== null || !(hasOutage(kit) || kit.clients.returning.areExpected))
-      return;
-    const nodes = (): Promise<void> => endOutage(kit, waitMs / 2);
-    await runningFakeTicks(
-      this.betweenTests({
-        nodes,
-        data: 'keep',
-        rewinds: false,
-        waitMs: waitMs / 2,
-        application: 'real-time',
-      }),
-    );
+    return !kit.isStopped && (hasOutage(kit) || kit.clients.returning.areExpected);
+  }
+
+  /** Brings the nodes and their clients back, with the data. @param limitMs real time, of which each gets half. */
+  async endOutage(limitMs: number): Promise<void> {
+    if (this.#resetting !== null || !this.hasOutage) return;
+    const waitMs = limitMs / 2;
+    const nodes = (): Promise<void> => endOutage(this.#kit, waitMs);
+    const plan = { nodes, data: 'keep', rewinds: false, waitMs, application: 'real-time' } as const;
+    this.#endingOutage ??= runningFakeTicks(this.betweenTests(plan))
+      // The next reset reports what is still wrong.
+      .catch(() => undefined)
+      .then(() => {
+        this.#endingOutage = null;
+      });
+    await this.#endingOutage;
   }
 
   async flush(): Promise<void> {

@@ -192,7 +192,8 @@ export class ReturningClients {
     const mayBeIoredis = libName === '' || isIoredis(session);
     const isOnDemand = mayBeIoredis && this.#topology.hasClusterMode && subscriptions.length === 0;
     // Any other client shows that it lives by reconnecting.
-    if (this.#kept !== 'cut off') this.#kept = isOnDemand ? 'cut off' : 'uncertain';
+    if (this.#kept !== 'cut off')
+      this.#kept = isOnDemand && socket?.writable === true ? 'cut off' : 'uncertain';
     this.#lost.add({
       atMs: this.#nowMs,
       subscriptions,

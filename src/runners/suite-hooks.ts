@@ -1,0 +1,49 @@
+/** Work that is needed only if a `beforeAll` or `afterAll` hook comes next. Each adapter runs it before such a hook. */
+import { runAs } from '../api/calls/caller.js';
+
+export class DueWork {
+  /** By owner, so that each test replaces the work of the one before it. */
+  readonly #due = new Map<object, () => Promise<void>>();
+  #running: Promise<void> | undefined;
+
+  /** @param work its errors are ignored, because they are not those of the hook. */
+  set(owner: object, work: () => Promise<void>): void {
+    this.#due.set(owner, work);
+  }
+
+  cancel(owner: object): void {
+    this.#due.delete(owner);
+  }
+
+  /** @returns undefined if there is nothing to wait for. Hooks that run in parallel wait for the same work. */
+  run(): Promise<void> | undefined {
+    if (this.#due.size > 0) this.#running ??= runAs(undefined, () => this.#runAll());
+    return this.#running;
+  }
+
+  /** Calls `hook` after the work, and at once if there is none. */
+  before<Result>(hook: () => Result): Result | Promise<Result> {
+    return this.run()?.then(hook) ?? hook();
+  }
+
+  /** The same for a hook that may take the callback `done` as its last argument, and must then return no promise. */
+  beforeHook(hook: () => unknown, args: readonly unknown[]): unknown {
+    const done = args.at(-1);
+    const running = this.run();
+    if (running === undefined || typeof done !== 'function') return this.before(hook);
+    running.then(hook).catch((error: unknown) => done(error));
+    return undefined;
+  }
+
+  async #runAll(): Promise<void> {
+    for (const [owner, work] of this.#due) {
+      this.#due.delete(owner);
+      await work().catch(() => undefined);
+    }
+    this.#running = undefined;
+  }
+}
+
+export const beforeSuiteHook = new DueWork();
+/** Only in Mocha, where all files share the root hooks: it runs before the first `before` hook of another file. */
+export const beforeNextFile = new DueWork();
