@@ -1,4 +1,5 @@
 /** The date and the stream ids that a test finds after one that has skipped an hour. */
+import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { planOf } from '../../src/api/between-tests-plan.js';
 import { type ServerFixtures, serverTest } from '../../src/hooks/vitest.js';
@@ -25,6 +26,8 @@ it.each([
   const socket = await openSocket(server.port);
   await server.advance('1h');
   await add('events');
+  socket.write('XREAD STREAMS events 0\r\n');
+  await once(socket, 'data');
   if (client === 'closes') socket.destroy();
 
   await (how === 'a direct reset()' ? server.reset({ rewind: true }) : server.betweenTests(plan));
@@ -32,6 +35,35 @@ it.each([
   expect(server.now() > laterMs).toBe(keepsDate);
   expect((await add('events')) > laterMs).toBe(keepsIds);
   expect((await add('unused')) > laterMs).toBe(keepsDate);
+});
+
+it.each([
+  ['XREAD BLOCK 0 STREAMS other events $ $', true],
+  ['XREADGROUP GROUP workers one STREAMS events >', true],
+  ['XRANGE events - +', true],
+  ['XREVRANGE events + -', true],
+  [`EVAL "return redis.call('XRANGE', 'events', '-', '+')" 0`, true],
+  ['XLEN events', false],
+  ['XRANGE other - +', false],
+])("after a client's %s, the ids of events stay ahead: %s", async (command, staysAhead) => {
+  await using server = await startServer();
+  const { primary } = server;
+  const plan = planOf('reset', 1000);
+  await server.betweenTests(plan);
+  await server.advance('1h');
+  await primary.command('XGROUP', 'CREATE', 'events', 'workers', '$', 'MKSTREAM');
+  await primary.command('XADD', 'events', '*', 'a', 1);
+  // The handle is no client.
+  await primary.command('XRANGE', 'events', '-', '+');
+  const socket = await openSocket(server.port);
+  socket.write(`PING\r\n${command}\r\n`);
+  await once(socket, 'data');
+
+  for (const test of ['second', 'third']) {
+    await server.betweenTests(plan);
+    const id = String(await primary.command('XADD', 'events', '*', 'a', 1));
+    expect(Number.parseInt(id, 10) > server.now(), `in the ${test} test`).toBe(staysAhead);
+  }
 });
 
 it('a reset restores an expired key of dump.rdb if the last client has just closed', async () => {

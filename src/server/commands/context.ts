@@ -333,4 +333,6 @@ export interface PauseControl {
 export interface GeneratedStreamIds {
   /** @returns the id to use in place of the one that XADD has generated. It is never lower. */
   raise(key: ByteString, id: StreamId, nowMs: number): StreamId;
+  /** A command reads the entries of this key, or waits for them. */
+  onRead(key: ByteString, session: Session): void;
 }

@@ -1,10 +1,12 @@
 /**
  * A reader that outlives a test asks for the entries after the last id that it has seen. After a rewind, XADD would generate lower ids
  * than that. So a stream continues from the last id that was generated under its name, as one that was trimmed does.
+ * A stream without a reader follows the clock, because retention by MINID compares its ids with the date.
  */
 
 import { realNowMs } from '../../../runtime/natives.js';
 import type { GeneratedStreamIds } from '../../../server/commands/context.js';
+import type { Session } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { millisecondsOf, type StreamId } from '../../../server/structures/stream-id.js';
 
@@ -12,6 +14,13 @@ export class StreamIds implements GeneratedStreamIds {
   readonly #ofEarlierTests = new Map<ByteString, StreamId>();
   /** Null for nodes that no hook resets, where it would only grow. */
   #ofThisTest: Map<ByteString, StreamId> | null = null;
+  readonly #readKeys = new Set<ByteString>();
+
+  onRead(key: ByteString, session: Session): void {
+    // node.command() is how a test inspects a stream, and its connection ends with the test.
+    const isOfClient = session.isIntercepted || session.kind === 'script';
+    if (isOfClient && this.#ofThisTest !== null) this.#readKeys.add(key);
+  }
 
   raise(key: ByteString, id: StreamId, nowMs: number): StreamId {
     const earlier = this.#ofEarlierTests.get(key);
@@ -25,7 +34,8 @@ export class StreamIds implements GeneratedStreamIds {
   /** @param keepsRising some client has outlived the last test. */
   beginTest(keepsRising: boolean, isInHook: boolean): void {
     const earlier = this.#ofEarlierTests;
-    for (const [key, id] of this.#ofThisTest ?? []) earlier.set(key, id);
+    for (const [key, id] of this.#ofThisTest ?? []) if (this.#readKeys.has(key)) earlier.set(key, id);
+    if (!keepsRising) this.#readKeys.clear();
     const presentMs = Math.floor(realNowMs());
     for (const [key, id] of earlier) if (!keepsRising || millisecondsOf(id) < presentMs) earlier.delete(key);
     if (isInHook || this.#ofThisTest !== null) this.#ofThisTest = new Map();

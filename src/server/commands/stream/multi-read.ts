@@ -59,6 +59,7 @@ function runRead(context: CommandContext, argv: readonly ByteString[]): Reply {
   const replies: Reply[] = [];
   let { minIdleMs } = options;
   for (const read of reads) {
+    context.node.interceptor?.streamIds?.onRead(read.key, context.session);
     // A read of the history switches CLAIM off, for the streams after it too.
     if (read.after !== null) minIdleMs = null;
     const consumers = read.group?.consumers.size;

@@ -21,6 +21,7 @@ function runXrange(context: CommandContext, argv: readonly ByteString[], isRever
     if (given === null) return NOT_AN_INTEGER;
     count = given;
   }
+  context.node.interceptor?.streamIds?.onRead(argv[1]!, context.session);
   const stream = streamForRead(context, argv[1]!);
   if (stream === null) return [];
   if (stream instanceof ErrorReply) return stream;
