@@ -67,7 +67,10 @@ function sendHandover(kit: Kit, from: TestNode, to: TestNode, slots: readonly nu
   const others = members.filter((node) => node.isRunning && hearsOfMove(kit, node, from, to));
   for (const node of new Set([from, ...others])) {
     const hasSlowReplica = node.replicas.some((replica) => links.disturbs('replication', node, replica));
-    if (!hasSlowReplica) tell(node, taken, 'pipeline');
+    // A replica that hears of the loss of its shard's last slot follows the new owner, and never acknowledges.
+    const isEmptied =
+      node === from && node.replicas.length > 0 && stateOf(node)?.myself.slots.count === taken.length;
+    if (!hasSlowReplica) tell(node, isEmptied ? taken.slice(0, -1) : taken, 'pipeline');
     tell(node, taken, 'transaction');
   }
   return replies;

@@ -70,6 +70,29 @@ export async function setSlots(
   await pipelineOn(node, pump, commands);
 }
 
+/** Tells a master that the slots belong to another one, which may leave it without any. */
+export async function tellNewOwner(
+  pump: RealTimePump,
+  node: TestNode,
+  slots: readonly number[],
+  owner: TestNode,
+): Promise<void> {
+  try {
+    await setSlots(pump, node, slots, 'NODE', owner.id);
+  } catch (error) {
+    // It has learnt from the bus meanwhile that its last slot is gone.
+    if (node.role !== 'master') return;
+    // Valkey waits for replicas that have followed the last slot to its owner. In a transaction it does not wait.
+    const isDeserted = node.replicas.length === 0 && (error as Error).message.startsWith('NOREPLICAS');
+    if (!isDeserted) throw error;
+    await pipelineOn(node, pump, [
+      ['MULTI'],
+      ['CLUSTER', 'SETSLOT', ...slots.slice(-1), 'NODE', owner.id],
+      ['EXEC'],
+    ]);
+  }
+}
+
 /** Keys of a slot that a node has, those that have expired and are not gone yet included. */
 export function keysOfSlot(
   node: TestNode,

@@ -9,7 +9,7 @@ import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { stateOf } from '../cluster-state-of.js';
 import { handOverEmptySlots } from './empty-slots.js';
 import { hearsOfMove } from './membership.js';
-import { assertCanGiveKeys, keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
+import { assertCanGiveKeys, keysOfSlot, migrateKeys, setSlots, tellNewOwner } from './node-commands.js';
 import { DEFAULT_BATCH, Pace } from './pace.js';
 
 export interface PlannedMove {
@@ -130,11 +130,7 @@ async function tellOthers(kit: Kit, from: TestNode, to: TestNode, slots: readonl
     if (node !== from && !hearsOfMove(kit, node, from, to)) continue;
     const known = node.instance.node.cluster?.state.slots;
     const stale = slots.filter((slot) => known?.ownerOf(slot)?.id !== to.id || known.migratingTo.has(slot));
-    if (stale.length === 0) continue;
-    await setSlots(kit.pump, node, stale, 'NODE', to.id).catch((error: unknown) => {
-      // A real server can become one while these commands run.
-      if (node.role === 'master') throw error;
-    });
+    if (stale.length > 0) await tellNewOwner(kit.pump, node, stale, to);
   }
 }
 

@@ -17,6 +17,7 @@ import {
   migrateKeys,
   refusal,
   setSlots,
+  tellNewOwner,
 } from './node-commands.js';
 import { Pace } from './pace.js';
 
@@ -316,7 +317,7 @@ export class SlotMove implements AsyncDisposable {
   /** If that was its last slot and the target's update came first, it is a replica by now and would refuse. */
   async #tellSource({ source, target }: Ends): Promise<void> {
     if (source.isRunning && source.role === 'replica') return;
-    await this.#setSlot(source, 'NODE', target.id);
+    await tellNewOwner(this.#kit.pump, source, [this.slot], target);
   }
 
   /** First the source, which otherwise sends the keys that come back away again. */
