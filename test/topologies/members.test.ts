@@ -56,6 +56,50 @@ describe('a node that joins', () => {
   });
 });
 
+describe('addNode({ functions: true })', () => {
+  async function startWithFunction(): Promise<Cluster> {
+    const cluster = await startStill({ masters: 2, replicas: 0, version: '8.8' });
+    // The byte is not valid UTF-8, so a copy by way of text would change its length.
+    const code = Buffer.from(
+      '#!lua name=shop\nredis.register_function("one", function() return #"\xff" end)',
+      'latin1',
+    );
+    for (const master of cluster.masters) await master.command('FUNCTION', 'LOAD', code);
+    return cluster;
+  }
+
+  it.each(['8.8', '7.2'] as const)('copies the functions to a master of release %s', async (version) => {
+    const cluster = await startWithFunction();
+    const node = await cluster.addNode({ functions: true, version });
+    await cluster.migrateSlot({ key: 'cart', to: node });
+    expect(await node.command('FCALL', 'one', 1, 'cart')).toBe(1);
+  });
+
+  it('is not the default, and passes over a master without functions', async () => {
+    const cluster = await startWithFunction();
+    expect(await (await cluster.addNode()).command('FUNCTION', 'LIST')).toEqual([]);
+    await cluster.masters[0]!.command('FUNCTION', 'FLUSH');
+    expect(await (await cluster.addNode({ functions: true })).command('FCALL', 'one', 0)).toBe(1);
+  });
+
+  it('adds no node if it cannot copy them', async () => {
+    const cluster = await startWithFunction();
+    await expect(cluster.addNode({ functions: true, version: '6.2' })).rejects.toMatchObject(
+      failure('INVALID_ARGUMENT', /needs version '7.0'/),
+    );
+    for (const node of cluster.nodes) await node.kill();
+    await expect(cluster.addNode({ functions: true })).rejects.toMatchObject(
+      failure('INVALID_ARGUMENT', /needs a running master/),
+    );
+    expect(cluster.nodes).toHaveLength(2);
+  });
+
+  it('has nothing to copy in a cluster of Redis 6.2', async () => {
+    const cluster = await startStill({ masters: 1, replicas: 0, version: '6.2' });
+    expect((await cluster.addNode({ functions: true })).role).toBe('master');
+  });
+});
+
 describe('a node that leaves', () => {
   it("a master's slots and replica go to the others, and all nodes forget it", async () => {
     const cluster = await startStill();
@@ -86,6 +130,30 @@ describe('a node that leaves', () => {
     await cluster.advance('90s');
     await cluster.waitFor('ok');
     expect(await cluster.nodes[0]!.command('CLUSTER', 'INFO')).toContain('cluster_known_nodes:4');
+  });
+});
+
+describe.each([20, 3000])('a Valkey master with a replica, over a bus that takes %i ms,', (delayMs) => {
+  it.each([
+    { call: 'removeNode', value: null },
+    { call: 'removeNode', value: 'book' },
+    { call: 'migrateSlot', value: 'book' },
+  ])('gives up its last slot in $call, with the value $value', async ({ call, value }) => {
+    const cluster = await startStill({ masters: 2, replicas: 0, version: 'valkey-9.0' });
+    const node = await cluster.addNode();
+    await cluster.migrateSlot({ key: 'cart', to: node });
+    const replica = await cluster.addNode({ replicaOf: node });
+    if (value !== null) await node.command('SET', 'cart', value);
+    cluster.delayMessages(delayMs);
+
+    await (call === 'removeNode'
+      ? cluster.removeNode(node)
+      : cluster.migrateSlot({ key: 'cart', to: cluster.masters[0]! }));
+
+    await cluster.waitFor('ok');
+    expect(cluster.masters).not.toContain(node);
+    expect(cluster.masters).toContain(replica.master);
+    expect(await cluster.nodeForKey('cart').command('GET', 'cart')).toBe(value);
   });
 });
 

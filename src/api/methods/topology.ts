@@ -135,6 +135,7 @@ export const TOPOLOGY_METHODS = {
       replicaOf: optional(node(), 'The master to replicate.'),
       version: optional(version(), "Default: the cluster's release."),
       zone: optional(text(), 'Its availability zone (Valkey).'),
+      functions: optional(flag(), "Copy the cluster's function libraries to a new master."),
     }),
     result: node,
     topology,

@@ -114,6 +114,11 @@ export interface AddNodeOptionsOf<Node> {
   readonly version?: VersionInput;
   /** The node's availability zone (Valkey). Default: one of the cluster's `zones`. */
   readonly zone?: string;
+  /**
+   * Copies the cluster's function libraries to a new master, as `redis-cli --cluster add-node` does. A replica
+   * always gets those of its master. Default: false.
+   */
+  readonly functions?: boolean;
 }
 
 /** Options of `addNode()` in a Sentinel group. */

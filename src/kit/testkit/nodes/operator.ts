@@ -1,6 +1,6 @@
 /** Commands that the test kit sends as an operator would, each on its own connection. */
 
-import type { CommandArgument, CommandReply } from '../../../api/types/nodes.js';
+import type { BufferReply, CommandArgument, CommandReply } from '../../../api/types/nodes.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import { awaitReply } from '../time/await-reply.js';
@@ -17,20 +17,38 @@ export async function runOn(
   return reply as CommandReply;
 }
 
+/** Like runOn(), but returns strings as Buffers. */
+export async function bytesFrom(
+  node: TestNode,
+  pump: RealTimePump,
+  ...args: readonly CommandArgument[]
+): Promise<BufferReply> {
+  const [reply] = await asOperator(node, pump, (client) => client.runAllForBytes([args]));
+  return reply as BufferReply;
+}
+
 /**
  * Not on the connection of command(): that one may be in the middle of something.
  * @throws RedisTestClusterError COMMAND_FAILED, also when the node is paused and would never answer; STOPPED.
  */
-export async function pipelineOn(
+export function pipelineOn(
   node: TestNode,
   pump: RealTimePump,
   commands: readonly (readonly CommandArgument[])[],
 ): Promise<CommandReply[]> {
+  return asOperator(node, pump, (client) => client.runAll(commands));
+}
+
+async function asOperator<Replies>(
+  node: TestNode,
+  pump: RealTimePump,
+  send: (client: CommandClient) => Promise<Replies>,
+): Promise<Replies> {
   if (node.state === 'paused')
     throw new RedisTestClusterError('COMMAND_FAILED', `${node.name} is paused; resume() it first`);
   const client = new CommandClient(node.instance, pump, { isOperator: true });
   try {
-    return await awaitReply(node.instance, pump, client.runAll(commands));
+    return await awaitReply(node.instance, pump, send(client));
   } finally {
     client.close();
   }

@@ -5,6 +5,7 @@ import { invalid, show } from '../../../base/arguments.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { chooseVersion } from '../../../server/io/choose-version.js';
 import { listOf } from '../../testkit/faults/message-filter.js';
+import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { hasZones } from '../../testkit/nodes/zones.js';
 import type {
@@ -27,7 +28,7 @@ import { lacksElection } from './moves/failover-plan.js';
 import { join, leave } from './moves/membership.js';
 import { checkMaster } from './moves/node-commands.js';
 import { moveSlots, planRebalance, planReshard, slotsOf } from './moves/resharding.js';
-import { createInstance, planNewNode } from './new-node.js';
+import { createInstance, librariesToCopy, planNewNode } from './new-node.js';
 import { readinessProblem } from './readiness.js';
 
 export async function addNode(kit: ClusterKit, options: AddNodeOptions = {}): Promise<TestNode> {
@@ -36,6 +37,8 @@ export async function addNode(kit: ClusterKit, options: AddNodeOptions = {}): Pr
   const { replicaOf, zone } = options;
   const version = chooseVersion(options.version) ?? kit.backend.version;
   const master = replicaOf === undefined ? null : checkMaster(call, 'replicaOf', replicaOf);
+  const libraries =
+    options.functions && master === null ? await librariesToCopy(kit, actingMasters(kit), version) : [];
   const instance = await createInstance(
     kit,
     planNewNode({ version, master, zone }, kit.topology.shape.zones, kit.members),
@@ -47,6 +50,7 @@ export async function addNode(kit: ClusterKit, options: AddNodeOptions = {}): Pr
     if (node.zone !== zone && zone)
       invalid(call, 'zone conflicts with availability-zone in config. Use the option zones instead.');
     if (instance.settled !== undefined) await instance.settled();
+    for (const code of libraries) await runOn(node, kit.pump, 'FUNCTION', 'LOAD', 'REPLACE', code);
     kit.addresses.assign(node);
   } catch (error) {
     await uninterrupted(() => node.kill());

@@ -1,12 +1,14 @@
-/** Checks the release and the zone of a new node, and creates it. */
+/** Checks the release and the zone of a new node, finds its functions, and creates it. */
 
 import { assertAble } from '../../../api/refusals.js';
 import { invalid } from '../../../base/arguments.js';
 import { modulesProblem } from '../../../server/modules/index.js';
 import { isReadable, RDB_VERSION_72, RDB_VERSION_VALKEY } from '../../../server/rdb/rdb-file.js';
 import { type RedisVersion, releaseOf } from '../../../server/releases/releases.js';
+import { isSince } from '../../../server/releases/since.js';
 import type { Instance, NodePlan } from '../../backends/backend.js';
 import type { Kit } from '../../testkit/kit.js';
+import { bytesFrom } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { emptiestZone, hasZones, zoneDirective } from '../../testkit/nodes/zones.js';
 
@@ -46,6 +48,29 @@ function checkRdbFormat(version: RedisVersion, master: TestNode): void {
     CALL,
     `a ${version} node cannot replicate ${master.name} (${master.version}), because it cannot read RDB format version ${sends}. Choose another version, or copy the data with snapshot() and restore().`,
   );
+}
+
+/**
+ * redis-cli asks the node that its user names. Here it is the first master that has functions, because one that
+ * was added without them has none.
+ * @returns the source code, which unlike FUNCTION DUMP also suits a node of an older release.
+ */
+export async function librariesToCopy(
+  { pump }: Kit,
+  masters: readonly TestNode[],
+  version: RedisVersion,
+): Promise<Buffer[]> {
+  const running = masters.filter(({ state }) => state === 'running');
+  if (running.length === 0)
+    invalid(CALL, 'functions needs a running master to copy from; restart() or resume() one first');
+  for (const master of running.filter((node) => isSince(node.version, '7.0'))) {
+    const libraries = (await bytesFrom(master, pump, 'FUNCTION', 'LIST', 'WITHCODE')) as Buffer[][];
+    if (libraries.length === 0) continue;
+    if (!isSince(version, '7.0'))
+      invalid(CALL, `functions needs version '7.0' or later (this node would be ${version})`);
+    return libraries.map((fields) => fields.at(-1) as Buffer);
+  }
+  return [];
 }
 
 export async function createInstance({ backend, life }: Kit, plan: NodePlan): Promise<Instance> {
