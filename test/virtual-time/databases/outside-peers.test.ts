@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { OutsidePeers } from '../../../src/index.js';
-import { realNowMs } from '../../../src/runtime/natives.js';
+import { realNowMs, startRealTimer } from '../../../src/runtime/natives.js';
 import { needs, posix } from '../../support/needs.js';
 import { client, listening, PATIENT, server, sleep } from '../helpers.js';
 import { ask, databaseServer, pausingDatabase, session } from './fake-database.js';
@@ -25,11 +25,13 @@ async function inside<Result>(
   });
 }
 
-/** Real time can only be slower than virtual time by load, so this cannot fail falsely. */
+/** The clock moves, but does not jump. Timing a sleep cannot show that: after a stall, the clock catches up. */
 async function expectRealSpeed(): Promise<void> {
-  const startMs = realNowMs();
-  await sleep(100);
-  expect(realNowMs() - startMs).toBeGreaterThan(50);
+  const afterJump = vi.fn();
+  const distant = setTimeout(afterJump, 60_000);
+  await Promise.all([sleep(100), new Promise<void>((resolve) => startRealTimer(50, resolve))]);
+  clearTimeout(distant);
+  expect(afterJump).not.toHaveBeenCalled();
 }
 
 const race = (work: Promise<unknown>) =>
