@@ -9,6 +9,7 @@ import { outsideTests } from '../runners/fixture-lifetime.js';
 import { type RunningTest, stopAfterCalls } from '../runners/running-test.js';
 import { clientWaitMs } from '../session/client-wait.js';
 import { Rollback } from '../session/rollback.js';
+import { betweenFixtureTests } from '../session/test-setup.js';
 
 const CALL = 'the fixture';
 
@@ -112,7 +113,7 @@ export class DeploymentPool<Handle extends Deployment> {
     if (used !== undefined) {
       try {
         used.parts.calls.cancelAll(BY_RESET);
-        await this.#clean(place, used, plan, test);
+        await betweenFixtureTests(used, () => this.#clean(place, used, plan, test));
         return used;
       } catch (error) {
         // An earlier test stopped it, and perhaps another program has taken its port.
@@ -125,7 +126,7 @@ export class DeploymentPool<Handle extends Deployment> {
     place.handle = this.#start();
     const started = await place.handle;
     // Otherwise only the first test would see the events of the start.
-    await this.#clean(place, started, plan, test);
+    await betweenFixtureTests(started, () => this.#clean(place, started, plan, test));
     return started;
   }
 

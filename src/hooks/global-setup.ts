@@ -1,7 +1,9 @@
 /** The global setup of a test run: starts a deployment of any kind, shares it, and publishes its address. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { variable } from '../base/environment.js';
 import { ADDRESS_VARIABLE, type Deployment, shareCluster } from '../index.js';
+import { publishSeedOf } from '../session/repeat-note.js';
 
 /** The key of the address in vitest's `provide` and `inject`. */
 export const PROVIDED = 'redis-test-cluster';
@@ -55,6 +57,7 @@ export function globalSetup(
     if (address === undefined) {
       const deployment = await start();
       ({ address } = await shareCluster(deployment));
+      publishSeedOf(deployment);
       const one = { request, project, address, stop: () => deployment.stop() };
       started.add(one);
       own.push(one);

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import type { TestAPI, TestContext } from 'vitest';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
 import { withSource } from '../runners/fixture-definitions.js';
+import { withFixtureTime } from '../session/test-setup.js';
 import type { DeploymentPool } from './deployment-pool.js';
 import { Lender } from './vitest-lender.js';
 import { allowScopedDependents } from './vitest-scoped-fixtures.js';
@@ -32,7 +33,8 @@ export function withDeployment<
   given: Options,
 ): TestAPI<Fixtures & { readonly [Key in Name]: Handle }> {
   const { scope = 'file', betweenTests = 'reset', virtualTime = false, ...options } = given;
-  const lender = new Lender(() => start(options), scope, { isVirtual: virtualTime !== false, betweenTests });
+  const startWithTime = async () => await withFixtureTime(await start(options), virtualTime);
+  const lender = new Lender(startWithTime, scope, { isVirtual: virtualTime !== false, betweenTests });
   lender.isSingle = Boolean(given.port || given.sentinelPort);
   const ofWorker = lender.workerPool === undefined ? {} : fixtureThatOwns(lender.workerPool);
   const provide = async (context: TestContext, use: Use<Handle>): Promise<void> => {

@@ -1,10 +1,12 @@
 /** Lends the deployments of one clusterTest(), serverTest() or sentinelTest() to tests and to longer-lived fixtures. */
+
 import type { RunnerTask, RunnerTestSuite, TestContext } from 'vitest';
 import type { Deployment } from '../index.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { vitestTestOf } from '../runners/vitest-adapter.js';
 import { watchForOtherServers } from '../session/other-servers.js';
 import { Session } from '../session/session.js';
+import { beginFixtureTest } from '../session/test-setup.js';
 import { checkPoolOptions, DeploymentPool, type PoolOptions } from './deployment-pool.js';
 import { afterHooksOf, internals } from './vitest-internals.js';
 
@@ -67,8 +69,10 @@ export class Lender<Handle extends Deployment> {
     test.onEnd(retain());
     const handle = loan.handle.then(async (prepared) => {
       // The test may have timed out meanwhile. The pool has reset the nodes, and no other test shares them.
-      if (holders > 0)
-        await (await Session.open([prepared], { call: 'the fixture', endsOutages: true })).beginTest(test);
+      if (holders === 0) return prepared;
+      beginFixtureTest(prepared, test);
+
+      await (await Session.open([prepared], { call: 'the fixture', endsOutages: true })).beginTest(test);
       return prepared;
     });
     return { handle, retain };

@@ -1,4 +1,4 @@
-/** Hands the clients and timers of a test's beforeEach hooks and fixtures to its virtual time. Their own code runs in real time. */
+/** Hands the clients and timers of a test's beforeEach hooks and fixtures to its virtual time. */
 import type { RunnerTestSuite } from 'vitest';
 import type { Deployment } from '../index.js';
 import { mapFixtures, withSource } from '../runners/fixture-definitions.js';
@@ -16,8 +16,11 @@ export function adoptFixtures(args: readonly unknown[], name: string): unknown[]
     withSource(String(fixture), (context, helpers) => {
       // A file- or worker-scoped fixture has it only if it depends on it, directly or through other fixtures.
       const handle = Reflect.get(context, name) as Deployment | undefined;
-      const setUp = (): unknown => fixture(context, helpers);
-      return handle === undefined ? setUp() : setUpForVirtualTime(handle, setUp);
+      if (handle === undefined) return fixture(context, helpers);
+      return setUpForVirtualTime(handle, (finish) => {
+        const use = (value: unknown) => finish().then(() => (helpers as (value: unknown) => unknown)(value));
+        return fixture(context, typeof helpers === 'function' ? (use as never) : helpers);
+      });
     }),
   );
 }

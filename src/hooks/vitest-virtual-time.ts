@@ -1,7 +1,9 @@
-/** Makes a vitest `test` run the function of each test inside inVirtualTime(). Hooks and the test's timeout stay in real time. */
+/** Makes a vitest `test` run the function of each test inside inVirtualTime(). The test's timeout stays in real time. */
+
 import type { VirtualTimeOptions } from '../api/types/time.js';
 import type { Deployment } from '../index.js';
 import { withSource } from '../runners/fixture-definitions.js';
+import { runFixtureTest } from '../session/test-setup.js';
 import type { Lender } from './vitest-lender.js';
 import { adoptFixtures, adoptHooks } from './vitest-test-setup.js';
 
@@ -21,7 +23,7 @@ export function inVirtualTimeOf<Api>(
   const wrapTest = (test: Callable): Callable => {
     const wrapped = (...args: unknown[]): unknown => {
       const handle = Reflect.get(args.at(-1) as object, fixture) as Deployment;
-      return handle.inVirtualTime(() => test(...args), options);
+      return runFixtureTest(handle, () => test(...args), options);
     };
     return withSource(String(test), wrapped);
   };

@@ -1,6 +1,8 @@
 /** Registers hooks so that they behave alike in every runner: the nodes start before the user's later hooks and stop after all. */
+
 import { AsyncResource } from 'node:async_hooks';
 import { countedTests, defineLastInBun, isInBun } from './bun.js';
+import { boundToCallingFile } from './calling-file.js';
 import { followJest, followJest29, onConcurrentJestTest, runLastInJest } from './jest.js';
 import { isInJest } from './jest-state.js';
 import { isMochaContext, runLastInMocha, timeRunnablesOfMocha } from './mocha.js';
@@ -40,7 +42,7 @@ export function registrationOf(hooks: RunnerHooks): FoundHooks {
   const afterHooks: (() => void)[] = [];
   return {
     around: (begin, end, timeoutMs) => {
-      const defineAgain = registerAround(hooks, begin, end, timeoutMs);
+      const defineAgain = registerAround(hooks, boundToCallingFile(begin), end, timeoutMs);
       afterHooks.push(defineAgain);
       if (isBun) defineLast(defineAgain);
     },

@@ -1,4 +1,5 @@
 /** What the setup entry and `useServer({ virtualTime: true })` share: a file's hooks and tests on the nodes' clock. */
+
 import { checkFileTime } from '../api/file-time-options.js';
 import type { OutsidePeers } from '../api/types/time.js';
 import type { Duration } from '../base/duration.js';
@@ -6,6 +7,7 @@ import type { Kit } from '../kit/testkit/kit.js';
 import type { FileScope } from '../kit/virtual-time/file-scope.js';
 import type { ComingNodes } from '../kit/virtual-time/scope.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import { noteRun } from './repeat-note.js';
 import { TimeoutNotes } from './timeout-notes.js';
 
 /** How the clock moves while the hooks and tests of a file are in virtual time. */
@@ -68,12 +70,23 @@ export class FileTime {
     this.#scope?.beginTests();
   }
 
+  /** Await it after beginTests(). */
+  async finishImports(): Promise<void> {
+    await this.#scope?.finishImports();
+  }
+
   beginTest(test: RunningTest): void {
     const scope = this.#scope;
     scope?.beginTest(test.name);
     test.onEnd(() => scope?.endTest());
     this.#notes?.beginTest(test);
     test.noteOnFailure(() => scope?.noteOnFailure() ?? '');
+    if (scope !== null) noteRun(test, scope.run);
+  }
+
+  /** Call it after beginTest(). @param isPrepared a reset or a flush has come in between. */
+  async handOver(test: RunningTest, isPrepared: boolean): Promise<void> {
+    await this.#scope?.handOver(test.name, isPrepared);
   }
 
   endTests(): void {

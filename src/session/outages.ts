@@ -1,8 +1,10 @@
 /** The reset comes only before the next test. A `beforeAll` or `afterAll` hook in between must not find the last test's outage. */
+
 import type { Deployment, RemoteCluster } from '../index.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
 import { beforeSuiteHook } from '../runners/suite-hooks.js';
 import { clientWaitMs } from './client-wait.js';
+import { betweenFixtureTests } from './test-setup.js';
 
 /** Call it when the test begins. */
 export function endOutageAfter(test: RunningTest, handle: WithCalls): void {
@@ -13,7 +15,8 @@ export function endOutageAfter(test: RunningTest, handle: WithCalls): void {
     if (parts.calls.owners.size > 0 || ('life' in parts && !parts.life.hasOutage)) return;
     const waitMs = clientWaitMs();
     beforeSuiteHook.set(handle, async () => {
-      if ('life' in parts) await parts.life.endOutage(waitMs);
+      if ('life' in parts)
+        await betweenFixtureTests(handle as Deployment, () => parts.life.endOutage(waitMs));
       else await parts.nodes.send('reset()', 'endOutage', { waitMs });
     });
     if (test.watchSuiteHooks?.() !== true) await beforeSuiteHook.run();

@@ -61,8 +61,9 @@ export class Session {
   }
 
   /** From now on the clock jumps. Call it from a hook of the runner, before any `await`. */
-  beginTests(): void {
+  beginTests(): Promise<void> | undefined {
     this.#options.time?.beginTests();
+    return this.#options.time?.finishImports();
   }
 
   /** The test owns its calls of the handles from now on. @param isInHook false for a concurrent test of Jest. */
@@ -77,6 +78,7 @@ export class Session {
     for (const handle of this.#handles) if (handle.parts.isStopped !== true) await useInTest(test, handle);
     if (endsOutages) for (const handle of this.#handles) endOutageAfter(test, handle);
     if (prepare !== undefined && isInHook) await this.resetGuard.begin(call, test, () => prepare(test));
+    await time?.handOver(test, prepare !== undefined);
     if (!test.willEnd) return;
     if (this.#runningTests++ === 0) this.#afterTests = aroundTests?.();
     this.#unfinished.add(test);

@@ -190,7 +190,7 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
     folders.length < runner.folders.length &&
     !isDeepStrictEqual(readOptions(given, runner.folders), readOptions(given, folders));
   const begin = async (): Promise<void> => {
-    session.beginTests();
+    await session.beginTests();
     if (lacksOptions())
       await Promise.reject(
         new RedisTestClusterError(

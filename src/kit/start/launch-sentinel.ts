@@ -8,11 +8,11 @@ import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import { configProblem } from '../backends/tls.js';
+import { defaultSeed } from '../testkit/repeat/default-seed.js';
 import type { GroupShape } from '../topologies/sentinel/sentinel-config.js';
 import { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import { type ClusterOptions, checkStartOptions, resolveClusterOptions } from './cluster-options.js';
 import { launch, SERVICES } from './launch.js';
-import { randomSeed } from './random-seed.js';
 
 const SHARED_OPTIONS = [
   'host',
@@ -81,7 +81,12 @@ const ownOptions = () => ({
   ...sentinelAddressOptions(),
 });
 
-export async function launchSentinel(call: string, options: SentinelOptions): Promise<SentinelGroup> {
+/** @param file the test file that starts it. */
+export async function launchSentinel(
+  call: string,
+  options: SentinelOptions,
+  file: string,
+): Promise<SentinelGroup> {
   const entries = ownOptions();
   checkStartOptions(call, options, [
     ...Object.keys(entries),
@@ -115,7 +120,7 @@ export async function launchSentinel(call: string, options: SentinelOptions): Pr
   });
   if (quorum > sentinels)
     invalid(call, `quorum must be at most the number of Sentinels (${sentinels}), got ${quorum}`);
-  const resolved = resolveClusterOptions({ ...shared, masters: 1, replicas }, randomSeed, call);
+  const resolved = resolveClusterOptions({ ...shared, masters: 1, replicas }, () => defaultSeed(file), call);
   const { engine, port, config } = resolved;
   checkPorts(call, { port, sentinelPort, replicas, sentinels });
   if (domain !== undefined && engine !== null)

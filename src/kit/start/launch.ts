@@ -15,6 +15,7 @@ import type { Foundation } from '../testkit/core.js';
 import { EventLog } from '../testkit/events/event-log.js';
 import { type LogListener, logListenerOfEnvironment, logText } from '../testkit/events/logging.js';
 import type { Kit } from '../testkit/kit.js';
+import { hintInFailedTests } from '../testkit/repeat/repeat-hint.js';
 import type { Deployment, Services } from '../topologies/deployment.js';
 import type { ResolvedClusterOptions } from './cluster-options.js';
 import { setUpFile } from './current-deployment.js';
@@ -83,6 +84,7 @@ async function launchOnce<Handle extends Deployment>(
       noteCodeUse(TOPOLOGIES[how.topology].hasClusterMode ? 'cluster' : 'server');
     keepCompiledCode(handle.parts);
     if (backend.kind === 'built-in') setUpFile.onStarted?.(handle, options.clock === 'flowing');
+    if (how.hasSockets && options.strict) hintInFailedTests(handle.parts);
     return handle;
   } catch (error) {
     await (handle?.parts.life.stop() ?? backend.close());

@@ -8,7 +8,7 @@ import { resolveStrict, type Strict } from '../../base/strict.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { type ReservedPort, reservePort } from '../../server/io/reserved-port.js';
 import { servingVersion } from '../../server/releases/read-version.js';
-import { randomSeed } from './random-seed.js';
+import { defaultSeed } from '../testkit/repeat/default-seed.js';
 import type { ServerOptions } from './start-server.js';
 
 export interface Reservation {
@@ -27,5 +27,5 @@ export async function reserveServer(options: ServerOptions): Promise<Reservation
   assertSocketsCanWork('startServer()');
   launchers[0]?.noteOwnNodes();
   const strict = resolveStrict();
-  return { strict, port: await reservePort('127.0.0.1'), seed: randomSeed(), options };
+  return { strict, port: await reservePort('127.0.0.1'), seed: defaultSeed(), options };
 }

@@ -3,10 +3,10 @@
 import { tracedAsync } from '../../base/call-site.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import { reported } from '../report/reported.js';
+import { defaultSeed } from '../testkit/repeat/default-seed.js';
 import { Cluster } from '../topologies/cluster/cluster.js';
 import { type ClusterOptions, joinArguments, resolveClusterOptions } from './cluster-options.js';
 import { launch, SERVICES } from './launch.js';
-import { randomSeed } from './random-seed.js';
 
 /**
  * Starts a Redis Cluster inside this process: real nodes on real ports, on virtual time.
@@ -48,7 +48,7 @@ export function startClusterInMemory(options: ClusterOptions): Promise<Cluster> 
 
 async function start(options: ClusterOptions, hasSockets: boolean): Promise<Cluster> {
   assertSocketsCanWork('startCluster()');
-  const resolved = resolveClusterOptions(options, randomSeed);
+  const resolved = resolveClusterOptions(options, defaultSeed);
   const { formCluster } = await import('../topologies/cluster/form-cluster.js');
   return await launch(resolved, {
     topology: 'cluster',

@@ -1,5 +1,7 @@
 /** startSentinel(). Everything behind it is loaded by the first call. */
+
 import { tracedAsync } from '../../base/call-site.js';
+import { callingFile } from '../../runners/calling-file.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import type { SentinelOptions } from './launch-sentinel.js';
@@ -17,6 +19,7 @@ export function startSentinel(options: SentinelOptions = {}): Promise<SentinelGr
   const call = 'startSentinel()';
   return tracedAsync(call, startSentinel, async () => {
     assertSocketsCanWork(call);
-    return await (await import('./launch-sentinel.js')).launchSentinel(call, options);
+    const file = callingFile();
+    return await (await import('./launch-sentinel.js')).launchSentinel(call, options, file);
   });
 }

@@ -3,10 +3,10 @@
 import { invalid } from '../../base/arguments.js';
 import { tracedAsync } from '../../base/call-site.js';
 import { assertSocketsCanWork } from '../../server/io/fake-timers.js';
+import { defaultSeed } from '../testkit/repeat/default-seed.js';
 import { Server } from '../topologies/standalone/server.js';
 import { type ClusterOptions, checkStartOptions, resolveClusterOptions } from './cluster-options.js';
 import { launch, SERVICES } from './launch.js';
-import { randomSeed } from './random-seed.js';
 
 const SHARED_OPTIONS = [
   'host',
@@ -52,7 +52,7 @@ export function startServer(options: ServerOptions = {}): Promise<Server> {
     checkStartOptions(CALL, options, ['replicas', 'port', ...SHARED_OPTIONS]);
     const resolved = resolveClusterOptions(
       { ...options, masters: 1, replicas: options.replicas ?? 0 },
-      randomSeed,
+      defaultSeed,
       CALL,
     );
     const { port, replicas, config } = resolved;

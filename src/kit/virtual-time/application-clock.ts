@@ -43,6 +43,8 @@ export class ApplicationClock {
   isFixed = false;
   /** The option `strict`: each read of the monotonic time takes a microsecond. */
   isStrict = false;
+  /** Neither real speed nor a synchronous wait moves it. A loop that reads it still does, or that loop would never end. */
+  ignoresRealTime = false;
   /** The sum of its jumps. */
   skippedMs = 0;
   /** How far it has moved in each turn of the event loop that a synchronous wait or a busy loop has blocked. */
@@ -109,7 +111,7 @@ export class ApplicationClock {
 
   readMonotonicMs(): number {
     this.#countRead();
-    if (this.isStrict && ++this.#fractionUs === 1000) this.#carryFraction();
+    if (this.isStrict && !this.ignoresRealTime && ++this.#fractionUs === 1000) this.#carryFraction();
     return this.monotonicMs + this.#fractionUs / 1000;
   }
 
@@ -136,7 +138,7 @@ export class ApplicationClock {
 
   /** A synchronous call has blocked the thread until then. */
   waitUntil(monotonicMs: number): void {
-    if (!this.isRunning) return;
+    if (!this.isRunning || this.ignoresRealTime) return;
     this.#noteBlock();
     this.#waitedUntilMs = monotonicMs;
     this.#reachedMs = Math.max(this.#reachedMs, monotonicMs);
@@ -183,6 +185,7 @@ export class ApplicationClock {
 
   /** Lets real time pass within a turn of the event loop too, so that a timer that is set after a long import is not early. */
   followRealTime(): void {
+    if (this.ignoresRealTime && !this.#isLooping) return;
     this.#followed ??= { realMs: realMonotonicMs(), monotonicMs: this.monotonicMs };
     this.syncWithRealTime();
   }

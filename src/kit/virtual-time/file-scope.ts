@@ -1,4 +1,5 @@
 /** Puts a whole test file in virtual time: all code of this thread is inside, except the timers of the test runner. */
+
 import type { VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -11,15 +12,18 @@ import { warn } from '../../runtime/warning.js';
 import { areTimeoutsFaked, areTimeoutsMocked } from '../../server/io/fake-timers.js';
 import { saveVolatileKeys } from '../testkit/data/volatile-keys.js';
 import type { Kit } from '../testkit/kit.js';
+import { runOf, type SeededRun } from '../testkit/repeat/repeat-hint.js';
+import { RunDates } from '../testkit/repeat/run-dates.js';
 import { Application } from './application.js';
 import { ambients } from './context.js';
+import { FileRun } from './file-run.js';
 import { Followers } from './followers.js';
 import { describeLeftTimers } from './hang-report.js';
 import { KnownCallbacks } from './known-callbacks.js';
 import { noteOnTransit, type Overrun, RunnerTimeouts } from './runner-timeouts.js';
 import { type ComingNodes, type FileClockPolicy, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
-import { SeededRandomness, seedOfText } from './seeded-randomness.js';
 import { INNER_SUITE, OUTSIDE_TESTS, type SlowCause, USED_UP_TIMEOUT } from './speed/causes.js';
+import { StillImports } from './still-imports.js';
 
 /** Long enough for two timestamps around a command to differ, which suites assume. */
 const ROUND_TRIP_MS = 1;
@@ -58,12 +62,11 @@ export interface LentClock extends ScopeOptions {
   end(): Promise<void>;
 }
 
-type Seeding = Pick<Kit['foundation'], 'seed' | 'isSeedGiven' | 'strict'>;
-
 const files = new WeakMap<object, FileScope>();
 
 export class FileScope implements FileClockPolicy {
   readonly application = new Application('file');
+  readonly run: FileRun;
   /** Called before the runner's timeout of a test or a hook fires, with a list of what the code was waiting for. */
   onTimeout: ((waiting: string) => void) | undefined;
   /** Called when the runner has started the timeout of a test or a hook. */
@@ -72,7 +75,8 @@ export class FileScope implements FileClockPolicy {
   onHang: ((text: string) => void) | undefined;
   /** Empty from openAhead() until join(). */
   readonly #kits: Kit[];
-  readonly #seeding: Seeding;
+  /** Null unless the imports take no time. */
+  #stillImports: StillImports | null = null;
   readonly #followers = new Followers();
   readonly #budgetMs: number | undefined;
   readonly #firesTimeouts: boolean;
@@ -106,11 +110,9 @@ export class FileScope implements FileClockPolicy {
   #hangsSinceMs: number | null = null;
   /** By timeout of the runner that virtual time has passed: what gives the keys the TTLs that they had then. */
   readonly #savedKeys = new WeakMap<object, (() => void)[]>();
-  /** How often each test has begun. */
-  readonly #attempts = new Map<string, number>();
 
   /**
-   * Until beginTests() the clock runs at real speed.
+   * Until beginTests() the clock runs at real speed, or with `strict: 'latest'` stands still.
    * @param kits independent deployments, which share the clock of the first.
    * @throws RedisTestClusterError UNSUPPORTED, FAKED_TIMERS, STOPPED, IN_USE, INVALID_ARGUMENT
    */
@@ -122,22 +124,22 @@ export class FileScope implements FileClockPolicy {
         'real servers keep their own time, so a file cannot run in virtual time with them. Set virtualTime: false.',
       );
     if (kits.some(({ pump }) => pump.mode === 'follow')) warn(IGNORES_FOLLOW);
-    const file = new FileScope(kits, kit.foundation, options);
+    const file = new FileScope(kits, runOf(kit), options);
     return file.#enter(await Scope.open(kit, file.#scopeOptions));
   }
 
   /** As open(), before the file's only deployment has started. */
   static openAhead(nodes: ComingNodes, options: FileScopeOptions = {}): FileScope {
-    const file = new FileScope([], nodes, options);
+    const file = new FileScope([], { ...nodes, dates: RunDates.of(nodes.clock) }, options);
     return file.#enter(Scope.openAhead(nodes, file.#scopeOptions));
   }
 
-  private constructor(kits: readonly Kit[], seeding: Seeding, options: FileScopeOptions) {
+  private constructor(kits: readonly Kit[], seeding: SeededRun, options: FileScopeOptions) {
     const others = kits.slice(1);
     const { timeout, timeouts, roundTrip = seeding.strict ? STRICT_ROUND_TRIP_MS : ROUND_TRIP_MS } = options;
     this.#scopeOptions = { ...options, roundTrip, application: this.application, others, background: this };
     this.#kits = [...kits];
-    this.#seeding = seeding;
+    this.run = new FileRun(seeding, kits, this.application);
     this.#watchesFakeTimers = options.roundTrip === undefined;
     this.#budgetMs = timeout === undefined ? undefined : toMilliseconds(timeout, 'timeout');
     this.#firesTimeouts = timeouts === 'both';
@@ -164,6 +166,8 @@ export class FileScope implements FileClockPolicy {
 
   #enter(scope: Scope): this {
     this.#scope = scope;
+    this.run.open();
+    if (this.run.isExact) this.#stillImports = new StillImports(this.application);
     this.application.clock.followRealTime();
     ambients.push(this.application);
     return this;
@@ -173,11 +177,13 @@ export class FileScope implements FileClockPolicy {
   join(kit: Kit): void {
     this.#kits.push(kit);
     this.#scope?.join(kit);
+    this.run.dates.join(kit);
   }
 
   /** @param kit has just been started by the file's own code, with a clock that flows. */
   lead(kit: Kit): void {
-    if (this.#scope !== undefined) this.#followers.add(kit, this.application.clock.dateMs);
+    if (this.#scope !== undefined)
+      this.#followers.add(kit, this.application.clock.dateMs, this.run.dates.replayedAnchorMs !== null);
   }
 
   /**
@@ -187,17 +193,24 @@ export class FileScope implements FileClockPolicy {
   beginTests(): void {
     assertCalledByRunner();
     this.#areTestsRunning = true;
+    this.#stillImports?.end();
     this.#timeouts.beginTests();
     this.application.clock.leaveRealTime();
     this.application.work.forgetAddons();
     this.#restartBudget();
   }
 
-  /** @param name with its file. Its random values depend only on this and on the seed, so they repeat when it runs alone. */
+  /** Await it after beginTests(). How far a client from the imports has got with its handshake depends on real time. */
+  async finishImports(): Promise<void> {
+    if (!this.run.isExact || this.#kits.length === 0) return;
+    await this.#scope?.run(() => this.#settle(), undefined, { roundTrip: 0 });
+    // If the imports have slept, the heartbeats have run at real speed since.
+    for (const kit of this.#kits) if (!kit.isStopped) kit.restartUnusedRun();
+  }
+
+  /** @param name with its file. */
   beginTest(name: string): void {
-    const attempt = this.#attempts.get(name) ?? 0;
-    this.#attempts.set(name, attempt + 1);
-    this.application.random = new SeededRandomness(seedOfText(`${this.#seeding.seed} ${attempt} ${name}`));
+    this.run.beginTest(name);
     this.#hang = null;
     this.#slowTransit = null;
     this.#scope?.beginTest();
@@ -208,6 +221,17 @@ export class FileScope implements FileClockPolicy {
     this.application.connections.transit.restart();
     this.#transit = { tookMs: 0, fakedMs: 0, hasExpiredKey: false };
     this.#restartBudget();
+  }
+
+  /** The test's own hooks come next. @param isPrepared a reset or a flush has let the clients settle since beginTest(). */
+  async handOver(name: string, isPrepared: boolean): Promise<void> {
+    if (this.run.isExact && !isPrepared && this.#runningTests === 1) await this.#settle();
+    this.run.handOver(name);
+  }
+
+  async #settle(): Promise<void> {
+    // With a faked nextTick(), which a suite may have set up by now, no socket makes progress.
+    if (!isNextTickFaked()) await this.#kits.find(({ isStopped }) => !isStopped)?.time.settle();
   }
 
   /** The test and its own hooks have ended. */
@@ -232,7 +256,7 @@ export class FileScope implements FileClockPolicy {
 
   /** What to add to the error of the present test if it has failed; '' if there is nothing to say. */
   noteOnFailure(): string {
-    const { seed, isSeedGiven } = this.#seeding;
+    const { seed, isSeedGiven } = this.run;
     const { sockets } = this.application;
     const needsSeed = this.application.random.hasDrawn && isSeedGiven !== true;
     const repeat = needsSeed ? `To repeat its random values, start the nodes with seed: ${seed}.` : null;
@@ -298,6 +322,7 @@ export class FileScope implements FileClockPolicy {
     this.#scope = undefined;
     ambients.splice(ambients.indexOf(this.application), 1);
     scope.close();
+    this.run.close();
     await scope.closed;
   }
 
@@ -310,6 +335,7 @@ export class FileScope implements FileClockPolicy {
   }
 
   get msToLimit(): number {
+    if (this.application.clock.ignoresRealTime) return 0;
     const budgetMs = this.demandForRealSpeed === null ? this.#budgetLeftMs : Number.POSITIVE_INFINITY;
     const dueAtMs = this.#firesTimeouts ? this.#timeouts.nextDueAtMs : Number.POSITIVE_INFINITY;
     return Math.max(0, Math.min(budgetMs, dueAtMs - this.#passedMs));
@@ -354,6 +380,7 @@ export class FileScope implements FileClockPolicy {
   }
 
   check(): boolean {
+    this.#stillImports?.onIdleRound();
     if (this.#areTestsRunning && this.#budgetLeftMs <= 0) this.#reportHang();
     return this.fireDueTimeout();
   }

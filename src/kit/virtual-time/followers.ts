@@ -5,13 +5,16 @@ import type { Kit } from '../testkit/kit.js';
 export class Followers {
   readonly #kits = new Set<Kit>();
 
-  /** @param dateMs of the file, from which its clients compute the deadlines of EXPIREAT. */
-  add(kit: Kit, dateMs: number): void {
+  /**
+   * @param dateMs of the file, from which its clients compute the deadlines of EXPIREAT.
+   * @param isReplayed that date is the one of an earlier run.
+   */
+  add(kit: Kit, dateMs: number, isReplayed: boolean): void {
     const { pump, foundation } = kit;
     const { leadMs } = pump;
     const aheadMs = Math.floor(dateMs - realNowMs());
     this.#kits.add(kit);
-    if (aheadMs <= 0 || typeof foundation.startTimeMs === 'number') return;
+    if ((aheadMs <= 0 && !isReplayed) || typeof foundation.startTimeMs === 'number') return;
     pump.shift(aheadMs);
     pump.creditRealTime(aheadMs, leadMs);
   }

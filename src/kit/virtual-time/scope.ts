@@ -1,4 +1,5 @@
 /** The time for which an application runs on the clock of a deployment. Calls that overlap share it, and so does a whole file. */
+
 import { assertNotCancelled, onCancel, refuseCallsOf } from '../../api/calls/cancellation.js';
 import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
@@ -10,6 +11,8 @@ import type { VirtualClock } from '../../server/time/virtual-clock.js';
 import type { Rule } from '../routing/rule.js';
 import { faultRandomOf } from '../testkit/faults/fault-random.js';
 import type { Kit } from '../testkit/kit.js';
+import { hintInFailedTests } from '../testkit/repeat/repeat-hint.js';
+import { RunDates } from '../testkit/repeat/run-dates.js';
 import { Application, type ScopePort } from './application.js';
 import { current, inside } from './context.js';
 import { belongsToNodes, destinationAt, hasGlideClient } from './destinations.js';
@@ -47,6 +50,8 @@ export interface ScopeOptions extends Omit<VirtualTimeOptions, 'timeout'> {
   /** Further deployments on the same clock. */
   readonly others?: readonly Kit[];
   readonly background?: FileClockPolicy;
+  /** The reset or the set-up of a fixture, which brings its own `seed` and leaves the nodes' next one to the test. */
+  readonly isAroundTest?: boolean;
 }
 
 /** What a file's scope needs of a deployment that is yet to start. */
@@ -82,6 +87,7 @@ export async function inVirtualTime<Result>(
     const scope = await opening;
     try {
       assertNotCancelled();
+      scope.beginCall();
       return await scope.run(action, timeoutMs, options);
     } catch (error) {
       // The error is the user's, who may compare it.
@@ -132,6 +138,7 @@ export class Scope implements DriverHost {
   readonly #returnClocks: () => void;
   readonly #rejections: { dispose(): void }[] = [];
   readonly #unsent: UnsentCommands | null;
+  #leaveDates: (() => void) | undefined;
   #users = 0;
   #checkedTraffic = -1;
   #hasGlideClient = false;
@@ -193,7 +200,8 @@ export class Scope implements DriverHost {
     this.#returnClocks = this.#nodes.takeOver();
     try {
       const random = isStarted ? first.faults.random : faultRandomOf(first.seed);
-      const seed = application === undefined ? nextSeedOf(this.#kit) : random.nextUint32();
+      const draw = (): number => (application === undefined ? nextSeedOf(this.#kit) : random.nextUint32());
+      const seed = options.isAroundTest ? 0 : draw();
       this.application.enter(this.#host(seed, isFixed ? (first.foundation.startTimeMs ?? null) : null));
       this.application.clock.isStrict = strict !== false;
       this.application.connections.transit.drawDelay =
@@ -335,8 +343,20 @@ export class Scope implements DriverHost {
     }
     this.#unsent?.close();
     this.application.leave();
+    this.#leaveDates?.();
     this.#returnClocks();
     if (this.#rejections.length > 0) this.closed = this.#endRejections();
+  }
+
+  /** Notes the date of the inVirtualTime() that has opened the scope, or in a replay returns to it. */
+  beginCall(): void {
+    const { isWholeFile, isExploration } = this.options;
+    if (isWholeFile || isExploration || this.#leaveDates !== undefined) return;
+    const { clock } = this.application;
+    const dates = RunDates.of(this.#kit);
+    this.#leaveDates = dates.enter(clock.keepsRealTime);
+    dates.beginCall(this.#kit.life.testNumber, clock.skippedMs);
+    hintInFailedTests(this.#kit);
   }
 
   beginTest(): void {
@@ -468,7 +488,7 @@ function assertRealTimers(): void {
     );
 }
 
-function applicationOf(kit: Kit): Application {
+export function applicationOf(kit: Kit): Application {
   const known = applications.get(kit);
   if (known !== undefined) return known;
   const application = new Application();

@@ -1,5 +1,7 @@
+import { seedOfText } from '../../base/seed-variable.js';
 import { Random } from '../../server/time/random.js';
 import type { Kit } from '../testkit/kit.js';
+import { hintForRuns, runOf } from '../testkit/repeat/repeat-hint.js';
 
 /** For each deployment without the option `seed`: how often each seed was drawn. */
 const drawn = new WeakMap<Kit, Map<number, number>>();
@@ -14,17 +16,13 @@ export function nextSeedOf(kit: Kit): number {
   return count === 0 ? seed : seedOfText(`${seed} ${count}`);
 }
 
-/** FNV-1a. */
-export function seedOfText(text: string): number {
-  let hash = 0x811c9dc5;
-  for (const byte of Buffer.from(text)) hash = Math.imul(hash ^ byte, 0x01000193);
-  return hash >>> 0;
-}
-
 /** @returns null if the test has drawn nothing, or will draw the same in its next run anyway. */
-export function repeatHint({ foundation }: Kit, { hasDrawn, seed }: SeededRandomness): string | null {
+export function repeatHint(kit: Kit, { hasDrawn, seed }: SeededRandomness): string | null {
+  const { foundation, calls } = kit;
   if (!hasDrawn || foundation.isSeedGiven === true) return null;
-  return `To repeat its random values, start the nodes with { seed: ${foundation.seed} }, and give inVirtualTime() or virtualTime the option { seed: ${seed} }.`;
+  // With hooks and fixtures, the test's error has these lines.
+  const ofFile = calls.owners.size > 0 ? '' : `\n${hintForRuns([runOf(kit)])}`;
+  return `To repeat its random values, start the nodes with { seed: ${foundation.seed} }, and give inVirtualTime() or virtualTime the option { seed: ${seed} }.${ofFile}`;
 }
 
 /** Math.random(), node:crypto and round trips draw from separate sequences, so that one more jitter does not change every id. */

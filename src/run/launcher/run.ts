@@ -1,7 +1,9 @@
 /** `redis-test-cluster run -- npm test`: the real run of any suite on built-in nodes, with its idle gaps cut out. */
+
 import { launchers } from '../../api/launcher.js';
 import { RedisTestClusterError } from '../../base/error.js';
-import { STRICT_VARIABLE } from '../../base/strict.js';
+import { readReplay } from '../../base/seed-variable.js';
+import { isStrict, STRICT_VARIABLE } from '../../base/strict.js';
 import { Endings } from '../../cli/ends.js';
 import { HAZARDS_FOUND, reportHazards } from '../../cli/start.js';
 import { PRELOAD } from '../../kit/processes/preload.js';
@@ -18,6 +20,8 @@ export async function runCommand(args: readonly string[]): Promise<number> {
   if (own.includes('--help') || own.includes('-h')) return await help();
   const given = parseRunArguments(args);
   assertCanLaunch();
+  // The nodes may start only at their first use, which is too late to refuse a wrong value.
+  readReplay();
   const composition =
     given.compose === undefined
       ? undefined
@@ -53,6 +57,8 @@ export async function runCommand(args: readonly string[]): Promise<number> {
     const exitCode = await conclude(tree, given, code, summary);
     const hasAdvised = await tree.advise(given, code !== 0, composition);
     if (!tree.hasHadClient && !hasAdvised) summary.noteUnusedNodes();
+    const isSeeded = maySkip || isStrict() || tree.nodes.handles.some(({ parts }) => parts.foundation.strict);
+    if (exitCode !== 0 && isSeeded) summary.noteRandomSeed(tree.hasHadClient);
     return exitCode;
   } finally {
     endings.forget();

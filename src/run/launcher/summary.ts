@@ -1,5 +1,7 @@
 /** What the launcher prints: notices at once, and at the end where the time went. */
 
+import { assignmentOf } from '../../base/seed-variable.js';
+import { rootSeed } from '../../kit/testkit/repeat/default-seed.js';
 import type { SetupOptions } from '../../project/options.js';
 import type { Entry } from '../member/protocol.js';
 import { type Hold, REDIS_PROGRAM } from './hold.js';
@@ -104,6 +106,13 @@ export class Summary implements MemberListener {
       this.notice(
         'No client has used the nodes. If the tests need Redis, they have reached another server, or a task runner has replayed them from its cache. Check that every script and task runner passes NODE_OPTIONS on.',
       );
+  }
+
+  /** Call it last after a failure. Test files with nodes of their own have printed their own seeds. */
+  noteRandomSeed(hasHadClient: boolean): void {
+    if (!hasHadClient && this.#names['own-nodes'].size + this.#names['shared-nodes'].size > 0) return;
+    const assignment = assignmentOf({ seed: rootSeed(), dates: null });
+    this.notice(`To repeat the random choices of the nodes, but not the timing, run it with ${assignment}`);
   }
 
   /** Call it after the list of hazards, which covers only the launcher's nodes. */

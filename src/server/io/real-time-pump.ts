@@ -68,6 +68,7 @@ export class RealTimePump {
   #creditMs = 0;
   /** The virtual time of the latest input. */
   #inputMs = 0;
+  #isHeld = false;
 
   constructor(clock: VirtualClock, mode: ClockMode) {
     this.clock = clock;
@@ -113,6 +114,20 @@ export class RealTimePump {
     this.#disarm();
     this.#arm();
     if (mode === 'follow') this.#lookAgain();
+  }
+
+  /** Real time does not move a flowing clock until release(). The mode stays, so the user's pause() and resume() work as usual. */
+  hold(): void {
+    this.#isHeld = true;
+  }
+
+  /** @param passedMs the part of the hold that the clock makes up for. */
+  release(passedMs: number): void {
+    if (this.#isHeld && this.#mode === 'flowing')
+      this.#offsetMs = this.clock.nowMs() + Math.ceil(passedMs) - this.#sourceMs();
+    this.#isHeld = false;
+    this.#disarm();
+    this.#arm();
   }
 
   /** Lets the clock flow as real time itself; or ahead of it, where it is ahead already. */
@@ -239,8 +254,12 @@ export class RealTimePump {
     }
   }
 
+  get #standsStill(): boolean {
+    return this.#mode === 'manual' || (this.#isHeld && this.#mode === 'flowing');
+  }
+
   #catchUp(): void {
-    if (this.#mode === 'manual') return;
+    if (this.#standsStill) return;
     const nowMs = Math.floor(this.#sourceMs() + this.#offsetMs);
     // A sleep in real time shows only as a gap in the input.
     if (nowMs > this.clock.nowMs())
@@ -289,7 +308,7 @@ export class RealTimePump {
 
   /** Most inputs leave the earliest timer as it was, and with it the real one. */
   #arm(): void {
-    if (this.#stopped || this.#rearming || this.#mode === 'manual') return;
+    if (this.#stopped || this.#rearming || this.#standsStill) return;
     // Timers that were taken away with a test's fakes never fire.
     if (this.#mode === 'follow' && this.#armedWith !== currentTimers()) this.#disarm();
     const dueAtMs = this.clock.nextDueAtMs();

@@ -13,6 +13,7 @@ import type { ClockMode } from '../../../server/io/real-time-pump.js';
 import type { BackendTime, UnderWay } from '../../backends/backend.js';
 import { type Core, stopped } from '../core.js';
 import type { Events } from '../events/events.js';
+import { RunDates } from '../repeat/run-dates.js';
 import { clientDeadlines } from './client-deadlines.js';
 import { type Condition, withPredicate } from './conditions.js';
 import { IdleTime } from './idle-time.js';
@@ -108,11 +109,13 @@ export class Time {
     const nowMs = this.now();
     // What looks like seconds is before now, unless the cluster began in 1970.
     const targetMs = Number(time) >= nowMs ? Number(time) : toUnixMs(call, 'its argument', time);
-    if (!(targetMs >= nowMs))
+    if (!(targetMs >= nowMs)) {
+      const skips = RunDates.of(this.#kit).noteOnSkips(nowMs - targetMs);
       invalid(
         call,
-        `takes Unix milliseconds or a Date that is not in the past (now is ${nowMs}); virtual time never goes back; got ${String(time)}`,
+        `takes Unix milliseconds or a Date that is not in the past (now is ${nowMs}); virtual time never goes back; got ${String(time)}${skips === null ? '' : `. ${skips}`}`,
       );
+    }
     if (targetMs === nowMs && this.completion?.isExact) return await this.advanceAndComplete(0, options);
     await this.#advanceBy(targetMs - nowMs, options);
     await this.completion?.afterAdvance();
@@ -243,7 +246,9 @@ export class Time {
   /** Sets the date to that of a new deployment. Timers and timeouts keep their remaining time. */
   rewind(): void {
     this.#control.forgetSkippedTime?.();
-    this.#kit.pump.setDate(this.#kit.foundation.startTimeMs ?? null);
+    const dates = RunDates.of(this.#kit);
+    this.#kit.pump.setDate(this.#kit.foundation.startTimeMs ?? dates.replayedAnchorMs);
+    dates.onRewound();
   }
 
   async waitFor(

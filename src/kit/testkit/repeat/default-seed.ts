@@ -1,0 +1,45 @@
+/** The seeds of the deployments that lack the option `seed`. They all derive from one number, which a failure prints. */
+import { readReplay, seedOfText } from '../../../base/seed-variable.js';
+import { callingFile, portableNameOf } from '../../../runners/calling-file.js';
+import { vitestWorker } from '../../../runners/vitest-worker.js';
+import { realNowMs } from '../../../runtime/natives.js';
+
+interface Origin {
+  readonly file: string;
+  /** How many seeds that file had drawn before. */
+  readonly index: number;
+}
+
+let randomRoot: number | undefined;
+/** By root and file. */
+const counts = new Map<string, number>();
+const origins = new Map<number, Origin>();
+
+/** That of the variable, or else a random one. @throws RedisTestClusterError INVALID_ARGUMENT */
+export function rootSeed(): number {
+  randomRoot ??= seedOfText(`${realNowMs()} ${process.pid}`);
+  return readReplay()?.seed ?? randomRoot;
+}
+
+/** Each file has its own count, so it gets the same seeds when it runs alone. */
+export function defaultSeed(file = callingFile()): number {
+  const root = rootSeed();
+  const key = `${root} ${file}`;
+  const origin = { file, index: counts.get(key) ?? 0 };
+  const seed = (root + offsetOf(origin)) >>> 0;
+  counts.set(key, origin.index + 1);
+  origins.set(seed, origin);
+  return seed;
+}
+
+/** The root from which the running file derives this seed. It differs from rootSeed() if an earlier file has started the nodes. */
+export function rootOf(seed: number): number {
+  const origin = origins.get(seed);
+  if (origin === undefined) return rootSeed();
+  const file = vitestWorker()?.filepath ?? origin.file;
+  return (seed - offsetOf({ ...origin, file })) >>> 0;
+}
+
+function offsetOf({ file, index }: Origin): number {
+  return seedOfText(`${index} ${portableNameOf(file)}`);
+}

@@ -1,0 +1,50 @@
+/** The lines of a failure that say how to repeat it. */
+import { assignmentOf, type Replay } from '../../../base/seed-variable.js';
+import { watchTestEndings } from '../../../runners/test-endings.js';
+import { vitestWorker } from '../../../runners/vitest-worker.js';
+import type { Core, Foundation } from '../core.js';
+import { rootOf } from './default-seed.js';
+import { RunDates } from './run-dates.js';
+
+const OPENING =
+  'To repeat this run, run the whole file, because earlier tests leave state in kept clients, with';
+
+/** What a test's outcome can depend on in one deployment. */
+export interface SeededRun extends Pick<Foundation, 'seed' | 'isSeedGiven' | 'strict'> {
+  readonly dates: RunDates;
+}
+
+export function runOf(kit: Core): SeededRun {
+  return { ...kit.foundation, dates: RunDates.of(kit) };
+}
+
+export function hintFor(replay: Replay): string {
+  return `${OPENING} ${assignmentOf(replay)}`;
+}
+
+/** @returns '' without `strict` and virtual time, and if the options leave nothing to chance. */
+export function hintForRuns(all: readonly SeededRun[]): string {
+  const runs = all.filter(({ strict, dates }) => strict || dates.wasVirtual);
+  const drawn = runs.findLast(({ isSeedGiven }) => isSeedGiven !== true);
+  const dated = runs.findLast(({ dates }) => dates.latest !== null);
+  const lines = runs.flatMap(({ dates }) => dates.noteOnSkips() ?? []).slice(-1);
+  const run = drawn ?? dated;
+  if (run !== undefined) lines.push(hintFor({ seed: rootOf(run.seed), dates: dated?.dates.latest ?? null }));
+  return lines.join('\n');
+}
+
+/** The deployments that were running during the present test, each with its file in vitest. */
+const recent = new Map<Core, string | undefined>();
+
+/** The tests that fail while these nodes run get the hint, also if no hook or fixture knows of them. */
+export function hintInFailedTests(kit: Core): void {
+  if (!recent.has(kit) && watchTestEndings(onTestEnded)) recent.set(kit, vitestWorker()?.filepath);
+}
+
+function onTestEnded(printed: string | null): string {
+  for (const [kit, file] of recent) if (file !== vitestWorker()?.filepath) recent.delete(kit);
+  // Our hooks and fixtures add the hint themselves.
+  const bare = [...recent.keys()].filter(({ calls }) => calls.endedTests + calls.owners.size === 0);
+  for (const kit of recent.keys()) if (kit.isStopped) recent.delete(kit);
+  return printed === null || printed.includes(OPENING) ? '' : hintForRuns(bare.map(runOf));
+}

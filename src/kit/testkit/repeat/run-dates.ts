@@ -1,0 +1,145 @@
+/** The dates at which the tests on one clock begin in virtual time. A red run prints them, and its replay returns to them. */
+import { launchers } from '../../../api/launcher.js';
+import { readReplay, seedOfText, type TestDates } from '../../../base/seed-variable.js';
+import type { VirtualClock } from '../../../server/time/virtual-clock.js';
+import type { Core } from '../core.js';
+
+/** Less than this comes from round trips and reconnects, and explains no failure. */
+const NOTABLE_SKIP_MS = 1000;
+
+const byClock = new WeakMap<VirtualClock, RunDates>();
+
+export class RunDates {
+  /** It has been in virtual time. */
+  wasVirtual = false;
+  /** Of the latest test. Null until virtual time begins, and if no date has to be repeated. */
+  latest: TestDates | null = null;
+  /** What the tests before the latest one have skipped since the last rewind. */
+  #skippedMs = 0;
+  readonly #clock: VirtualClock;
+  #kit: Core | undefined;
+  #entries = 0;
+  /** The dates of the variable while they apply. */
+  #replayed: TestDates | null = null;
+  /** How far a replay has moved the date. Outside virtual time that is undone, because the application reads the real date there. */
+  #movedMs = 0;
+  /** The application's sum of skips at the first test since the last rewind. */
+  #firstSkippedMs: number | undefined;
+  #calls = 0;
+  #testOfCall: number | null = null;
+
+  /** @param nodes or the clock of a server that starts at its first use. */
+  static of(nodes: Core | VirtualClock): RunDates {
+    const clock = 'pump' in nodes ? nodes.pump.clock : nodes;
+    const dates = byClock.get(clock) ?? new RunDates(clock);
+    byClock.set(clock, dates);
+    if ('pump' in nodes) dates.join(nodes);
+    return dates;
+  }
+
+  private constructor(clock: VirtualClock) {
+    this.#clock = clock;
+  }
+
+  /** @param kit runs on this clock. */
+  join(kit: Core): void {
+    this.#kit = kit;
+  }
+
+  /** What a rewind takes in place of the real date, if anything. */
+  get replayedAnchorMs(): number | null {
+    return this.#replayed?.anchorMs ?? null;
+  }
+
+  /**
+   * The application reads this clock from now on.
+   * @param isReal it has to agree with the clocks of other processes.
+   * @returns a function that ends this.
+   */
+  enter(isReal: boolean): () => void {
+    this.wasVirtual = true;
+    if (isReal || launchers.length > 0 || this.#kit?.foundation.startTimeMs != null) return () => undefined;
+    if (this.#entries === 0) {
+      this.#replayed = readReplay()?.dates ?? null;
+      if (this.latest !== null) this.#shift(this.#movedMs);
+      else {
+        this.#moveTo(this.replayedAnchorMs ?? this.#clock.nowMs());
+        this.#anchor();
+      }
+    }
+    this.#entries++;
+    return () => {
+      if (--this.#entries > 0) return;
+      this.#replayed = null;
+      this.#shift(-this.#movedMs);
+    };
+  }
+
+  onRewound(): void {
+    this.latest = null;
+    this.#skippedMs = 0;
+    this.#firstSkippedMs = undefined;
+    if (this.#entries > 0) this.#anchor();
+    else this.#movedMs = 0;
+  }
+
+  /** @param name is the same in a replay. @param application its clock, which can be ahead of the nodes. */
+  beginTest(name: string, application: { readonly aheadMs: number; readonly skippedMs: number }): void {
+    this.#firstSkippedMs ??= application.skippedMs;
+    this.#skippedMs = application.skippedMs - this.#firstSkippedMs;
+    if (this.latest === null) return;
+    const test = seedOfText(name);
+    const { anchorMs } = this.latest;
+    // Imports, and earlier tests that ran at real speed, take another time in each run.
+    if (this.#replayed?.test === test) this.#moveTo(anchorMs + this.#replayed.leadMs - application.aheadMs);
+    this.latest = {
+      anchorMs,
+      test,
+      leadMs: Math.max(0, this.#clock.nowMs() + application.aheadMs - anchorMs),
+    };
+  }
+
+  /** The first inVirtualTime() of a test counts as its beginning. @param testNumber null if tests cannot be told apart. */
+  beginCall(testNumber: number | null, skippedMs: number): void {
+    if (testNumber !== null && testNumber === this.#testOfCall) return;
+    this.#testOfCall = testNumber;
+    if (testNumber === null) this.#firstSkippedMs = undefined;
+    this.beginTest(`${this.#kit?.foundation.seed} ${this.#calls++}`, { aheadMs: 0, skippedMs });
+  }
+
+  /** @returns null if earlier tests have skipped less than `leastMs`. */
+  noteOnSkips(leastMs = NOTABLE_SKIP_MS): string | null {
+    if (this.#skippedMs < leastMs) return null;
+    return `Earlier tests have skipped ${this.#skippedMs} ms, and the date was not rewound. With the option startTime, the reset of a hook or fixture begins every test at the same date.`;
+  }
+
+  #anchor(): void {
+    this.latest = { anchorMs: this.#clock.nowMs(), test: 0, leadMs: 0 };
+  }
+
+  #moveTo(dateMs: number): void {
+    const byMs = dateMs - this.#clock.nowMs();
+    this.#movedMs += byMs;
+    this.#shift(byMs);
+  }
+
+  #shift(byMs: number): void {
+    if (byMs === 0 || this.#kit?.isStopped) return;
+    if (this.#kit !== undefined) shiftExpiries(this.#kit, byMs);
+    (this.#kit?.pump ?? this.#clock).shift(byMs);
+  }
+}
+
+/** The red run had no change of date, so the keys keep their TTLs, and no client hears of it. */
+function shiftExpiries({ members }: Core, byMs: number): void {
+  const databases = members.flatMap(({ instance: { builtIn } }) =>
+    builtIn?.isRunning ? builtIn.node.keyspace.databases : [],
+  );
+  for (const database of databases) {
+    if (database.expiringCount === 0) continue;
+    for (const [name] of database.entries()) {
+      const atMs = database.expiresAtMs(name);
+      if (atMs !== null) database.setExpiry(name, atMs + byMs);
+    }
+  }
+}

@@ -1,0 +1,72 @@
+/** The random values and the dates with which the tests of a file in virtual time begin. */
+import { seedOfText } from '../../base/seed-variable.js';
+import type { Strict } from '../../base/strict.js';
+import type { Kit } from '../testkit/kit.js';
+import type { SeededRun } from '../testkit/repeat/repeat-hint.js';
+import { RunDates } from '../testkit/repeat/run-dates.js';
+import type { Application } from './application.js';
+import { SeededRandomness } from './seeded-randomness.js';
+
+export class FileRun implements SeededRun {
+  readonly seed: number;
+  readonly isSeedGiven: boolean;
+  readonly strict: Strict;
+  /** Of the first deployment, whose date the application sees. */
+  readonly dates: RunDates;
+  readonly #kits: readonly Kit[];
+  readonly #allDates: readonly RunDates[];
+  readonly #application: Application;
+  /** By name, the number of each test's latest attempt. */
+  readonly #attempts = new Map<string, number>();
+  #exits: (() => void)[] = [];
+
+  constructor(first: SeededRun, kits: readonly Kit[], application: Application) {
+    this.seed = first.seed;
+    this.isSeedGiven = first.isSeedGiven ?? false;
+    this.strict = first.strict ?? false;
+    this.dates = first.dates;
+    this.#kits = kits;
+    this.#allDates = [first.dates, ...kits.slice(1).map((kit) => RunDates.of(kit))];
+    this.#application = application;
+  }
+
+  /** Neither real time nor the close of an earlier test's client may change a test. Other modes keep their released runs. */
+  get isExact(): boolean {
+    return this.strict === 'latest' && !this.#application.clock.keepsRealTime;
+  }
+
+  /** Call it when the application has got the clocks, which have flowed since their start. */
+  open(): void {
+    for (const { foundation, time } of this.#kits)
+      if (this.isExact && foundation.startTimeMs != null) time.rewind();
+    this.#exits = this.#allDates.map((dates) => dates.enter(this.#application.clock.keepsRealTime));
+  }
+
+  /** Its random values depend only on its name and on the seed, so they repeat when it runs alone. */
+  beginTest(name: string): void {
+    this.#attempts.set(name, (this.#attempts.get(name) ?? -1) + 1);
+    this.#drawFrom(this.isExact ? `before ${this.#keyOf(name)}` : this.#keyOf(name));
+  }
+
+  /** What the previous test has left on the way has arrived, and has drawn its delays. */
+  handOver(name: string): void {
+    const { clock, connections } = this.#application;
+    const key = this.#keyOf(name);
+    for (const dates of this.#allDates) dates.beginTest(key, clock);
+    if (!this.isExact) return;
+    this.#drawFrom(key);
+    connections.transit.restart();
+  }
+
+  close(): void {
+    for (const exit of this.#exits.splice(0)) exit();
+  }
+
+  #keyOf(name: string): string {
+    return `${this.seed} ${this.#attempts.get(name)} ${name}`;
+  }
+
+  #drawFrom(key: string): void {
+    this.#application.random = new SeededRandomness(seedOfText(key));
+  }
+}

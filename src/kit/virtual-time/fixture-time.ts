@@ -1,0 +1,147 @@
+/**
+ * The time around the tests of a fixture with `virtualTime`. With `strict: 'latest'`, the reset, each hook and each
+ * fixture is a step in virtual time, and the clock and the application's timers stand still between the steps.
+ * Otherwise the set-up runs in real time.
+ */
+import type { VirtualTimeOptions } from '../../api/types/time.js';
+import { isCancellation } from '../../base/error.js';
+import { readReplay, seedOfText } from '../../base/seed-variable.js';
+import { areTimersFaked } from '../../runtime/natives.js';
+import type { Kit } from '../testkit/kit.js';
+import { RunDates } from '../testkit/repeat/run-dates.js';
+import { hasGlideClient } from './destinations.js';
+import { applicationOf, beforeVirtualTime, Scope } from './scope.js';
+import { Standstill } from './standstill.js';
+
+/** @param finish ends the set-up of a function that goes on until the teardown. */
+export type SetUp = (finish: () => Promise<void>) => unknown;
+
+export class FixtureTime {
+  readonly #kit: Kit;
+  readonly #options: VirtualTimeOptions;
+  readonly #isSetUpVirtual: boolean;
+  /** What ends each set-up that is running. */
+  readonly #setUps = new Set<() => void>();
+  /** By the name of a test, how many of its steps have drawn a seed. */
+  readonly #draws = new Map<string, number>();
+  #testName = '';
+  #runningSteps = 0;
+  #standstill: Standstill | null = null;
+
+  constructor(kit: Kit, options: VirtualTimeOptions) {
+    this.#kit = kit;
+    this.#options = options;
+    // In the replay of an earlier date, a set-up with the real Date would store timestamps from the test's future.
+    this.#isSetUpVirtual =
+      options.outsidePeers !== 'always-real-time' &&
+      (kit.foundation.strict === 'latest' || readReplay()?.dates != null);
+    if (this.#isSetUpVirtual) RunDates.of(kit).enter(false);
+    kit.life.onStop(async () => this.#standstill?.end());
+  }
+
+  /** Runs our own work between two tests, in which kept clients reconnect. */
+  async betweenTests<Result>(work: () => Promise<Result>): Promise<Result> {
+    return await (this.#canRunSteps ? this.#inScope(work, this.#options) : work());
+  }
+
+  /** Call it right after the reset. */
+  beginTest(name: string): void {
+    const { foundation, time, events } = this.#kit;
+    this.#testName = name;
+    if (this.#isSetUpVirtual || foundation.startTimeMs == null) return;
+    this.#standStill().watch();
+    // A millisecond can have ended since the reset has set the date.
+    time.rewind();
+    events.beginTimeline();
+  }
+
+  /** A set-up that has timed out must not keep its scope open. */
+  endTest(): void {
+    for (const end of this.#setUps) end();
+  }
+
+  /** Runs a hook or a fixture, whose clients and timers the test takes over. */
+  async setUp(run: SetUp): Promise<unknown> {
+    if (!this.#canRunSteps) return await beforeVirtualTime(this.#kit, () => run(async () => undefined));
+    let outcome: Promise<unknown> | undefined;
+    const untilFinished = (): Promise<void> =>
+      new Promise((resolve) => {
+        const end = (): void => {
+          this.#setUps.delete(end);
+          resolve();
+        };
+        const finish = (): Promise<void> => {
+          end();
+          return step;
+        };
+        this.#setUps.add(end);
+        outcome = (async () => await run(finish))();
+        outcome.then(end, end);
+      });
+    // Its commands take no time, so that the test begins at the date of the reset.
+    const step = this.#inScope(untilFinished, { ...this.#options, roundTrip: 0 });
+    await step;
+    return await outcome;
+  }
+
+  /** @param call the inVirtualTime() of the test's function. */
+  async test<Result>(call: () => Promise<Result>): Promise<Result> {
+    if (this.#isSetUpVirtual) return await this.#step(call);
+    const standstill = this.#standstill;
+    standstill?.unwatch();
+    return await call().finally(() => standstill?.end());
+  }
+
+  /** Otherwise the test's own inVirtualTime() explains what is wrong. */
+  get #canRunSteps(): boolean {
+    return this.#isSetUpVirtual && !this.#kit.isStopped && !areTimersFaked() && !hasGlideClient(this.#kit);
+  }
+
+  async #inScope<Result>(work: () => Promise<Result>, options: VirtualTimeOptions): Promise<Result> {
+    const count = this.#draws.get(this.#testName) ?? 0;
+    this.#draws.set(this.#testName, count + 1);
+    const seed = seedOfText(`${options.seed ?? this.#kit.foundation.seed} ${count} ${this.#testName}`);
+    let outcome: Promise<Result> | undefined;
+    const start = (): Promise<Result> => {
+      outcome = work();
+      return outcome;
+    };
+    await this.#step(async () => {
+      const scope = await Scope.open(this.#kit, { ...options, seed, isAroundTest: true });
+      try {
+        await scope.run(start, undefined, options);
+      } catch (error) {
+        // It waits for something that was started outside. A set-up has no hold() for that, so it goes on in real time.
+        if (Object(error).code !== 'TIMEOUT') throw error;
+      } finally {
+        scope.close();
+        await scope.closed;
+      }
+    });
+    return await (outcome as Promise<Result>);
+  }
+
+  async #step<Result>(run: () => Promise<Result>): Promise<Result> {
+    this.#standStill().unwatch();
+    this.#runningSteps++;
+    try {
+      return await run();
+    } catch (error) {
+      // The timers of a test that has timed out return to real time, where they cannot slow down the next one.
+      if (isCancellation(error)) this.#standstill?.end();
+      throw error;
+    } finally {
+      if (--this.#runningSteps === 0) this.#standstill?.watch();
+    }
+  }
+
+  #standStill(): Standstill {
+    if (this.#standstill !== null) return this.#standstill;
+    const timers = this.#isSetUpVirtual ? applicationOf(this.#kit).keep() : null;
+    this.#standstill = new Standstill(this.#kit.pump, () => {
+      this.#standstill = null;
+      timers?.[Symbol.dispose]();
+    });
+    return this.#standstill;
+  }
+}

@@ -1,0 +1,65 @@
+/** Keeps the real time around a fixture's test off the nodes' clock, until some code turns out to wait for time. */
+import { createHook, type HookCallbacks } from 'node:async_hooks';
+import { runnerTimerOf } from '../../runners/runners.js';
+import { captureCallSites } from '../../runtime/call-sites.js';
+import { isOwnTimer, type RealTimer, realMonotonicMs, startRealTimer } from '../../runtime/natives.js';
+import type { RealTimePump } from '../../server/io/real-time-pump.js';
+
+/**
+ * A wait without a timer, such as a blocking command, is recognised after this many naps. They are counted and not
+ * timed, so that a computation or a stall of the process is only one of them.
+ */
+const NAPS = 20;
+const NAP_MS = 5;
+/** Enough to recognise a timer of the runner. */
+const FRAMES = 16;
+
+export class Standstill {
+  readonly #pump: RealTimePump;
+  readonly #onEnd: () => void;
+  /** By async id, the timers that were set during the watch. */
+  readonly #sleeps = new Map<number, { readonly timer: object; readonly setAtMs: number }>();
+  readonly #hook;
+  #nap: RealTimer | undefined;
+
+  constructor(pump: RealTimePump, onEnd: () => void) {
+    this.#pump = pump;
+    this.#onEnd = onEnd;
+    const init = (id: number, type: string, _trigger: number, timer: object): void => {
+      if (type === 'Timeout' && runnerTimerOf(captureCallSites(init, FRAMES)) === null)
+        this.#sleeps.set(id, { timer, setAtMs: realMonotonicMs() });
+    };
+    const before = (id: number): void => {
+      const sleep = this.#sleeps.get(id);
+      if (sleep !== undefined && !isOwnTimer(sleep.timer)) this.end(realMonotonicMs() - sleep.setAtMs);
+    };
+    this.#hook = createHook({ trackPromises: false, init, before } as HookCallbacks);
+    pump.hold();
+  }
+
+  /** From now on, a wait ends it. */
+  watch(): void {
+    this.unwatch();
+    const startMs = realMonotonicMs();
+    const nap = (left: number): void => {
+      if (left === 0) this.end(realMonotonicMs() - startMs);
+      else this.#nap = startRealTimer(NAP_MS, () => nap(left - 1));
+    };
+    nap(NAPS);
+    this.#hook.enable();
+  }
+
+  /** Virtual time is about to move the clock. */
+  unwatch(): void {
+    this.#nap?.cancel();
+    this.#hook.disable();
+    this.#sleeps.clear();
+  }
+
+  /** @param waitedMs the real time that the clock makes up for. */
+  end(waitedMs = 0): void {
+    this.unwatch();
+    this.#pump.release(waitedMs);
+    this.#onEnd();
+  }
+}

@@ -1,0 +1,36 @@
+/** With `strict: 'latest'`, the imports of a file take no time, so that their real duration does not enter the run. */
+import { isVitestImporting } from '../../runners/vitest-worker.js';
+import type { Application } from './application.js';
+
+/**
+ * A sleep at the top of a file looks like a background timer beside the runner's work. It is recognised after as many
+ * idle rounds as it has milliseconds, within these limits. Each round naps for 1 ms, and a stall is only one of them.
+ */
+const MIN_ROUNDS = 100;
+const MAX_ROUNDS = 1000;
+
+export class StillImports {
+  readonly #application: Application;
+  #rounds = 0;
+  #shortestMs = Number.POSITIVE_INFINITY;
+
+  constructor(application: Application) {
+    this.#application = application;
+    application.clock.ignoresRealTime = true;
+  }
+
+  /** Call it in each round in which the clock would have moved. */
+  onIdleRound(): void {
+    const { clock, timers } = this.#application;
+    if (!clock.ignoresRealTime || isVitestImporting()) return;
+    const { msToNext } = timers;
+    if (msToNext < this.#shortestMs) [this.#shortestMs, this.#rounds] = [msToNext, 0];
+    if (++this.#rounds < Math.min(MAX_ROUNDS, Math.max(MIN_ROUNDS, msToNext))) return;
+    this.end();
+    clock.waitUntil(clock.monotonicMs + Math.min(this.#rounds, msToNext));
+  }
+
+  end(): void {
+    this.#application.clock.ignoresRealTime = false;
+  }
+}

@@ -1,0 +1,53 @@
+/** Tells which test file has made a call, by a name that is the same on every machine. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { captureCallSites, isOutsideNode } from '../runtime/call-sites.js';
+import { jestTestPath } from './jest-state.js';
+import { vitestWorker } from './vitest-worker.js';
+
+/** Enough to get from a start function through the user's helpers to the test. */
+const FRAMES = 50;
+
+/** The file that has defined the hook which is being called. Only the runner is on the stack of that call. */
+let fileOfHook: string | undefined;
+const names = new Map<string, string>([['', '']]);
+
+/** @returns '' if none of the user's code has made the call. */
+export function callingFile(): string {
+  return vitestWorker()?.filepath ?? jestTestPath() ?? fileOfHook ?? outermostUserFile();
+}
+
+/** @returns a function that runs `hook` for the file that is calling now, until its first `await`. */
+export function boundToCallingFile<Result>(hook: () => Result): () => Result {
+  const file = callingFile();
+  return () => {
+    fileOfHook = file;
+    try {
+      return hook();
+    } finally {
+      fileOfHook = undefined;
+    }
+  };
+}
+
+/** The path within its package, which depends neither on the checkout nor on the working directory. */
+export function portableNameOf(file: string): string {
+  const name = names.get(file) ?? pathInPackage(file);
+  names.set(file, name);
+  return name;
+}
+
+function pathInPackage(file: string): string {
+  for (let folder = dirname(file); folder !== dirname(folder); folder = dirname(folder))
+    if (existsSync(join(folder, 'package.json'))) return relative(folder, file).replaceAll('\\', '/');
+  return basename(file);
+}
+
+function outermostUserFile(): string {
+  const file = captureCallSites(outermostUserFile, FRAMES)
+    .filter(isOutsideNode)
+    .map((site) => site.getFileName() ?? '')
+    .findLast((name) => !/[\\/]node_modules[\\/]/.test(name));
+  return file?.startsWith('file:') ? fileURLToPath(file) : (file ?? '');
+}

@@ -1,0 +1,70 @@
+/** Adds to the errors of a file that has none of our hooks. Only vitest and Jest 30 let a plain function do that. */
+import type { JestTest } from './jest-state.js';
+import { addToError } from './running-test.js';
+import { vitestWorker } from './vitest-worker.js';
+
+/** @param printed the messages of the test's errors, or null if it has passed. @returns the text to add. */
+type Listener = (printed: string | null) => string;
+
+interface VitestTask {
+  readonly type: string;
+  readonly file: VitestTask;
+  readonly result?: { readonly startTime?: number; readonly errors?: readonly unknown[] };
+  /** These run after the hooks and fixtures, and the first one runs last. */
+  onFinished?: (() => void)[];
+}
+
+type VitestHook = (context: { readonly task: VitestTask }) => void;
+
+interface VitestSuites {
+  getCurrentSuite(): { on(name: 'beforeEach', hook: VitestHook): void };
+  getSuiteHooks(suite: object): { readonly afterEach: VitestHook[] };
+}
+
+const watched = new WeakSet<object>();
+
+/**
+ * Calls `listener` after the running test and the later ones of its file. Each call must pass the same one.
+ * @returns false if the runner offers no way.
+ */
+export function watchTestEndings(listener: Listener): boolean {
+  const task = vitestWorker()?.current as VitestTask | undefined;
+  const handlers: unknown = Reflect.get(globalThis, Symbol.for('EVENT_HANDLERS'));
+  if (task?.file !== undefined) watchVitest(task, listener);
+  else if (Array.isArray(handlers)) watchJest(handlers, listener);
+  else return false;
+  return true;
+}
+
+function watchVitest(current: VitestTask, listener: Listener): void {
+  const watchTest: VitestHook = ({ task }) => {
+    task.onFinished ??= [];
+    task.onFinished.unshift(() => {
+      const errors = task.result?.errors ?? [];
+      addToError(errors[0], listener(messagesOf(errors)));
+    });
+  };
+  const { file } = current;
+  // Vitest 3 lacks it, so only the running test can be reached there.
+  const suites: VitestSuites | undefined = Reflect.get(globalThis, '__vitest_index__')?.TestRunner;
+  if (suites === undefined) {
+    if (current.type === 'test') watchTest({ task: current });
+  } else if (file.result?.startTime === undefined) suites.getCurrentSuite().on('beforeEach', watchTest);
+  else if (isNew(file)) suites.getSuiteHooks(file).afterEach.push(watchTest);
+}
+
+function watchJest(handlers: unknown[], listener: Listener): void {
+  if (!isNew(handlers)) return;
+  handlers.push(({ name, test }: { readonly name: string; readonly test: JestTest }) => {
+    const text = name === 'test_done' ? listener(messagesOf(test.errors.flat())) : '';
+    if (text !== '') test.errors.push(Object.assign(new Error(text), { stack: text }));
+  });
+}
+
+function isNew(subject: object): boolean {
+  return !watched.has(subject) && Boolean(watched.add(subject));
+}
+
+function messagesOf(errors: readonly unknown[]): string | null {
+  return errors.length === 0 ? null : errors.map((error) => Object(error).message).join('\n');
+}

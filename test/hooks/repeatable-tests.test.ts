@@ -1,0 +1,126 @@
+/** Real time and earlier tests do not change how a test in virtual time begins. */
+
+import { randomUUID } from 'node:crypto';
+// biome-ignore lint/style/noRestrictedImports: a sleep in a set-up is what these tests are about.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Redis } from 'ioredis';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Server, serverTest, useServer } from '../../src/hooks/vitest.js';
+import { realMonotonicMs, startRealTimer } from '../../src/runtime/natives.js';
+import { SLOW } from '../support/slow.js';
+
+const startTime = Date.parse('2030-01-01');
+const { random } = Math;
+
+function compute(durationMs: number): void {
+  for (const endMs = realMonotonicMs() + durationMs; realMonotonicMs() < endMs; );
+}
+
+describe.each([false, true, 'latest'] as const)('the set-up of a fixture with strict: %s', (strict) => {
+  const base = serverTest({ virtualTime: true, strict, startTime });
+  const testAfter = (setUp: (redis: Redis) => Promise<unknown>) =>
+    base.extend<{ result: unknown }>({
+      result: async ({ server }, use) => {
+        const redis = new Redis(server.url);
+        await redis.set('key', 'value', 'PX', 10);
+        await use(await setUp(redis));
+        redis.disconnect();
+      },
+    });
+
+  testAfter((redis) => {
+    compute(20);
+    return redis.pttl('key');
+  })('takes no time for commands and computations', { repeats: 3 }, ({ result }) => {
+    expect([Date.now(), result]).toEqual([startTime, 10]);
+  });
+
+  testAfter((redis) => sleep(20).then(() => redis.get('key')))('expires a key in a sleep', ({ result }) => {
+    expect(result).toBe(null);
+  });
+
+  testAfter((redis) => redis.blpop('list', 0.05))('lets a blocking command time out', ({ result }) => {
+    expect(result).toBe(null);
+    expect(Date.now()).toBeGreaterThanOrEqual(startTime + 50);
+  });
+});
+
+describe("with strict: 'latest'", () => {
+  const options = { virtualTime: true, strict: 'latest', seed: 5 } as const;
+
+  describe('the set-up of a fixture', () => {
+    const ids: string[] = [];
+    afterAll(() => {
+      expect(ids.slice(2)).toEqual(ids.slice(0, 2));
+      expect(ids[0]).not.toBe(ids[1]);
+      expect(Math.random).toBe(random);
+    });
+
+    describe.each([1, 2])('draws from the seed', () => {
+      const test = serverTest(options);
+      let setUpMs = 0;
+      test.beforeEach(() => {
+        ids.push(randomUUID());
+        setUpMs = Date.now();
+        compute(5);
+      });
+      test.for([1, 2])('and has the date of test %i', () => expect(Date.now()).toBe(setUpMs));
+    });
+  });
+
+  describe('a hook that waits for something outside', () => {
+    const test = serverTest(options);
+    let isReady = false;
+    test.beforeEach(async () => {
+      isReady = await new Promise((resolve) => startRealTimer(1200, () => resolve(true)));
+    });
+    test('goes on in real time', SLOW, () => expect(isReady).toBe(true));
+  });
+
+  describe.each(['reset', 'nothing'] as const)("a hook with betweenTests: '%s'", (betweenTests) => {
+    const runs: number[][] = [];
+    const timesOfReplies = async (server: Server): Promise<number[]> => {
+      const [redis, startMs, times] = [new Redis(server.url), Date.now(), [] as number[]];
+      while (times.length < 30) times.push(await redis.ping().then(() => Date.now() - startMs));
+      redis.disconnect();
+      return times;
+    };
+    afterAll(() => expect(runs[1]).toEqual(runs[0]));
+
+    describe.each([['earlier', 'measured'], ['measured']])(
+      'gives a test the same delays when it is alone',
+      (...names) => {
+        const server = useServer({ ...options, betweenTests });
+        it.each(names)('%s', async (name) => {
+          const times = await timesOfReplies(server);
+          expect(times.at(-1)).toBeGreaterThan(15);
+          if (name === 'measured') runs.push(times);
+        });
+      },
+    );
+  });
+});
+
+describe('advanceTo() beside a kept client', () => {
+  const server = useServer({ virtualTime: true });
+  let redis: Redis;
+  let deadlineMs = 0;
+  beforeAll(async () => {
+    redis = new Redis(server.url);
+    await redis.ping();
+    deadlineMs = Date.now() + 3_600_000;
+    return () => redis.disconnect();
+  });
+
+  it("blames no earlier test for the test's own advance", async () => {
+    await server.advance('2h');
+    await expect(server.advanceTo(deadlineMs)).rejects.toThrow(/got \d+$/);
+  });
+
+  it('names startTime if an earlier test has skipped past the date', async () => {
+    await expect(server.advanceTo(deadlineMs)).rejects.toThrow(
+      /Earlier tests have skipped 72000\d\d ms.*startTime/,
+    );
+    await expect(server.advanceTo(new Date('2020-01-01'))).rejects.not.toThrow('startTime');
+  });
+});

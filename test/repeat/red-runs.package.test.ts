@@ -1,0 +1,227 @@
+/** A red run prints a line, and that line alone repeats it. `RED_RUNS=20` makes this a long run. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { Project } from '../run/project.js';
+import { SEED } from '../support/seed.js';
+
+const RED_RUNS = Number(process.env['RED_RUNS'] ?? 1);
+const project = new Project();
+const VITEST = [
+  project.path('vitest/vitest.mjs'),
+  'run',
+  '--globals',
+  '--reporter=default',
+  '--testTimeout=60000',
+  '--hookTimeout=60000',
+];
+const JEST = [project.path('jest/bin/jest.js'), '--transform={}', '--testTimeout=60000'];
+const MOCHA = [project.path('mocha/bin/mocha.js'), '--timeout=60000'];
+
+function folderWith(files: Record<string, string>): string {
+  const folder = mkdtempSync(project.path('red-'));
+  for (const [name, text] of Object.entries({ 'package.json': '{}', ...files }))
+    writeFileSync(join(folder, name), text);
+  return folder;
+}
+
+/** @returns also the printed values of the variable, and what the tests have written to replies.txt. */
+function run(cwd: string, args: readonly string[], seed: string | number | undefined) {
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(REDIS|VITEST|GITHUB)/.test(name));
+  const env = { ...Object.fromEntries(inherited), NO_COLOR: '1', REDIS_TEST_CLUSTER_SEED: String(seed) };
+  writeFileSync(join(cwd, 'replies.txt'), '');
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+    cwd,
+    env,
+    encoding: 'utf8',
+    timeout: 120_000,
+  });
+  const output = stdout + stderr;
+  const printed = [...output.matchAll(/REDIS_TEST_CLUSTER_SEED=(\S+)$/gm)].map(([, value]) => value);
+  return { status, output, printed, replies: readFileSync(join(cwd, 'replies.txt'), 'utf8') };
+}
+
+const OPTIONS = "{ strict: 'latest', virtualTime: true, nodeTimeout: 1000 }";
+const ENTRY = { strict: 'latest', cluster: { nodeTimeout: 1000 } };
+const ESM = `
+  import * as kit from 'redis-test-cluster/vitest';
+  import { logIn, startShop, tests } from './shop.cjs';`;
+const SHOP_TESTS = `
+  afterAll(() => shop.stop());
+  beforeEach(() => logIn(shop));
+  for (const [name, run] of tests) test(name, () => run(cluster, shop));`;
+const ON_IMPORT = `
+  const cluster = kit.currentDeployment('cluster');
+  const shop = startShop(cluster.seeds);
+  ${SHOP_TESTS}`;
+
+describe.each<{ way: string; args: string[]; files: Record<string, string> }>([
+  {
+    way: 'a hook',
+    args: VITEST,
+    files: {
+      'shop.test.mjs': `${ESM}
+        const cluster = kit.useCluster(${OPTIONS});
+        let shop;
+        beforeAll(async () => void (await (shop = startShop(cluster.seeds)).redis.ping()));
+        ${SHOP_TESTS}`,
+    },
+  },
+  {
+    way: 'a fixture',
+    args: VITEST,
+    files: {
+      'shop.test.mjs': `${ESM}
+        const test = kit.clusterTest(${OPTIONS}).extend({
+          shop: [async ({ cluster }, use) => {
+            const shop = startShop(cluster.seeds);
+            await shop.redis.ping();
+            await use(shop);
+            shop.stop();
+          }, { scope: 'file' }],
+        });
+        test.beforeEach(({ shop }) => logIn(shop));
+        for (const [name, run] of tests) test(name, ({ cluster, shop }) => run(cluster, shop));`,
+    },
+  },
+  {
+    way: 'the setup entry in vitest',
+    args: VITEST,
+    files: {
+      'package.json': JSON.stringify({ redisTestCluster: ENTRY }),
+      'vitest.config.mjs': "export default { test: { setupFiles: ['redis-test-cluster/setup'] } };",
+      'shop.test.mjs': ESM + ON_IMPORT,
+    },
+  },
+  {
+    way: 'the setup entry in Jest',
+    args: JEST,
+    files: {
+      'package.json': JSON.stringify({
+        redisTestCluster: ENTRY,
+        jest: { setupFilesAfterEnv: ['redis-test-cluster/setup/jest'] },
+      }),
+      'shop.test.js': `
+        const kit = require('redis-test-cluster');
+        const { logIn, startShop, tests } = require('./shop.cjs');
+        ${ON_IMPORT}`,
+    },
+  },
+])('a red run with $way', { timeout: 240_000 }, ({ args, files }) => {
+  const seeds = Array.from({ length: RED_RUNS }, (_, index) => SEED + index);
+
+  it.each(seeds)('fails again with the same replies, seed %i', (seed) => {
+    const all = { ...files, 'shop.cjs': readFileSync(project.path('red-shop.cjs'), 'utf8') };
+    // A long run leaves the seed to chance, as a user does.
+    const red = run(folderWith(all), args, RED_RUNS > 1 ? '' : seed);
+    expect(red.output).toMatch(/1 failed.* 1 passed/);
+    expect(red.replies, red.output).toMatch(/^failover .*\norder .*orders/);
+    const again = run(folderWith(all), args, red.printed[0]);
+    expect(again.replies, red.printed[0]).toBe(red.replies);
+    expect([again.status, again.printed]).toEqual([1, [red.printed[0]]]);
+  });
+});
+
+const RECORD =
+  "const record = (text) => process.getBuiltinModule('fs').appendFileSync('replies.txt', text + '\\n');";
+
+describe('the printed line', { timeout: 240_000 }, () => {
+  it.each([
+    { runner: 'vitest', args: VITEST, load: "import * as kit from 'redis-test-cluster';" },
+    { runner: 'Jest', args: JEST, load: "const kit = require('redis-test-cluster');" },
+  ])('comes with a bare start in $runner, if strict or virtual time is on', ({ args, load }) => {
+    const folder = folderWith({
+      'bare.test.js': `${load} ${RECORD}
+        test('passes', async () => await (await kit.startServer({ strict: true })).stop());
+        test('is not strict', async () => {
+          await (await kit.startServer()).stop();
+          throw new Error('first');
+        });
+        test('is in virtual time', async () => {
+          const server = await kit.startServer();
+          await server.primary.command('SET', 'key', 'value', 'EX', 3000);
+          record(await server.inVirtualTime(() => [Date.now(), Math.random()]));
+          record(Math.round((await server.primary.command('TTL', 'key')) / 100));
+          await server.stop();
+          throw new Error('second');
+        });
+        describe('a suite', () => {
+          beforeAll(async () => record((await kit.startServer({ strict: true })).seed));
+          test('times out', () => new Promise(() => {}), 50);
+        });`,
+    });
+    const red = run(folder, args, '');
+    expect(red.printed, red.output).toEqual([expect.stringContaining('-'), expect.stringMatching(/^\d+$/)]);
+    expect(run(folder, args, red.printed[0]).replies).toBe(red.replies);
+  });
+
+  it('repeats a file alone that Mocha has run after another', () => {
+    const file = `${RECORD}
+      describe(__filename, () => {
+        const group = require('redis-test-cluster/hooks').useSentinel({ strict: true });
+        it('fails', async () => {
+          record(group.seed);
+          record((await require('redis-test-cluster').startServer()).seed);
+          throw new Error('red');
+        });
+      });`;
+    const folder = folderWith({ 'a.js': file, 'b.js': file });
+    const red = run(folder, [...MOCHA, 'a.js', 'b.js'], '');
+    const seeds = red.replies.trim().split('\n');
+    expect(new Set(seeds).size, red.output).toBe(4);
+    expect(
+      run(folder, [...MOCHA, 'b.js'], red.printed[1])
+        .replies.trim()
+        .split('\n'),
+    ).toEqual(seeds.slice(2));
+  });
+
+  it('repeats the seed of shared nodes', () => {
+    const folder = folderWith({
+      'vitest.config.mjs': "export default { test: { globalSetup: './global.mjs' } };",
+      'global.mjs': `
+        import { sharedServer } from 'redis-test-cluster/vitest/global-setup';
+        export const { setup, teardown } = sharedServer({ strict: true });`,
+      'shared.test.mjs': `${RECORD}
+        const server = (await import('redis-test-cluster/vitest')).useSharedServer();
+        test('fails', () => expect.fail(record(server.seed)));`,
+    });
+    const red = run(folder, VITEST, '');
+    expect(red.replies, red.output).toMatch(/^\d+/);
+    expect(run(folder, VITEST, red.printed[0]).replies).toBe(red.replies);
+  });
+
+  it('repeats the date after a sleep on import, and tells what earlier tests have skipped', () => {
+    const folder = folderWith({
+      'date.test.mjs': `${RECORD}
+        import { test } from 'node:test';
+        import { setTimeout as sleep } from 'node:timers/promises';
+        await sleep(20);
+        test('skips', () => sleep(7_200_000));
+        test('fails', () => Promise.reject(new Error(record([Date.now(), Math.random()]))));`,
+      'package.json': JSON.stringify({ redisTestCluster: { strict: 'latest' } }),
+    });
+    const args = ['--import', 'redis-test-cluster/setup', 'date.test.mjs'];
+    const red = run(folder, args, SEED);
+    expect(red.output).toMatch(/Earlier tests have skipped 7200000 ms.*startTime.*\n.*whole file/);
+    expect(run(folder, args, red.printed[0]).replies).toBe(red.replies);
+  });
+
+  it('ends a failed run, which keeps the real date, and no other', () => {
+    const folder = folderWith({
+      'keys.cjs': `${RECORD}
+        const redis = new (require('ioredis'))();
+        redis.mset(...'a1b2c3d4e5f6g7h8');
+        Promise.all([redis.keys('*'), redis.time()]).then(([keys, [seconds]]) => {
+          record([keys, seconds > 1_500_000_000]);
+          process.exit(Number(process.argv[2]));
+        });`,
+    });
+    const args = [project.cli, 'run', '--strict', '--', process.execPath, 'keys.cjs'];
+    const red = run(folder, [...args, '1'], '');
+    expect(red.output).toMatch(/SEED=\d+\n$/);
+    const green = run(folder, [...args, '0'], `${red.printed[0]}-1000000000000-00000000-0`);
+    expect(green).toMatchObject({ status: 0, printed: [], replies: red.replies });
+  });
+});
