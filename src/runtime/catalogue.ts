@@ -465,14 +465,15 @@ export const CATALOGUE = [
     targets: ['process.emit'],
   },
   {
-    purpose: 'The timeout of a test or a hook also counts virtual time.',
+    purpose:
+      "The timeout of a test or a hook also counts virtual time, and a suite's hooks wait until a test's outage has ended.",
     periods: ['runner'],
     targets: ['Runnable.run'],
     only: 'in Mocha',
   },
   {
     purpose:
-      'The package notes which test has made a call such as `cluster.waitFor()`, so that the call can be cancelled when that test ends.',
+      "A call such as `cluster.waitFor()` is cancelled when its test ends, and a suite's hooks wait until that test's outage has ended.",
     periods: ['runner'],
     targets: ['Test.runInAsyncScope'],
     only: 'in node:test',

@@ -89,6 +89,12 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
     purpose: 'Jest does not delete the methods of Date after the file. The mark is never removed.',
   },
   {
+    object:
+      "vitest's list of fixtures and its collector, for one call before the first test with `'rollback'`",
+    properties: 'get on',
+    purpose: 'Scoped fixtures are set up before the `beforeEach` hooks.',
+  },
+  {
     object: 'A timer',
     properties: '_idleStart _idleTimeout _onTimeout',
     purpose:

@@ -75,7 +75,7 @@ describe('useCluster', () => {
     [
       'a wrong word',
       () => useCluster({ betweenTests: 'nap' as 'flush' }, jestLike(new HandDrivenHooks())),
-      /betweenTests must be 'reset', 'flush', 'nothing' or a snapshot, got 'nap'/,
+      /betweenTests must be 'reset', 'flush', 'nothing', 'rollback' or a snapshot, got 'nap'/,
     ],
   ])('refuses %s', (_what, use, message) => {
     expect(use).toThrow(

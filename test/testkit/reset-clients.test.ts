@@ -6,7 +6,8 @@ import { Redis } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { planOf } from '../../src/api/between-tests-plan.js';
-import { type Cluster, startCluster, startServer } from '../../src/index.js';
+import { type Cluster, type Server, startCluster, startServer } from '../../src/index.js';
+import { repairerOf } from '../../src/session/repair.js';
 import { glide, needs } from '../support/needs.js';
 import { freePorts } from '../support/ports.js';
 import { SLOW } from '../support/slow.js';
@@ -198,6 +199,84 @@ it("betweenTests: 'flush' deletes a queued write although the former primary sta
   const queued = redis.incr('visits');
   await server.betweenTests(planOf('flush', 5000));
   expect([await queued, await redis.keys('*')]).toEqual([1, []]);
+});
+
+describe("a hook's reset", () => {
+  const plan = planOf('reset', 20_000, true);
+
+  it.each(['a', 'b', 'c'])(
+    'deletes the write of %s to a killed master that the client had not used',
+    async (key) => {
+      const cluster = await startStill({ masters: 3, replicas: 1 });
+      await cluster.inVirtualTime(async () => {
+        const redis = new Redis.Cluster(cluster.seeds).on('error', ignore);
+        onTestFinished(() => redis.disconnect());
+        await redis.ping();
+        await cluster.betweenTests(plan);
+        await cluster.nodeForKey(key).kill();
+        const queued = redis.incr(key);
+        await sleep(250);
+        await cluster.betweenTests(plan);
+        expect([await queued, await redis.get(key)]).toEqual([1, null]);
+      });
+    },
+  );
+
+  it.each([80, 2000])('waits for a client that takes %i ms to fetch its credentials', async (delayMs) => {
+    await using server = await startServer({ password: 'example' });
+    await server.inVirtualTime(async () => {
+      const credentials = () => sleep(delayMs).then(() => ({ password: 'example' }));
+      const credentialsProvider = { type: 'async-credentials-provider', credentials } as const;
+      const redis = await createClient({ url: server.url, credentialsProvider })
+        .on('error', ignore)
+        .connect();
+      onTestFinished(() => redis.destroy());
+      await server.primary.kill();
+      const queued = redis.incr('visits');
+      await server.betweenTests(plan);
+      expect([await queued, await redis.get('visits')]).toEqual([1, null]);
+    });
+  });
+
+  it('keeps the date for an ioredis Cluster without a connection, and rewinds it once that has closed', async () => {
+    const cluster = await startStill({ masters: 3, replicas: 1, startTime: undefined });
+    const redis = new Redis.Cluster(cluster.seeds).on('error', ignore);
+    onTestFinished(() => redis.disconnect());
+    await redis.ping();
+    await cluster.betweenTests(plan);
+    await cluster.failover(cluster.nodeForKey('cart'));
+    await cluster.advance('1h');
+    const endMs = cluster.now();
+    await cluster.betweenTests(plan);
+    await new Promise((resolve) => redis.refreshSlotsCache(resolve));
+    await cluster.betweenTests(plan);
+    expect(cluster.now()).toBeGreaterThanOrEqual(endMs);
+    await redis.get('cart');
+    redis.disconnect();
+    await cluster.betweenTests(plan);
+    expect(cluster.now()).toBeLessThan(endMs);
+  });
+});
+
+it.each<[string, (server: Server) => Promise<void>]>([
+  ['a flush', (server) => server.betweenTests(planOf('flush', 5000))],
+  ['a repair', (server) => repairerOf(server)()],
+])("%s uses up none of a client's attempts while its node stays down", async (_name, betweenTests) => {
+  await using server = await startServer({ replicas: 1 });
+  await server.inVirtualTime(async () => {
+    const replica = server.replicas[0]!;
+    const retryStrategy = vi.fn(() => 60_000);
+    const redis = new Redis(replica.url, { retryStrategy }).on('error', ignore);
+    onTestFinished(() => redis.disconnect());
+    await redis.ping();
+    await replica.kill();
+    await betweenTests(server);
+    expect(await timed(() => betweenTests(server))).toBe(0);
+    expect(retryStrategy).toHaveBeenCalledOnce();
+    await replica.restart();
+    await betweenTests(server);
+    expect(redis.status).toBe('ready');
+  });
 });
 
 describe('a cluster client of valkey-glide', needs(glide()), () => {

@@ -36,14 +36,14 @@ export async function runBetweenTests(kit: Parts, baseline: Baseline, plan: Betw
   // End the faults.
   if (nodes === 'reset') await resetNodes(kit, baseline, plan);
   else if (nodes !== 'keep') await nodes();
-  const staysDown = nodes !== 'reset' && kit.members.some(refusesClients);
+  const down = nodes === 'reset' ? [] : kit.members.filter(refusesClients);
 
   // Let the clients return. They subscribe again, and send the commands that they have queued.
-  const canReturn = !staysDown || !kit.nodes.masters.every(refusesClients);
+  const canReturn = down.length === 0 || !kit.nodes.masters.every(refusesClients);
   const waits = plan.waitMs > 0 && canReturn && (await returning.areWorthAWait());
   if (waits) {
     giveData(kit, plan);
-    await returning.wait(plan, staysDown);
+    await returning.wait(plan, down);
   }
 
   // Delete or replace the data, with what those commands have written.
@@ -55,7 +55,7 @@ export async function runBetweenTests(kit: Parts, baseline: Baseline, plan: Betw
     // The TTLs count from the date at which the test begins.
     giveData(kit, plan);
   } else if (plan.data === 'delete') await kit.life.flush();
-  returning.beginTest(staysDown);
+  returning.beginTest(down.length > 0);
 }
 
 function refusesClients({ state, ports }: TestNode): boolean {

@@ -4,12 +4,15 @@ import type { Core } from '../core.js';
 import type { ActiveFaults } from '../faults/active-faults.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
-import { repairConnections } from './kept-clients.js';
+import { releaseClients, repairConnections } from './kept-clients.js';
 
 type Parts = Core & { readonly time: Time; readonly faults: ActiveFaults };
 
 /** With the default node timeout, a master that was flagged as failed is accepted again after 30 s. */
 const MAX_RECOVERY = '40s';
+
+/** With `betweenTests: 'rollback'`: what gives a node the users, directives and scripts of the application's start. */
+export const startSettings = new WeakMap<TestNode, () => void>();
 
 export function hasOutage({ faults, members }: Parts): boolean {
   return faults.active.length > 0 || members.some(isUnresponsive);
@@ -24,8 +27,21 @@ function isUnresponsive({ state, instance }: TestNode): boolean {
 
 /** @param limitMs real time after which it stops waiting for the nodes to serve again. */
 export async function endOutage(kit: Parts, limitMs: number): Promise<void> {
-  const { members, pump, time, topology } = kit;
   const realEndMs = realNowMs() + limitMs;
+  // Clients do not need the replicas to be in sync.
+  const isOver = (): boolean => realNowMs() >= realEndMs || kit.topology.problem('ok', () => true) === null;
+  // A restarted master would answer CLUSTERDOWN for two seconds, which is longer than ioredis retries.
+  for (const { isRunning, instance } of kit.members) if (!isRunning) instance.builtIn?.holdClients();
+  try {
+    await bringBack(kit);
+    await keepingLead(kit, () => kit.time.runUntil(isOver, { timeout: MAX_RECOVERY }));
+  } finally {
+    releaseClients(kit);
+  }
+}
+
+async function bringBack(kit: Parts): Promise<void> {
+  const { members, pump } = kit;
   kit.faults.disposeAll();
   // The end of refuseConnections() has only begun to open the port.
   await Promise.all(members.map(({ ports }) => ports.settled()));
@@ -41,9 +57,6 @@ export async function endOutage(kit: Parts, limitMs: number): Promise<void> {
       });
   });
   await repairConnections(kit);
-  // Clients do not need the replicas to be in sync.
-  const isOver = (): boolean => realNowMs() >= realEndMs || topology.problem('ok', () => true) === null;
-  await keepingLead(kit, () => time.runUntil(isOver, { timeout: MAX_RECOVERY }));
 }
 
 /** A real server that was killed while it was paused could not save its data. The next test still needs the server. */
@@ -54,6 +67,7 @@ export async function restartWithData(node: TestNode): Promise<void> {
     if (Object(error).code !== 'UNSUPPORTED') throw error;
     await node.restart();
   }
+  startSettings.get(node)?.();
 }
 
 /** Sets the nodes' date back afterwards, if the application's Date has not taken part in the fast-forward. */

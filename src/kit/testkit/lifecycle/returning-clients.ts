@@ -10,6 +10,7 @@ import { selectConnections } from '../clients/connections.js';
 import { glideResendMs } from '../clients/glide-recovery.js';
 import type { Core } from '../core.js';
 import { beginsOutage } from '../events/begins-outage.js';
+import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
 import { type LostConnection, LostConnections, subscriptionsOf } from './lost-connections.js';
 import { isSilent, untilQuiet } from './quiet-clients.js';
@@ -41,6 +42,8 @@ interface Outage {
   /** On the clients' clock. */
   readonly sinceMs: number;
   readonly retries: RetryTimers;
+  /** Those at which clients have lost connections. */
+  readonly ports: Set<number>;
   /** The client's end of the latest lost connection in this thread. The close may still be on its way there. */
   closing?: Socket | undefined;
 }
@@ -121,24 +124,25 @@ export class ReturningClients {
     return this.areExpected || this.#phase === 'returned' || this.#newSessions.some(isSilent);
   }
 
-  /** Ends silently at the plan's limit, on the clients' clock. @param staysDown as for beginTest(). */
-  async wait({ waitMs, application }: BetweenTestsPlan, staysDown: boolean): Promise<void> {
+  /** Ends silently at the plan's limit, on the clients' clock. @param down the nodes that stay down in the next test. */
+  async wait({ waitMs, application }: BetweenTestsPlan, down: readonly TestNode[]): Promise<void> {
     // A retry timer does not show which server it is for, and the timers of a concurrent test must keep their delays.
     const isAlone = ![...disturbed].some((kit) => kit !== this.#kit && kit.calls.owners.size > 0);
     const outage = isAlone ? this.#outage : null;
     const areOthersBack = this.#expectationOf(outage?.retries ?? null);
     // An early retry at a node that stays down would use up one of the client's attempts.
-    const haveRetried = outage !== null && staysDown ? this.#awaiting(outage) : () => true;
+    const isFutile = down.some(({ port }) => outage?.ports.size === 0 || outage?.ports.has(port));
+    const haveRetried = outage !== null && isFutile ? this.#awaiting(outage) : () => true;
     await untilQuiet(this.#kit, {
       limitMs: waitMs,
       // The timeout of a hook counts real time. Other waits must not depend on the speed of the machine.
       realLimitMs: application === undefined ? Number.POSITIVE_INFINITY : waitMs,
       activity: () => this.#activity,
       newSessions: () => this.#newSessions,
-      wake: outage !== null && !staysDown ? this.#firing(outage) : () => false,
+      wake: outage !== null && !isFutile ? this.#firing(outage) : () => false,
       areBack: (waitedMs) => areOthersBack(waitedMs) && haveRetried(waitedMs),
     });
-    if (!staysDown) return this.forgetLosses();
+    if (down.length === 0) return this.forgetLosses();
     this.#lost.clear();
     if (this.#outage !== null) this.#outage.state = 'awaited';
   }
@@ -182,6 +186,7 @@ export class ReturningClients {
     const socket = outage === null ? undefined : socketFrom(address);
     if (outage !== null) {
       outage.state = 'new';
+      outage.ports.add(Number(session.localAddress.split(':').at(-1)));
       outage.closing = socket ?? outage.closing;
       outage.retries.includesSleeps ||= !isIoredis(session);
     }
@@ -262,7 +267,7 @@ export class ReturningClients {
     retries.includesSleeps =
       this.#topology.hasSentinels || this.#handshakes === 0 || !this.#sessions.every(isIoredis);
     disturbed.add(this.#kit);
-    this.#outage = { state: 'new', sinceMs: this.#nowMs, retries };
+    this.#outage = { state: 'new', sinceMs: this.#nowMs, retries, ports: new Set() };
     return this.#outage;
   }
 

@@ -2,12 +2,11 @@
 import type { TestData } from '../../../api/between-tests-plan.js';
 import type { ClusterSnapshot } from '../../../api/types/snapshot.js';
 import { saveSettings } from '../../../server/node/lifecycle/saved-settings.js';
-import type { Node } from '../../../server/node/node.js';
 import type { Core } from '../core.js';
 import { putBackBuiltIn, restoreBuiltIn, snapshotBuiltIn } from '../data/snapshot/built-in-data.js';
 import { checkSnapshot } from '../data/snapshot/format.js';
 import { Masters } from '../data/snapshot/masters.js';
-import type { TestNode } from '../nodes/test-node.js';
+import { startSettings } from './outage.js';
 
 const ROLLBACK = "betweenTests: 'rollback'";
 
@@ -20,18 +19,20 @@ export function dataOfSnapshot({ nodes, pump }: Core, saved: ClusterSnapshot): T
 export function savePresentData({ nodes, members, pump }: Core): TestData {
   pump.sync();
   const saved = snapshotBuiltIn(new Masters(ROLLBACK, nodes));
-  const running = members.filter(({ isRunning }) => isRunning);
-  const settings = new Map(running.map((member) => [member, saveSettings(member.process.node)]));
-  const onEach = (run: (node: Node, member: TestNode) => void): void => {
-    for (const member of members) member.process.deliver(() => run(member.process.node, member));
-  };
+  for (const member of members.filter(({ isRunning }) => isRunning)) {
+    const restore = saveSettings(member.process.node);
+    startSettings.set(member, () =>
+      pump.input(() => member.process.deliver(() => restore(member.process.node))),
+    );
+  }
   return () => {
-    onEach((node, member) => {
-      settings.get(member)?.(node);
+    for (const member of members) {
+      startSettings.get(member)?.();
       // To a subscriber, these keys have been there all along.
-      node.keyspaceEvents.configure('');
-    });
+      member.process.node.keyspaceEvents.configure('');
+    }
     putBackBuiltIn(new Masters(ROLLBACK, nodes), saved, pump);
-    onEach(({ keyspaceEvents, config }) => keyspaceEvents.configure(config.values['notify-keyspace-events']));
+    for (const { keyspaceEvents, config } of members.map(({ process }) => process.node))
+      keyspaceEvents.configure(config.values['notify-keyspace-events']);
   };
 }
