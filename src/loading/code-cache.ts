@@ -43,6 +43,22 @@ interface CompiledFile {
 /** The folder of the guard and the router, as the other files name it. */
 const THREAD = '../thread/';
 
+/** Saved by value, because each read of the virtual clock can move it. */
+const { bigint: realNanoseconds } = process.hrtime;
+
+/**
+ * V8 drops the code of functions that have not run for five or six full collections, including the top level of
+ * each file. An entry that is made after that is hardly better than none, and would never be replaced.
+ * @returns a function that tells whether V8 has dropped code that ran at this call.
+ */
+function watchForFlush(): () => boolean {
+  // V8 would share the code of two equal sources.
+  const canary = new Script(`(function () { return [${realNanoseconds()}n]; })()`);
+  canary.runInThisContext();
+  const { length } = canary.createCachedData();
+  return () => canary.createCachedData().length < length;
+}
+
 export class CodeCache {
   /** Loads the files of that folder, and is saved with this one. Null leaves them to Node.js. */
   thread: CodeCache | null = null;
@@ -52,6 +68,7 @@ export class CodeCache {
   readonly #modules = new Map<string, { exports: unknown }>();
   readonly #files = new Map<string, CompiledFile>();
   readonly #unstubbed = unstubbedFs(createRequire('/')('node:fs'));
+  readonly #isFlushed = watchForFlush();
   #uses = 0;
 
   /** @param sources a folder of CommonJS files. @param folder where their compiled code is kept. */
@@ -121,10 +138,23 @@ export class CodeCache {
   /** An entry holds the functions that have run so far, so a late call saves more work. */
   save(): void {
     this.thread?.save();
-    const unsaved = this.#unsaved;
-    for (const [, file] of unsaved) file.savedUses = (file.savedUses ?? 0) | this.#uses;
+    this.#save(this.#unsaved, this.#uses);
+  }
+
+  /** Gives each file an entry, in case save() comes too late. They claim no use, so save() replaces them. */
+  saveMissing(): void {
+    this.thread?.saveMissing();
+    this.#save(
+      this.#unsaved.filter(([, { savedUses }]) => savedUses === null),
+      0,
+    );
+  }
+
+  #save(files: readonly [string, CompiledFile][], uses: number): void {
+    if (files.length === 0 || this.#isFlushed()) return;
+    for (const [, file] of files) file.savedUses = (file.savedUses ?? 0) | uses;
     try {
-      for (const [name, file] of unsaved) this.#write(name, file);
+      for (const [name, file] of files) this.#write(name, file);
     } catch {
       // A read-only or full disk only costs time.
     }
@@ -147,7 +177,7 @@ export class CodeCache {
     entry.writeUInt32LE(sourceSum, 0);
     entry.writeUInt32LE(savedUses ?? 0, USES_AT);
     entry.writeUInt32LE(crc32(entry.subarray(USES_AT)), 4);
-    const temporary = join(this.#folder, `${name}.${process.pid}-${process.hrtime.bigint()}.tmp`);
+    const temporary = join(this.#folder, `${name}.${process.pid}-${realNanoseconds()}.tmp`);
     try {
       writeFileSync(temporary, entry, { flag: 'wx' });
       renameSync(temporary, join(this.#folder, `${name}.bin`));
@@ -193,7 +223,9 @@ export function saveCodeCache(): void {
   cache.save();
 }
 
-/** For programs that never stop what they started. */
+/** For programs that stop what they started late, or never. */
 export function saveCodeCacheOnExit(): void {
-  if (cache?.misses.length) process.off('exit', saveCodeCache).on('exit', saveCodeCache);
+  if (!cache?.misses.length) return;
+  cache.saveMissing();
+  process.off('exit', saveCodeCache).on('exit', saveCodeCache);
 }
