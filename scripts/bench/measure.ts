@@ -29,6 +29,19 @@ export async function costAtRest(work: () => Promise<unknown>): Promise<Cost> {
   return await costOf(work);
 }
 
+export async function memoryInUse(): Promise<NodeJS.MemoryUsage> {
+  const { gc } = globalThis;
+  if (gc === undefined) throw new Error('run with --expose-gc');
+  for (let round = 0; round < 4; round++) {
+    gc();
+    // Sockets and servers that were closed are let go in the next turn of the loop.
+    await new Promise((resolve) => {
+      setImmediate(resolve);
+    });
+  }
+  return process.memoryUsage();
+}
+
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((one, other) => one - other);
   const middle = sorted.length >> 1;

@@ -14,6 +14,7 @@ import { benchFaults } from './parts/faults.js';
 import { benchFirstJobs } from './parts/first-jobs.js';
 import { benchFirstTest } from './parts/first-test.js';
 import { benchJson } from './parts/json.js';
+import { benchLongAdvance } from './parts/long-advance.js';
 import { benchMemory } from './parts/memory.js';
 import { benchProcess } from './parts/process.js';
 import { benchProfile } from './parts/profile.js';
@@ -41,6 +42,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   'first-test': benchFirstTest,
   queue: benchQueue,
   advance: benchAdvance,
+  'long-advance': benchLongAdvance,
   sentinel: benchSentinel,
   faults: benchFaults,
   process: benchProcess,

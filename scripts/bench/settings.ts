@@ -5,6 +5,7 @@ export const PARTS = [
   'first-test',
   'queue',
   'advance',
+  'long-advance',
   'sentinel',
   'faults',
   'process',

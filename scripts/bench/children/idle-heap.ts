@@ -1,5 +1,6 @@
 /** What an idle node of a cluster of six takes. Needs --expose-gc. */
 import { type Cluster, startCluster } from '../../../src/index.js';
+import { memoryInUse } from '../measure.js';
 
 export interface IdleHeap {
   /** On the heap, bytes for each node. */
@@ -25,17 +26,4 @@ export async function idleHeap(): Promise<IdleHeap> {
     heapBytes: (after.heapUsed - before.heapUsed) / nodes,
     bufferBytes: (after.arrayBuffers - before.arrayBuffers) / nodes,
   };
-}
-
-async function memoryInUse(): Promise<NodeJS.MemoryUsage> {
-  const { gc } = globalThis;
-  if (gc === undefined) throw new Error('run with --expose-gc');
-  for (let round = 0; round < 4; round++) {
-    gc();
-    // Sockets and servers that were closed are let go in the next turn of the loop.
-    await new Promise((resolve) => {
-      setImmediate(resolve);
-    });
-  }
-  return process.memoryUsage();
 }

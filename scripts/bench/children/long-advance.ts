@@ -1,0 +1,50 @@
+/** Suspended advances beside an idle BullMQ worker on a cluster. Needs --expose-gc. */
+import assert from 'node:assert/strict';
+import { Queue, Worker } from 'bullmq';
+import { Cluster } from 'ioredis';
+import { importLibrary } from '../built-package.js';
+import { costOf, memoryInUse } from '../measure.js';
+
+const DAY_MS = 86_400_000;
+const SUSPEND = { suspend: true };
+
+export interface LongAdvances {
+  /** The CPU times of a suspended month, and of ten plain minutes. */
+  readonly pairs: { readonly monthMs: number; readonly plainMs: number }[];
+  /** What the heap has gained in each. */
+  readonly monthBytes: number;
+  readonly decadeBytes: number;
+}
+
+/** @param args [entry of the built package, number of pairs] */
+export async function advanceLong([entry = '', count]: readonly string[]): Promise<LongAdvances> {
+  const { startCluster } = await importLibrary(entry);
+  const cluster = await startCluster(3, 1, { seed: 1, strict: 'latest' });
+  const growthIn = async (days: number): Promise<number> => {
+    const before = await memoryInUse();
+    await cluster.advance(days * DAY_MS, SUSPEND);
+    return (await memoryInUse()).heapUsed - before.heapUsed;
+  };
+  const result = await cluster.inVirtualTime(async () => {
+    const options = { connection: new Cluster(cluster.seeds), prefix: '{bull}' };
+    let jobs = 0;
+    const [queue, worker] = [new Queue('mail', options), new Worker('mail', async () => jobs++, options)];
+    await cluster.advance('2m');
+    const pairs: LongAdvances['pairs'] = [];
+    while (pairs.length < Number(count)) {
+      const plain = await costOf(() => cluster.advance('10m'));
+      await queue.add('remind', {}, { delay: 29 * DAY_MS });
+      const month = await costOf(() => cluster.advance('30d', SUSPEND));
+      pairs.push({ monthMs: month.cpuMs, plainMs: plain.cpuMs });
+      assert.equal(jobs, pairs.length, 'each delayed job has run once');
+    }
+    // The first collections also drop the code of the start.
+    await growthIn(30);
+    const growth = { monthBytes: await growthIn(30), decadeBytes: await growthIn(3650) };
+    await worker.close();
+    options.connection.disconnect();
+    return { pairs, ...growth };
+  });
+  await cluster.stop();
+  return result;
+}

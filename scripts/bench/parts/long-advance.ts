@@ -1,0 +1,34 @@
+/** A suspended month should cost no more than ten plain minutes, and the heap should not grow with the skipped time. */
+import { builtPackage } from '../built-package.js';
+import { runChild } from '../child-process.js';
+import type { LongAdvances } from '../children/long-advance.js';
+import { median } from '../measure.js';
+import { ms, type Row, thousands, times } from '../report.js';
+import type { Settings } from '../settings.js';
+
+export async function benchLongAdvance({ quick }: Settings): Promise<Row[]> {
+  const built = builtPackage();
+  if (built === null) return [{ what: 'long-advance: skipped, needs `npm run build`', ours: '' }];
+  const { pairs, monthBytes, decadeBytes } = await runChild<LongAdvances>(
+    'long-advance',
+    [built, quick ? 3 : 7],
+    {
+      nodeFlags: ['--expose-gc'],
+    },
+  );
+  const value = median(pairs.map(({ monthMs }) => monthMs));
+  return [
+    {
+      what: "advance('30d', { suspend: true }) beside an idle BullMQ worker",
+      ours: `cpu ${ms(value)}`,
+      real: `advance('10m'): ${ms(median(pairs.map(({ plainMs }) => plainMs)))}`,
+      ratio: times(median(pairs.map(({ monthMs, plainMs }) => monthMs / plainMs))),
+      value,
+    },
+    {
+      what: 'growth of the heap in ten suspended years',
+      ours: `${thousands(decadeBytes / 1000)} kB`,
+      real: `in 30 days: ${thousands(monthBytes / 1000)} kB`,
+    },
+  ];
+}
