@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { expect, it } from 'vitest';
-import { startServer } from '../../src/index.js';
+import { startSentinel, startServer } from '../../src/index.js';
 import { startStill } from './testkit.js';
 
 async function send(stream: Duplex, ...commands: string[]): Promise<void> {
@@ -40,6 +40,59 @@ it('lists each kind of error reply once, without passwords, until the next reset
   await server.reset();
   expect(server.parts.calls.describe()).not.toContain('error replies');
 });
+
+it('lists stopped nodes and active faults', async () => {
+  await using server = await startServer({ replicas: 1 });
+  const { description } = server.inject({ error: 'ERR broken' });
+  await server.primary.kill();
+  const note = server.parts.calls.describe();
+  expect(note).toContain(`faults:\n  ${description}\n`);
+  expect(note.split('\n').slice(-2)).toEqual(['stopped nodes:', `  ${server.primary.name}`]);
+});
+
+it.for(['kill', 'pause', 'isolate'] as const)(
+  'names nodeTimeout from %s() until the promotion',
+  async (how) => {
+    const cluster = await startStill({ masters: 3, replicas: 1, nodeTimeout: 3000 });
+    const master = cluster.nodeForKey('a');
+    await (how === 'isolate' ? cluster.isolate(master) : master[how]());
+    expect(cluster.parts.calls.describe()).toMatch(/nodeTimeout of 3000 ms\. .* nodeTimeout: 2000\.$/);
+    await cluster.waitFor({ event: 'promoted' });
+    expect(cluster.parts.calls.describe()).not.toContain('nodeTimeout');
+  },
+);
+
+it.for([
+  ['is short', { masters: 3, nodeTimeout: 2000 }],
+  ['cannot bring a majority', { masters: 2, nodeTimeout: 15_000 }],
+] as const)('does not name a nodeTimeout that %s', async ([, options]) => {
+  const cluster = await startStill({ replicas: 1, ...options });
+  await cluster.nodeForKey('a').kill();
+  expect(cluster.parts.calls.describe()).not.toContain('nodeTimeout');
+});
+
+it('names downAfter during the failover of a Sentinel group', async () => {
+  await using group = await startSentinel({ clock: 'manual', downAfter: 30_000 });
+  await group.primary.kill();
+  expect(group.parts.calls.describe()).toContain('downAfter: 2000');
+});
+
+it.for([
+  ['1h', false, true],
+  ['1h', true, false],
+  ['2m', false, false],
+] as const)(
+  "in advance('%s', { suspend: %s }), naming suspend is %s",
+  async ([duration, suspend, isNamed]) => {
+    await using server = await startServer();
+    await server.inVirtualTime(async () => {
+      const advancing = server.advance(duration, { suspend });
+      await server.advance('90s');
+      expect(server.parts.calls.describe().includes('{ suspend: true }')).toBe(isNamed);
+      await advancing;
+    });
+  },
+);
 
 it('names a MOVED reply, also in virtual time', async () => {
   const cluster = await startStill({ masters: 3, replicas: 0 });

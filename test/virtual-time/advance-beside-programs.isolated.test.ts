@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Server } from '../../src/index.js';
 import { realNowMs } from '../../src/runtime/natives.js';
 import { FileTime } from '../../src/session/file-time.js';
@@ -62,6 +62,30 @@ describe('advance() after maxHold', () => {
     } finally {
       await file.close();
     }
+  });
+
+  it('warns once of a child that is sending commands, but not of a silent one or a client inside', async () => {
+    const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    onTestFinished(() => spy.mockRestore());
+    const warnings = () => spy.mock.calls.filter(([text]) => String(text).includes('still sending commands'));
+    await inside(async (nodes) => {
+      const worker = `const socket = require('net').connect(${nodes.port}, '127.0.0.1');
+        for (const event of ['connect', 'data']) socket.on(event, () => socket.write('BLPOP jobs 0\\n'));`;
+      const child = spawn(process.execPath, ['-e', worker], { stdio: 'ignore' });
+      onTestFinished(() => void child.kill());
+      const nextPoll = () =>
+        nodes.inVirtualTime(({ hold }) => hold(nodes.whenCommand('BLPOP', { timeout: '1m' })));
+      const giveJob = async () => {
+        await Promise.all([nextPoll(), sleep(1).then(() => nodes.primary.command('RPUSH', 'jobs', 'mail'))]);
+      };
+      await nextPoll();
+      await Promise.all([nodes.advance('1h'), sleep(1000).then(() => client(nodes).ping())]);
+      expect(warnings()).toEqual([]);
+      for (const _ of [1, 2]) await Promise.all([nodes.advance('1h'), sleep(1000).then(giveJob)]);
+      expect(warnings()).toEqual([
+        [expect.stringMatching(/maxHold.*sleep with setTimeout/), expect.anything()],
+      ]);
+    });
   });
 
   it('skips time beside an idle socket, but waits for a reply', async () => {

@@ -46,6 +46,20 @@ describe('the time between the commands of a client', () => {
     });
   });
 
+  it("passes without heartbeats beside an interval of a second in any phase, with 'latest'", async () => {
+    for (let phaseMs = 50; phaseMs < 1000; phaseMs += 100) {
+      const nodes = await cluster({ strict: 'latest', clock: 'manual' });
+      await nodes.inVirtualTime(async () => {
+        await nodes.advance(phaseMs);
+        const interval = setInterval(() => undefined, 1000);
+        await nodes.advance('2m');
+        clearInterval(interval);
+      });
+      const pings = numberOf(nodes.nodeForSlot(0), 'cluster_stats_messages_ping_sent', 'CLUSTER', 'INFO');
+      expect((await pings) || 0, `phase ${phaseMs}`).toBeLessThan(60);
+    }
+  });
+
   it('adds one replication ping per period, also when no gap is a whole second', async () => {
     const nodes = await server({ replicas: 1 });
     await nodes.inVirtualTime(async () => {

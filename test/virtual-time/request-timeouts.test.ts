@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
-import { describe, expect, it } from 'vitest';
-import { listening, PATIENT, server, sleep } from './helpers.js';
+import { describe, expect, it, vi } from 'vitest';
+import { parsersOf } from '../../src/runtime/internals/http.js';
+import { listening, PATIENT, server, sleep, timed } from './helpers.js';
 
 const HEAD = 'POST / HTTP/1.1\r\nHost: shop\r\nContent-Length: 2\r\n';
 const LIMITS = { headersTimeout: 60_000, requestTimeout: 300_000, keepAliveTimeout: 0 };
@@ -30,6 +31,42 @@ async function upload(...steps: (string | number)[]): Promise<string[]> {
 describe('an HTTP server in virtual time', () => {
   it('ends slow headers after headersTimeout', async () => {
     expect(await upload(HEAD, 100_000)).toEqual(['408 at 61']);
+  });
+
+  it.for([
+    ['latest', 1],
+    [true, 120],
+  ] as const)(
+    'with strict: %s, makes %i check(s) in an idle hour, and keeps their phase',
+    async ([strict, count]) => {
+      const redis = await server({ strict });
+      await redis.inVirtualTime(async () => {
+        const web = createServer(LIMITS);
+        const port = await listening(web);
+        const checks = vi.spyOn(parsersOf(web) as unknown as { expired(): unknown }, 'expired');
+        await redis.advance('1h10s');
+        expect(checks).toHaveBeenCalledTimes(count);
+        const socket = connect(port, '127.0.0.1');
+        socket.write(HEAD);
+        expect(await timed(() => once(socket, 'data'))).toBe(80_000);
+        socket.destroy();
+        web.close();
+      }, PATIENT);
+    },
+  );
+
+  it('keeps running an interval that the application sets in a listener of the server', async () => {
+    const redis = await server({ strict: 'latest' });
+    await redis.inVirtualTime(async () => {
+      const tick = vi.fn();
+      const web = createServer().on('listening', () => {
+        const interval = setInterval(tick, 30_000);
+        web.on('close', () => clearInterval(interval));
+      });
+      await listening(web);
+      await redis.advance('10m');
+      expect(tick).toHaveBeenCalledTimes(20);
+    }, PATIENT);
   });
 
   it('ends a slow body after requestTimeout', async () => {

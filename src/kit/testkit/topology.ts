@@ -50,6 +50,8 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   longerWait?(condition: HealthCondition, limitMs: number): string | undefined;
   /** For any wait that has timed out: what keeps the nodes from recovering, however long it lasts. */
   obstacle?(): string | undefined;
+  /** The start option that decides when the failure of this replica's master is noticed, with its value. */
+  failureDetection?(replica: TestNode): { readonly option: string; readonly ms: number };
   /** Whether problem() is null, if that costs less than finding the reason. Waits ask after every timer. */
   holds?(condition: HealthCondition): boolean;
   /** What the nodes would do as time passes, such as a failover; null if nothing. advance() on real servers cannot skip it. */

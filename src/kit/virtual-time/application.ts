@@ -94,7 +94,7 @@ export class Application implements ApplicationParts {
   /** For how long real work has stopped the clock. */
   readonly heldTime = new HeldTime();
   readonly work = new RealWork(() => enterCallback(this));
-  readonly requestTimeouts = new RequestTimeouts(this.clock);
+  readonly requestTimeouts = new RequestTimeouts(this.clock, () => this.timers.resumeChecks());
   readonly wokenClients = new WokenClients(this.work);
   readonly sockets: RealSockets = new RealSockets(this);
   readonly connections = new Connections(

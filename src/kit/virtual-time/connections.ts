@@ -159,6 +159,11 @@ export class Connections {
     return [...this.#open].some(({ localPort }) => localPort === port);
   }
 
+  /** Whether the client's end of one of those has this port. */
+  comesFrom(port: number): boolean {
+    return [...this.#open].some(({ remotePort }) => remotePort === port);
+  }
+
   /**
    * Connects a socket that has no handle. As with TCP, the outcome is an event in a later turn.
    * @param dialed the address in its errors.

@@ -122,6 +122,8 @@ export class Driver implements DriverState {
     this.observer = new SpeedObserver(nodes, application, this);
     this.completion = new Completion(nodes, application.connections, this);
     application.timers.onDue = () => this.completion.onEvent();
+    // Each stop of the clock decides which heartbeats are skipped, so other modes keep theirs for their seeds.
+    application.timers.restingServers = host.options.isLatest ? application.requestTimeouts : null;
     this.#lateTimers = host.options.isWholeFile ? new LateTimers(application, this, MAX_TURNS) : null;
     this.#series = new WorkSeries(nodes, application, (deliver) => {
       if (host.isOpen && !host.options.isExploration) this.#withinTurn(deliver);
@@ -346,7 +348,7 @@ export class Driver implements DriverState {
     this.observer.onFlow(realNowMs() - this.#flow.realMs);
     if (!isWholeFile) return;
     clock.followRealTime();
-    // Real speed that the test has asked for uses up no patience.
+    // Real time that the test requested does not count as a slow clock.
     if (
       demand !== null ||
       (holding.length + peers.length === 0 && work.every(({ isIntended }) => isIntended))

@@ -1,5 +1,7 @@
 /** Decides when advance() stops waiting for child processes and idle sockets. waiting/advances.ts has the reason. */
+import { warnOnce } from '../../runtime/warn-once.js';
 import { Advances } from '../waiting/advances.js';
+import { SKIPPED_PAST_CLIENT } from '../waiting/outside-clients.js';
 import type { Application } from './application.js';
 import type { DriverOptions } from './driver-options.js';
 import type { NodeClocks } from './node-clocks.js';
@@ -27,6 +29,12 @@ export class OtherPrograms {
     );
     const isOverdue = this.#advances.isOverdue(this.#nodes.kits, maxHoldMs);
     if (!isOverdue || !Number.isFinite(this.#nodes.msToNextWait)) return found;
-    return { work, peers: found.peers.filter(({ isIdle }) => hasChosenPeers || isIdle !== true) };
+    const peers = found.peers.filter(({ isIdle }) => hasChosenPeers || isIdle !== true);
+    const isOnClock = (port: number): boolean => this.#application.connections.comesFrom(port);
+    if (work.length + peers.length === 0 && this.#advances.leavesClientBehind(isOnClock))
+      warnOnce(
+        `${SKIPPED_PAST_CLIENT} To put a Node.js process on the same clock, use redis-test-cluster run.`,
+      );
+    return { work, peers };
   }
 }

@@ -20,15 +20,23 @@ export class RequestTimeouts {
   readonly #arrivals = new WeakMap<Parsers, Map<Socket | undefined, Arrival>>();
   /** Those of the servers that may have connections. */
   readonly #busy = new Set<Parsers>();
+  readonly #onConnection: () => void;
 
-  constructor(clock: ApplicationClock) {
+  constructor(clock: ApplicationClock, onConnection: () => void) {
     this.#clock = clock;
+    this.#onConnection = onConnection;
+  }
+
+  /** No server has a connection that could time out. */
+  get areIdle(): boolean {
+    return this.#busy.size === 0;
   }
 
   onAccepted(server: object): void {
     const parsers = parsersOf(server);
     if (parsers === undefined) return;
     this.#busy.add(parsers);
+    this.#onConnection();
     if (this.#arrivals.has(parsers)) return;
     this.#arrivals.set(parsers, new Map());
     // It ends with the server.

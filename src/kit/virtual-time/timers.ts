@@ -7,6 +7,7 @@ import type { RunnerTimer } from '../../runners/adapter.js';
 import { isOfEarlierFile } from '../../runners/earlier-files.js';
 import { runnerTimerOf } from '../../runners/runners.js';
 import { type CallSites, captureCallSites, detached, stackOf } from '../../runtime/call-sites.js';
+import { isConnectionCheck } from '../../runtime/internals/http.js';
 import { beforeNextPoll, DetachedTimeout, RunningTimeout } from '../../runtime/internals/timers.js';
 import { isOwnTimer, nextTurn, outsideVirtualTime } from '../../runtime/natives.js';
 import { SavedContext } from '../../runtime/saved-context.js';
@@ -43,6 +44,8 @@ type Hook = (...args: never[]) => void;
 interface Entry extends Origin {
   readonly resource: object;
   readonly timeout: DetachedTimeout;
+  /** Node.js has set it for an HTTP server. */
+  readonly isCheck: boolean;
   queued: QueuedTimer | null;
 }
 
@@ -59,6 +62,8 @@ export class Timers {
     | null = null;
   /** Null: every timer keeps its whole stack, which an exploration needs for its story. */
   known: KnownCallbacks | null = null;
+  /** While these HTTP servers are idle, their connection checks rest. Null: the checks always run. */
+  restingServers: { readonly areIdle: boolean } | null = null;
   readonly reconnects: ReconnectTimers;
   readonly earlyPhases = new EarlyPhases();
   readonly #clock: ApplicationClock;
@@ -69,6 +74,8 @@ export class Timers {
   #sweepAt = SWEEP_AFTER;
   /** The timers that have left the queue and fire in the next turn. */
   readonly #firing = new Map<Entry, () => void>();
+  /** The connection checks that are out of the queue, with the time at which each has last run. */
+  readonly #resting = new Map<Entry, number>();
   #hasOverdue = false;
   /** The number of passes over the overdue timers in this turn of the event loop. */
   #passes = 0;
@@ -152,7 +159,7 @@ export class Timers {
   fireDue(): boolean {
     if (this.msToNext > 0) return false;
     for (const entry of this.#takeDue()) {
-      if (!isOwnTimer(entry.resource)) this.onDue?.();
+      if (!entry.isCheck && !isOwnTimer(entry.resource)) this.onDue?.();
       const { queued } = entry;
       const fire = (): void => {
         if (entry.queued === queued) this.#fire(entry);
@@ -211,6 +218,11 @@ export class Timers {
     outsideVirtualTime(() => nextTurn(onTurn));
   }
 
+  /** Puts the resting connection checks back, at the times that they would have had. */
+  resumeChecks(): void {
+    for (const entry of this.#resting.keys()) this.#arm(entry, this.#remainingMs(entry));
+  }
+
   /** Lets the pending ones run out in real time. */
   release(): void {
     this.#sweep();
@@ -241,6 +253,7 @@ export class Timers {
       timeout,
       context,
       sites: timeout.repeats ? sites.map(detached) : sites,
+      isCheck: timeout.repeats && isConnectionCheck(resource, sites),
       queued: null,
     };
     this.#entries.set(resource, entry);
@@ -256,6 +269,7 @@ export class Timers {
   }
 
   #disarm(entry: Entry): void {
+    if (entry.isCheck) this.#resting.delete(entry);
     if (entry.queued === null) return;
     entry.queued.cancel();
     this.#byQueued.delete(entry.queued);
@@ -278,6 +292,9 @@ export class Timers {
       if (entry.queued === queued || (repeats && !timeout.repeats)) {
         this.#remove(entry);
         timeout.finish();
+      } else if (entry.isCheck && this.restingServers?.areIdle) {
+        this.#disarm(entry);
+        this.#resting.set(entry, startMs);
       }
     }
   }
@@ -302,8 +319,10 @@ export class Timers {
     this.#sweepAt = 2 * this.#entries.size + SWEEP_AFTER;
   }
 
-  #remainingMs({ queued }: Entry): number {
-    return Math.max(0, (queued?.dueAtMs ?? 0) - this.#clock.monotonicMs);
+  #remainingMs(entry: Entry): number {
+    const [ranAtMs, { monotonicMs }, { delayMs }] = [this.#resting.get(entry), this.#clock, entry.timeout];
+    if (ranAtMs !== undefined) return delayMs - ((monotonicMs - ranAtMs) % delayMs);
+    return Math.max(0, (entry.queued?.dueAtMs ?? 0) - monotonicMs);
   }
 }
 

@@ -1,12 +1,13 @@
 /** advance(), waitFor() and the other waits of the handle while a driver moves the clock: they only say when to wake them. */
 import { unlessCancelled } from '../../api/calls/cancellation.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
-import type { ClockOwner } from '../testkit/time/time-control.js';
+import { AWAKE_MS, type ClockOwner } from '../testkit/time/time-control.js';
 
 /** What the nodes may leave out: idle time, nothing, or not even a look at the condition after each instant. */
 type Pace = 'skipping' | 'heartbeat' | 'instant';
 
 interface Wait {
+  readonly durationMs: number;
   /** On the steady clock. */
   dueAtMs: number;
   /** The start of a wait of 0 ms, which only lets the sockets settle. Null for any other wait. */
@@ -48,6 +49,10 @@ export class Waits implements ClockOwner {
   get isSuspending(): boolean {
     for (const wait of this.#waits) if (wait.suspends) return true;
     return false;
+  }
+
+  get couldSuspend(): boolean {
+    return [...this.#waits].some(({ durationMs, suspends }) => durationMs > 2 * AWAKE_MS && !suspends);
   }
 
   sleep(durationMs: number, skipsIdle: boolean, endsAtTraffic = false): Promise<void> {
@@ -99,7 +104,7 @@ export class Waits implements ClockOwner {
   #wait(durationMs: number, pace: Pace, extras?: Pick<Wait, 'traffic' | 'suspends'>): Promise<void> {
     const dueAtMs = this.#pump.clock.steadyMs() + Math.floor(durationMs);
     const settlesSinceMs = durationMs === 0 && pace !== 'instant' ? dueAtMs : null;
-    const wait: Wait = { dueAtMs, settlesSinceMs, pace, end: () => undefined, ...extras };
+    const wait: Wait = { durationMs, dueAtMs, settlesSinceMs, pace, end: () => undefined, ...extras };
     const ended = new Promise<void>((end) => this.#waits.add(Object.assign(wait, { end })));
     // A cleanup may still let the sockets settle.
     return durationMs === 0 ? ended : unlessCancelled(ended, () => this.#waits.delete(wait));

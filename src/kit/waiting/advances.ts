@@ -4,6 +4,7 @@
  */
 import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Kit } from '../testkit/kit.js';
+import { OutsideClients } from './outside-clients.js';
 
 /** The default of the option `maxHold`. */
 export const MAX_HOLD_MS = 2000;
@@ -11,15 +12,23 @@ export const MAX_HOLD_MS = 2000;
 export class Advances {
   /** The real time at which each call and each program was first seen. */
   readonly #seenMs = new WeakMap<object, number>();
+  /** Watches them from the start of the latest call. */
+  #clients: OutsideClients | null = null;
 
   /** Whether the user's advance() or advanceTo() has been pending for that long. Call it in each round. */
   isOverdue(kits: readonly Kit[], maxHoldMs: number): boolean {
     return kits.some(({ calls }) =>
-      calls.some(
-        (call) =>
-          (call.name === 'advance()' || call.name === 'advanceTo()') && this.hasLasted(call, maxHoldMs),
-      ),
+      calls.some((call) => {
+        if (call.name !== 'advance()' && call.name !== 'advanceTo()') return false;
+        if (!this.#seenMs.has(call)) this.#clients = new OutsideClients(kits);
+        return this.hasLasted(call, maxHoldMs);
+      }),
     );
+  }
+
+  /** Whether a client that is not on the clock has sent commands during the overdue call. */
+  leavesClientBehind(isOnClock: (port: number) => boolean): boolean {
+    return this.#clients?.haveSent(isOnClock) === true;
   }
 
   /** Whether that much real time has passed since the first call with this subject. */

@@ -3,6 +3,7 @@
  * before the round began, so if none has, there was a moment at which all were idle, and whatever they had sent by then has been read.
  */
 
+import { SKIPPED_PAST_CLIENT } from '../../kit/waiting/outside-clients.js';
 import { debug } from '../../runtime/debug.js';
 import { nextLoopTurn, startRealTimer } from '../../runtime/natives.js';
 import type { Journal } from '../member/journal.js';
@@ -100,6 +101,7 @@ export class TreeDriver {
       if (first !== null) summary.addRealTime(first, askedMs - lastMs);
       else summary.addRealTime({ kind: 'computing', what: '' }, silentMs - lastMs);
       summary.addRealTime(hold ?? { kind: 'short', what: '' }, nowMs - (first === null ? silentMs : askedMs));
+      summary.addRemedies(this.#parts.nodes.remedies, nowMs - lastMs);
       lastMs = nowMs;
     }
   }
@@ -167,7 +169,7 @@ export class TreeDriver {
 
   /** @returns null if it has jumped. */
   #jump(): Hold | null {
-    const { members, nodes, file, summary } = this.#parts;
+    const { members, connections, nodes, file, summary, maxHoldMs } = this.#parts;
     if (this.#isStopped) return HANG;
     const answers = members.all.map(({ answer }) => answer as Answer);
     const { activity, traffic } = nodes;
@@ -193,6 +195,8 @@ export class TreeDriver {
       });
       this.#hasRested = verdict === 'rest' && !this.#hasRested;
       if (verdict === 'stop' || this.#hasRested) return HANG;
+      if (nodes.leavesClientBehind(maxHoldMs, (port) => connections.isOfMember(port)))
+        summary.notice(SKIPPED_PAST_CLIENT);
       const skippedMs = nodes.skip(gapMs);
       this.#offsetMs += skippedMs;
       this.#patience.onJump(skippedMs);

@@ -1,6 +1,7 @@
 /** The launcher's nodes on the common clock. Their time flows, and the waits of their handles are sleeps. */
 import { RedisTestClusterError } from '../../base/error.js';
 import type { Kit } from '../../kit/testkit/kit.js';
+import { remediesFor } from '../../kit/testkit/time/remedies.js';
 import { clockOwners } from '../../kit/testkit/time/time-control.js';
 import { NodeClocks } from '../../kit/virtual-time/node-clocks.js';
 import type { Waits } from '../../kit/virtual-time/waits.js';
@@ -59,6 +60,9 @@ export class NodeTime {
         suspend: (durationMs, skipsIdle) =>
           begin(() => this.#withExactExpiry(waits.suspend(durationMs, skipsIdle))),
         nextInstant: (limitMs) => begin(() => waits.nextInstant(limitMs)),
+        get couldSuspend() {
+          return waits.couldSuspend;
+        },
         isCommon: true,
         assertCanPause: refusePause,
       });
@@ -106,6 +110,15 @@ export class NodeTime {
   /** Whether the test's advance() has waited that long for other programs. */
   isAdvanceOverdue(maxHoldMs: number): boolean {
     return this.#userAdvances.isOverdue(this.#kits, maxHoldMs);
+  }
+
+  /** Whether that advance() is about to skip past a client outside the members, which is sending commands. */
+  leavesClientBehind(maxHoldMs: number, isOfMember: (port: number) => boolean): boolean {
+    return this.isAdvanceOverdue(maxHoldMs) && this.#userAdvances.leavesClientBehind(isOfMember);
+  }
+
+  get remedies(): string[] {
+    return remediesFor(this.#kits);
   }
 
   /** Runs what is due by now. */

@@ -72,6 +72,11 @@ export class SocketTable implements MemberListener {
     for (const known of this.#ends.values()) if (known.member === member) known.end = closedEnd(known.end);
   }
 
+  /** Whether a member has a connection with this local port. */
+  isOfMember(port: number): boolean {
+    return [...this.#ends].some(([key, { member }]) => member !== null && key.startsWith(`${port}>`));
+  }
+
   /** Call it only when all members are idle, so that each has reported its ends. */
   hold(isAdvanceOverdue: boolean): Hold | null {
     const rule = isAdvanceOverdue ? this.#overdueRule : this.#rule;

@@ -12,6 +12,8 @@ const PREFIX = 'redis-test-cluster:';
 const MIN_LISTED_MS = 300;
 const MAX_LISTED = 5;
 const MAX_NAMES = 4;
+/** Waits that took less real time do not explain a timeout. */
+const MIN_REMEDIED_MS = 1000;
 /** A smaller gap to the real date is not worth a line. */
 const MIN_GAP_MS = 1000;
 
@@ -56,6 +58,8 @@ export class Summary implements MemberListener {
   readonly #print: (text: string) => void;
   readonly #said = new Set<string>();
   readonly #spent = new Map<string, number>();
+  /** By remedy, the real time of the waits that it would shorten. */
+  readonly #remedies = new Map<string, number>();
   readonly #names = {
     'own-nodes': new Set<string>(),
     'shared-nodes': new Set<string>(),
@@ -146,6 +150,10 @@ export class Summary implements MemberListener {
     this.#spent.set(text, (this.#spent.get(text) ?? 0) + ms);
   }
 
+  addRemedies(remedies: readonly string[], ms: number): void {
+    for (const text of remedies) this.#remedies.set(text, (this.#remedies.get(text) ?? 0) + ms);
+  }
+
   /** @param realMs how long the command ran. @param isVerbose the causes are also listed after a success. */
   print(realMs: number, hasFailed: boolean, isVerbose: boolean): void {
     // If the command ends while it is busy, the driver is still waiting, and has not counted that time.
@@ -162,6 +170,8 @@ export class Summary implements MemberListener {
       `${PREFIX} ${this.#jumps === 0 ? 'skipped no time' : `skipped ${skipped} in ${jumps}`}, and ran ${textOfDuration(realMs)} at real speed.`,
       ...causes.slice(0, MAX_LISTED).map(([text, ms]) => `  ${textOfDuration(ms).padStart(7)}  ${text}.`),
     ];
+    for (const [text, ms] of this.#remedies)
+      if ((hasFailed || isVerbose) && ms >= MIN_REMEDIED_MS) lines.push(`  ${text}`);
     if (!this.#hasHadMember)
       lines.push('  No Node.js process has joined, and only those are redirected and skip time.');
     if (own.size > 0 && shared.size > 0)

@@ -3,6 +3,7 @@ import { isProgressDisplay } from '../../runners/progress-displays.js';
 import { type CallSites, captureCallSites } from '../../runtime/call-sites.js';
 import type { Offset } from '../../runtime/clocks/offset.js';
 import type { RunnerDeadline, RunnerFrames, TimeoutHolder } from '../../runtime/clocks/timeout-holders.js';
+import { isConnectionCheck } from '../../runtime/internals/http.js';
 import type { TimerLists } from '../../runtime/internals/timer-lists.js';
 import { RunningTimeout } from '../../runtime/internals/timers.js';
 
@@ -19,8 +20,11 @@ export class HeldTimeouts implements TimeoutHolder {
   readonly #deadlines = new WeakMap<object, RunnerDeadline>();
   /** The timeouts of each pending call. */
   readonly #holds = new Set<readonly object[]>();
-  /** The intervals of the runner's progress display. They are always held, or no jump would be longer than a second. */
-  #displays: readonly object[] = [];
+  /**
+   * The intervals that are always held, or each would end a jump: the runner's progress display, and the check of
+   * an HTTP server, whose timeouts count real time anyway.
+   */
+  #intervals: readonly object[] = [];
 
   constructor(timers: TimerLists, offset: Offset) {
     this.#timers = timers;
@@ -34,8 +38,8 @@ export class HeldTimeouts implements TimeoutHolder {
     if (isOfAbortSignal) return;
     const sites = captureCallSites(hook, FRAMES);
     if (!repeats) this.#stacks.set(timer, sites);
-    else if (isProgressDisplay(sites)) {
-      this.#displays = [...this.#displays.filter((one) => new RunningTimeout(one).isPending), timer];
+    else if (isProgressDisplay(sites) || isConnectionCheck(timer, sites)) {
+      this.#intervals = [...this.#intervals.filter((one) => new RunningTimeout(one).isPending), timer];
       this.#update();
     }
   }
@@ -61,7 +65,7 @@ export class HeldTimeouts implements TimeoutHolder {
   }
 
   #update(): void {
-    this.#timers.held = new Set([this.#displays, ...this.#holds].flat());
+    this.#timers.held = new Set([this.#intervals, ...this.#holds].flat());
   }
 
   #isTimeout(timer: object, frames: RunnerFrames): boolean {

@@ -2,7 +2,9 @@
 import type { Server } from 'node:http';
 import type { Http2Stream } from 'node:http2';
 import net, { type Socket } from 'node:net';
+import type { CallSites } from '../call-sites.js';
 import { hidden } from './handles.js';
+import { DetachedTimeout } from './timers.js';
 
 /** By socket, the client sessions that socketOfHttp2Request() has seen. */
 const sessions = new WeakMap<object, object>();
@@ -36,6 +38,12 @@ export interface Parser {
  */
 export function parsersOf(server: object): Record<'all' | 'idle' | 'active', () => Parser[]> | undefined {
   return hidden(server, 'http.server.connections') as ReturnType<typeof parsersOf>;
+}
+
+/** Whether this is that timer. @param sites the callers of setInterval(). */
+export function isConnectionCheck(timer: object, sites: CallSites): boolean {
+  const isNamed = Object(DetachedTimeout.callbackOf(timer)).name === 'bound checkConnections';
+  return isNamed && sites.some((site) => site.getFileName() === 'node:_http_server');
 }
 
 /**

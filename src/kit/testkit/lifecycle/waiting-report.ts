@@ -2,8 +2,8 @@
 import { escaped } from '../../../base/arguments.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { Clients } from '../clients/clients.js';
-import type { Core } from '../core.js';
 import type { Fault } from '../faults/fault.js';
+import { remediesFor, type WaitingNodes } from '../time/remedies.js';
 
 const MAX_LINES = 10;
 const LONGEST_KEY = 80;
@@ -11,21 +11,27 @@ const MAX_ERRORS = 5;
 /** Clients send these in each handshake, and ignore an error. */
 const OPTIONAL_COMMAND = /^client (setinfo|maint_notifications)$/i;
 
-interface Parts extends Core {
+interface Parts extends WaitingNodes {
   readonly faults: { readonly active: readonly Fault[] };
   readonly clients: Pick<Clients, 'blockedClients' | 'counters' | 'latestOf'>;
 }
 
-/** The section of blocked commands, followed by the faults, the error replies and the absence of clients, where they apply. */
+/** The section of blocked commands, followed by the other sections and the remedies that apply. */
 export function describeBlocked(kits: readonly Parts[]): [string, ...string[]] {
   const faults = kits.flatMap((kit) => kit.faults.active).map(({ description }) => description);
   const running = kits.filter(({ isStopped }) => !isStopped);
   const errors = running.flatMap(latestErrors);
+  const stopped = running
+    .flatMap(({ members }) => members)
+    .filter(({ isRunning }) => !isRunning)
+    .map(({ name }) => name);
   return [
     section('blocked commands', running.flatMap(blockedCommands)),
     ...(faults.length > 0 ? [section('faults', faults)] : []),
     ...(errors.length > 0 ? [section('latest error replies', errors)] : []),
     ...running.flatMap(absenceOfClients),
+    ...(stopped.length > 0 ? [section('stopped nodes', stopped)] : []),
+    ...remediesFor(kits),
   ];
 }
 

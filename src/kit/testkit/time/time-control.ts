@@ -35,6 +35,8 @@ const RESOLVED = Promise.resolve();
 export interface ClockOwner {
   /** Whether other processes are on this clock too. */
   readonly isCommon?: boolean;
+  /** Whether a pending sleep() is long enough for `suspend` to shorten it. */
+  readonly couldSuspend: boolean;
   /** @param endsAtTraffic it may end as soon as a node has written, before the client reacts. */
   sleep(durationMs: number, skipsIdle: boolean, endsAtTraffic?: boolean): Promise<void>;
   /** Like sleep(), but the application gets neither timers nor replies meanwhile. */

@@ -75,6 +75,10 @@ export class ClusterTopology implements Topology {
     return missingMajority(this.#kit);
   }
 
+  failureDetection({ instance }: TestNode): { option: string; ms: number } {
+    return { option: 'nodeTimeout', ms: instance.node.config.values['cluster-node-timeout'] };
+  }
+
   whatIsPending(): UnderWay | null {
     return pendingFailures(this.dataNodes, this.problem('ok'));
   }

@@ -172,6 +172,10 @@ export class SentinelTopology implements Topology {
       : symptom;
   }
 
+  failureDetection(): { option: string; ms: number } {
+    return { option: 'downAfter', ms: this.shape.downAfterMs };
+  }
+
   whatIsPending(): UnderWay | null {
     const { primary, sentinels, shape } = this;
     const watching = sentinels.filter(({ isRunning }) => isRunning);

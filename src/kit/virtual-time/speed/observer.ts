@@ -2,6 +2,7 @@
 import { debug } from '../../../runtime/debug.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { warn } from '../../../runtime/warning.js';
+import { remediesFor } from '../../testkit/time/remedies.js';
 import { CHILD_PROCESS } from '../../waiting/real-work.js';
 import type { Application } from '../application.js';
 import type { DriverState, Obstacles } from '../driver-state.js';
@@ -80,7 +81,10 @@ export class SpeedObserver {
     if (warnedOf.has(topic)) return;
     warnedOf.add(topic);
     const { isWholeFile, outsidePeers } = this.#driver.options;
-    warn(`${isWholeFile ? 'virtual time' : 'inVirtualTime()'}: ${describeRealSpeed(cause, outsidePeers)}`);
+    // What makes the clock follow real time has a remedy of its own, and would outlast a suspension.
+    const remedies = this.#driver.isFlowing ? [] : remediesFor(this.#nodes.kits);
+    const text = [describeRealSpeed(cause, outsidePeers), ...remedies].join(' ');
+    warn(`${isWholeFile ? 'virtual time' : 'inVirtualTime()'}: ${text}`);
   }
 
   /** A turn of the event loop has ended. */

@@ -1,0 +1,31 @@
+/** Notices a client that sends commands in real time while advance() waits for its program, and then skips past it. */
+import { selectConnections } from '../testkit/clients/connections.js';
+import type { Kit } from '../testkit/kit.js';
+
+export const SKIPPED_PAST_CLIENT =
+  'advance() has waited for maxHold, and now skips time beside a program that is still sending commands. Its timers are real, so keys that it renews, such as a lock, can expire. To wait at real speed, sleep with setTimeout() instead.';
+
+export class OutsideClients {
+  /** By session, the bytes that its node had read when the call began. */
+  readonly #bytes = new WeakMap<object, number>();
+  readonly #kits: readonly Kit[];
+
+  constructor(kits: readonly Kit[]) {
+    this.#kits = kits;
+    for (const session of this.#sessions) this.#bytes.set(session, session.bytesIn);
+  }
+
+  /** @param isOnClock takes the port of a client's own end. */
+  haveSent(isOnClock: (port: number) => boolean): boolean {
+    return this.#sessions.some((session) => {
+      if (session.bytesIn <= (this.#bytes.get(session) ?? 0)) return false;
+      // Each client is judged once.
+      this.#bytes.set(session, Number.POSITIVE_INFINITY);
+      return !isOnClock(Number(session.address.split(':').at(-1)));
+    });
+  }
+
+  get #sessions() {
+    return this.#kits.flatMap(({ members }) => selectConnections(members, {})).map(({ session }) => session);
+  }
+}
