@@ -1,40 +1,36 @@
-/** Does a test find a working application and empty nodes, whatever the test before it did? next-test/row.cjs has the columns. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+/** One application through a file of tests, for the clients, topologies and runners that next-test/plans.ts does not draw. */
+import { type Plan, SHARED_FILES } from './next-test/plans.js';
 import { JEST, type Runner, VITEST } from './runners.js';
 
-const TESTS_PER_ROW = 7;
+const TESTS: Plan['tests'] = (
+  [
+    'nothing',
+    'an hour',
+    'a graceful failover',
+    'a crash and its failover',
+    'a dead master',
+    'a long outage',
+    'nothing',
+  ] as const
+).map((disturbance) => ({
+  disturbance,
+  key: 'visits',
+  usesClient: true,
+  writes: disturbance === 'a dead master',
+}));
 const LIBRARIES = ['ioredis', 'node-redis'];
 const TOPOLOGIES = ['server', 'cluster'];
 const NAMES: Record<string, string> = { server: 'Server', cluster: 'Cluster', group: 'Sentinel' };
-const SHARED_FILES = Object.fromEntries(
-  ['app.cjs', 'row.cjs'].map((name) => [
-    name,
-    readFileSync(join(import.meta.dirname, 'next-test', name), 'utf8'),
-  ]),
-);
 
-const optionsOf = (virtualTime: boolean) =>
-  JSON.stringify({ replicas: 1, strict: true, seed: 1, virtualTime });
+function row(useNodes: string, topology: string, library: string, options: Plan['options'] = {}): string {
+  const plan = { topology, library, options, subscribes: true, reads: 'XREAD', tests: TESTS };
+  return `describe('${topology}, ${library}, ${JSON.stringify(options)}', () => withHooks(kit.${useNodes}, ${JSON.stringify(plan)}));`;
+}
 
-const hookRow = (topology: string, library: string, virtualTime = false) =>
-  `describeRow('virtualTime: ${virtualTime}', () => kit.use${NAMES[topology]}(${optionsOf(virtualTime)}), '${topology}', '${library}');`;
-
-/** The application reaches the nodes only through another fixture. */
-const fixtureRow = (topology: string, library: string, virtualTime: boolean) => `{
-  const test = kit.${topology}Test(${optionsOf(virtualTime)}).extend({
-    app: [async ({ settings }, use) => {
-      const app = await startApp(settings.nodes, '${topology}', '${library}');
-      await use(app);
-      await app.stop();
-    }, { scope: 'file' }],
-    settings: [({ ${topology} }, use) => use({ nodes: ${topology} }), { scope: 'file' }],
-  });
-  defineRow((name, run) => test('${topology}, ${library} ' + name, ({ ${topology}, app }) => run(${topology}, app)));
-}`;
-
-const crossed = (rowOf: typeof fixtureRow, virtualTime: boolean) =>
-  TOPOLOGIES.flatMap((topology) => LIBRARIES.map((library) => rowOf(topology, library, virtualTime)));
+function hookRow(topology: string, library: string, virtualTime = false): string {
+  const options = { replicas: 1, strict: true, seed: 1, virtualTime };
+  return row(`use${NAMES[topology]}(${JSON.stringify(options)})`, topology, library, options);
+}
 
 function inVitest(name: string, rows: string[], config = {}, files = {}): Runner {
   const test = { globals: true, testTimeout: 30_000, hookTimeout: 30_000, ...config };
@@ -47,20 +43,18 @@ function inVitest(name: string, rows: string[], config = {}, files = {}): Runner
       'vitest.config.mjs': `export default ${JSON.stringify({ test })};`,
       'table.test.mjs': `
         import * as kit from 'redis-test-cluster/vitest';
-        import { defineRow, describeRow, startApp } from './row.cjs';
+        import { withHooks } from './tests.cjs';
         ${rows.join('\n')}`,
     },
     command: VITEST,
-    success: new RegExp(`Tests +${rows.length * TESTS_PER_ROW} passed`),
+    success: new RegExp(`Tests +${rows.length * TESTS.length} passed`),
   };
 }
 
 const underEntry = (betweenTests: string, topology: string, library: string) =>
   inVitest(
     `the setup entry with ${betweenTests}`,
-    [
-      `describeRow('entry', kit.currentDeployment, '${topology}', '${library}', { keepsKeys: ${betweenTests === 'repair'} });`,
-    ],
+    [row('currentDeployment()', topology, library, { betweenTests, virtualTime: true })],
     { setupFiles: ['./setup.mjs'] },
     {
       'setup.mjs': `
@@ -72,9 +66,7 @@ const underEntry = (betweenTests: string, topology: string, library: string) =>
 const onSharedNodes = (topology: string) =>
   inVitest(
     `a shared ${topology}`,
-    LIBRARIES.map(
-      (library) => `describeRow('shared', kit.useShared${NAMES[topology]}, '${topology}', '${library}');`,
-    ),
+    LIBRARIES.map((library) => row(`useShared${NAMES[topology]}()`, topology, library)),
     { globalSetup: './global.mjs' },
     {
       'global.mjs': `
@@ -84,10 +76,6 @@ const onSharedNodes = (topology: string) =>
   );
 
 export const nextTestTable: readonly Runner[] = [
-  inVitest('hooks in real time', crossed(hookRow, false)),
-  inVitest('hooks in virtual time', crossed(hookRow, true)),
-  inVitest('fixtures in real time', crossed(fixtureRow, false)),
-  inVitest('fixtures in virtual time', crossed(fixtureRow, true)),
   inVitest('Sentinel', [
     hookRow('group', 'ioredis'),
     hookRow('group', 'ioredis', true),
@@ -100,7 +88,6 @@ export const nextTestTable: readonly Runner[] = [
   // A repair keeps the roles, so a client of a standalone server would stay with the former primary.
   underEntry('repair', 'cluster', 'node-redis'),
   underEntry('flush', 'cluster', 'ioredis'),
-  underEntry('reset', 'server', 'ioredis'),
   ...TOPOLOGIES.map(onSharedNodes),
   {
     name: 'one application and Jest',
@@ -109,11 +96,11 @@ export const nextTestTable: readonly Runner[] = [
       ...SHARED_FILES,
       'table.test.cjs': `
         const kit = require('redis-test-cluster/hooks');
-        const { describeRow } = require('./row.cjs');
+        const { withHooks } = require('./tests.cjs');
         ${hookRow('cluster', 'ioredis')}
         ${hookRow('server', 'node-redis', true)}`,
     },
     command: [...JEST, '--testMatch', '**/*.test.cjs', '--testTimeout=30000', '--transform={}'],
-    success: new RegExp(`Tests: +${2 * TESTS_PER_ROW} passed`),
+    success: new RegExp(`Tests: +${2 * TESTS.length} passed`),
   },
 ];

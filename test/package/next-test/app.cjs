@@ -1,40 +1,51 @@
 // @ts-nocheck: it runs in a project that has the installed package.
-/** An application that starts once, with a client, a subscriber and a stream reader. */
+/** An application that starts once, with a client, and optionally a subscriber and a stream reader. */
 const { EventEmitter } = require('node:events');
 
 const ignore = () => undefined;
 
-/** Each resolves to `{ send, close }`. With `onMessage`, the client subscribes to `news`. */
+/** Each resolves to `{ send, quit, close }`. With `onMessage`, the client subscribes to `news`. */
 const CLIENTS = {
-  async ioredis(nodes, topology, onMessage) {
+  async ioredis(nodes, topology, { onMessage, lazyConnect = false }) {
     const { Cluster, Redis } = require('ioredis');
     const client = {
-      server: () => new Redis(nodes.url),
-      cluster: () => new Cluster(nodes.seeds),
-      group: () => new Redis({ name: nodes.name, sentinels: sentinelsOf(nodes) }),
+      server: () => new Redis(nodes.url, { lazyConnect }),
+      cluster: () => new Cluster(nodes.seeds, { lazyConnect }),
+      group: () => new Redis({ name: nodes.name, sentinels: sentinelsOf(nodes), lazyConnect }),
     }[topology]();
     client.on('error', ignore).on('message', (_channel, text) => onMessage(text));
-    await (onMessage ? client.subscribe('news') : client.ping());
-    return { send: (name, ...args) => client[name.toLowerCase()](...args), close: () => client.disconnect() };
+    if (!lazyConnect) await (onMessage ? client.subscribe('news') : client.ping());
+    return {
+      send: (name, ...args) => client[name.toLowerCase()](...args),
+      quit: () => client.quit(),
+      close: () => client.disconnect(),
+    };
   },
 
-  async 'node-redis'(nodes, topology, onMessage) {
+  async 'node-redis'(nodes, topology, { onMessage, lazyConnect = false }) {
     const { createClient, createCluster, createSentinel } = require('redis');
     const client = {
       server: () => createClient({ url: nodes.url }),
       cluster: () => createCluster({ rootNodes: nodes.rootNodes }),
       group: () => createSentinel({ name: nodes.name, sentinelRootNodes: sentinelsOf(nodes) }),
     }[topology]();
-    await client.on('error', ignore).connect();
+    client.on('error', ignore);
+    let connecting = lazyConnect ? null : client.connect();
+    await connecting;
     if (onMessage) await client.subscribe('news', (text) => onMessage(text));
     const routeOf = (words) => ({ server: [], cluster: [keyOf(words), false], group: [false] })[topology];
     return {
-      send: (...words) => client.sendCommand(...routeOf(words), words),
+      async send(...words) {
+        if (!client.isOpen) connecting = client.connect();
+        await connecting;
+        return await client.sendCommand(...routeOf(words), words);
+      },
+      quit: () => client.isOpen && client.close(),
       close: () => client.destroy(),
     };
   },
 
-  async 'valkey-glide'(nodes, topology, onMessage) {
+  async 'valkey-glide'(nodes, topology, { onMessage }) {
     const { GlideClient, GlideClusterClient, Logger } = require('@valkey/valkey-glide');
     Logger.setLoggerConfig('off');
     const client = await (topology === 'cluster' ? GlideClusterClient : GlideClient).createClient({
@@ -46,32 +57,58 @@ const CLIENTS = {
         callback: ({ message }) => onMessage(String(message)),
       },
     });
-    return { send: (...words) => client.customCommand(words), close: () => client.close() };
+    return { send: (...words) => client.customCommand(words), quit: ignore, close: () => client.close() };
   },
 };
 
-const keyOf = (words) => (words[0] === 'XREAD' ? 'events' : words[1]);
+const keyOf = (words) => (words[0].startsWith('XREAD') ? 'events' : words[1]);
 const sentinelsOf = ({ sentinels }) => sentinels.map(({ port }) => ({ host: '127.0.0.1', port }));
 
-exports.startApp = async (nodes, topology, library) => {
-  const app = new EventEmitter();
-  const connect = (onMessage) => CLIENTS[library](nodes, topology, onMessage);
-  const clients = [await connect(), await connect(), await connect((text) => app.emit(`heard ${text}`))];
-  const [client, reader] = clients;
-  let isRunning = true;
-  void (async () => {
-    for (let last = '0'; isRunning; ) {
-      const reply = await reader
-        .send('XREAD', 'COUNT', '1', 'BLOCK', '0', 'STREAMS', 'events', last)
-        .catch(() => new Promise((resolve) => setTimeout(resolve, 100)));
+const READS = {
+  XREAD: (lastId) => `XREAD COUNT 1 BLOCK 0 STREAMS events ${lastId}`,
+  XREADGROUP: () => 'XREADGROUP GROUP workers one COUNT 1 BLOCK 0 STREAMS events >',
+};
+
+async function readStream(app, reader, commandAfter) {
+  for (let lastId = '0'; app.isRunning; ) {
+    try {
+      const reply = await reader.send(...commandAfter(lastId).split(' '));
       if (!reply) continue;
-      [last] = /\d+-\d+/.exec(JSON.stringify(reply));
+      [lastId] = /\d+-\d+/.exec(JSON.stringify(reply));
       app.emit(`read ${/entry\d+/.exec(JSON.stringify(reply))}`);
+    } catch (error) {
+      app.readErrors.push(error.message);
+      await new Promise((resolve) => setTimeout(resolve, 100));
     }
-  })();
-  const stop = async () => {
-    isRunning = false;
-    await Promise.allSettled(clients.map(async ({ close }) => await close()));
+  }
+}
+
+exports.startApp = async (nodes, { topology, library, isLazy, subscribes, reads }) => {
+  const app = Object.assign(new EventEmitter(), { isRunning: true, hasConnected: false, readErrors: [] });
+  const clients = [];
+  const connect = async (options) => {
+    app.hasConnected ||= !options.lazyConnect;
+    clients.push(await CLIENTS[library](nodes, topology, options));
+    return clients.at(-1);
   };
-  return Object.assign(app, { send: client.send, stop });
+  const client = await connect({ lazyConnect: isLazy });
+  if (subscribes) await connect({ onMessage: (text) => app.emit(`heard ${text}`) });
+  if (reads) {
+    const reader = await connect({});
+    if (reads === 'XREADGROUP') await reader.send('XGROUP', 'CREATE', 'events', 'workers', '$', 'MKSTREAM');
+    void readStream(app, reader, READS[reads]);
+  }
+  return Object.assign(app, {
+    async send(...words) {
+      const reply = await client.send(...words);
+      app.hasConnected = true;
+      return reply;
+    },
+    /** Waits for the replies to the client's commands. */
+    quit: client.quit,
+    async destroy() {
+      app.isRunning = false;
+      await Promise.allSettled(clients.map(async ({ close }) => await close()));
+    },
+  });
 };

@@ -1,0 +1,90 @@
+/** Draws a file of tests around one application from a seed. tests.cjs carries the plan out. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Random } from '../../../src/server/time/random.js';
+
+const DISTURBANCES = [
+  'nothing',
+  'an hour',
+  'a graceful failover',
+  'a crash and its failover',
+  'a dead master',
+  'a frozen master',
+  'a blackhole',
+  'an outage',
+  'a long outage',
+] as const;
+const CLUSTER_DISTURBANCES = [...DISTURBANCES, 'a moved slot'] as const;
+/** All nodes run after these. During an outage, a client would retry through the whole hour. */
+const CHANGES_OF_OWNER = ['a graceful failover', 'a moved slot'];
+/** One for each of three masters. */
+const KEYS = ['count{a}', 'count{b}', 'count{c}'];
+
+export interface Plan {
+  readonly way: 'hook' | 'fixture' | 'entry';
+  readonly topology: 'server' | 'cluster';
+  readonly options: {
+    readonly betweenTests?: string;
+    readonly virtualTime?: boolean;
+    readonly strict?: boolean | 'latest';
+    readonly startTime?: number;
+  };
+  readonly library: 'ioredis' | 'node-redis';
+  /** The client connects at its first command. */
+  readonly isLazy: boolean;
+  readonly subscribes: boolean;
+  readonly reads: 'XREAD' | 'XREADGROUP' | null;
+  readonly tests: readonly {
+    readonly key: string;
+    /** Before the disturbance. Otherwise the client may have no connection to the key's master. */
+    readonly usesClient: boolean;
+    readonly disturbance: (typeof CLUSTER_DISTURBANCES)[number];
+    /** After the disturbance. */
+    readonly writes: boolean;
+    /** At the end of the test. */
+    readonly skipsAnHour?: boolean;
+  }[];
+}
+
+export const SHARED_FILES = Object.fromEntries(
+  ['app.cjs', 'tests.cjs'].map((name) => [name, readFileSync(join(import.meta.dirname, name), 'utf8')]),
+);
+
+export function drawPlan(seed: number): Plan {
+  const random = new Random(seed);
+  const oneOf = <const T>(values: readonly T[]): T => values[random.below(values.length)] as T;
+  const chance = (share: number): boolean => random.fraction() < share;
+
+  const way = oneOf(['hook', 'hook', 'fixture', 'fixture', 'entry']);
+  const topology = oneOf(['server', 'cluster', 'cluster']);
+  const betweenTests = oneOf(['reset', 'rollback']);
+  // A second connection often hides that the first one was overlooked.
+  const hasOneClient = chance(0.4);
+  // A reset deletes a consumer group.
+  const reads = hasOneClient
+    ? null
+    : oneOf([null, 'XREAD', betweenTests === 'rollback' ? 'XREADGROUP' : 'XREAD']);
+  // With startTime, stream ids begin again in each test. The setup entry has one clock for the whole file.
+  const hasStartTime = chance(0.1) && reads !== 'XREAD' && way !== 'entry';
+  return {
+    way,
+    topology,
+    options: {
+      // Only the setup entry has another default.
+      ...((betweenTests !== 'reset' || way === 'entry') && { betweenTests }),
+      virtualTime: chance(0.6),
+      strict: oneOf([false, true, 'latest', 'latest']),
+      ...(hasStartTime && { startTime: Date.UTC(2040, 0) }),
+    },
+    library: oneOf(['ioredis', 'node-redis']),
+    isLazy: chance(0.4),
+    subscribes: !hasOneClient && chance(0.8),
+    reads,
+    tests: Array.from({ length: 1 + random.below(6) }, () => ({
+      key: oneOf(KEYS),
+      usesClient: chance(0.5),
+      disturbance: oneOf(topology === 'cluster' ? CLUSTER_DISTURBANCES : DISTURBANCES),
+      writes: chance(0.75),
+    })).map((test) => ({ ...test, skipsAnHour: CHANGES_OF_OWNER.includes(test.disturbance) && chance(0.5) })),
+  };
+}
