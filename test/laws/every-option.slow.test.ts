@@ -254,7 +254,7 @@ async function slots(call, cluster) {
 async function members(call, cluster, local) {
   const [a] = cluster.masters;
   const node = cluster.node(
-    nameOf(await call('addNode', { replicaOf: a, version: 'valkey-9.0.3', zone: 'far' })),
+    nameOf(await call('addNode', { replicaOf: a, version: 'valkey-9.0.3', zone: 'far', functions: true })),
   );
   expect([node.master, node.version, node.zone]).toEqual([a, 'valkey-9.0', 'far']);
   const before = node.port;
