@@ -64,6 +64,12 @@ export const STRICT_EFFECTS: readonly {
     withStrict: 'Can have more',
     needsLatest: true,
   },
+  {
+    subject: "Imports and a fixture's set-up, before a test in virtual time",
+    byDefault: 'Run in real time',
+    withStrict: 'Take no time unless they wait',
+    needsLatest: true,
+  },
 ];
 
 /** `strict` among the options of the setup entry. It also applies to the nodes that the file's own code starts. */

@@ -164,8 +164,8 @@ export interface ClusterTestOptions extends ClusterOptions {
    */
   readonly betweenTests?: 'reset' | 'rollback';
   /**
-   * Runs the function of every test inside `inVirtualTime()`; an object is passed to it as options. Hooks, other fixtures and the
-   * test's timeout stay in real time. The clients and timers of `beforeEach` hooks and fixtures join the test's virtual time.
+   * Runs the function of every test inside `inVirtualTime()`; an object is passed to it as options. The test's timeout stays in
+   * real time. So do `beforeEach` hooks and other fixtures without `strict: 'latest'`, but their clients and timers join the test.
    */
   readonly virtualTime?: boolean | VirtualTimeOptions;
 }

@@ -1,13 +1,12 @@
 /** Real time and earlier tests do not change how a test in virtual time begins. */
 
 import { randomUUID } from 'node:crypto';
-// biome-ignore lint/style/noRestrictedImports: a sleep in a set-up is what these tests are about.
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Server, serverTest, useServer } from '../../src/hooks/vitest.js';
 import { realMonotonicMs, startRealTimer } from '../../src/runtime/natives.js';
 import { SLOW } from '../support/slow.js';
+import { sleep } from '../virtual-time/helpers.js';
 
 const startTime = Date.parse('2030-01-01');
 const { random } = Math;

@@ -195,17 +195,38 @@ describe('the printed line', { timeout: 240_000 }, () => {
   it('repeats the date after a sleep on import, and tells what earlier tests have skipped', () => {
     const folder = folderWith({
       'date.test.mjs': `${RECORD}
-        import { test } from 'node:test';
         import { setTimeout as sleep } from 'node:timers/promises';
         await sleep(20);
-        test('skips', () => sleep(7_200_000));
-        test('fails', () => Promise.reject(new Error(record([Date.now(), Math.random()]))));`,
+        it('skips', () => sleep(7_200_000));
+        it('fails', () => Promise.reject(new Error(record([Date.now(), Math.random()]))));`,
       'package.json': JSON.stringify({ redisTestCluster: { strict: 'latest' } }),
     });
-    const args = ['--import', 'redis-test-cluster/setup', 'date.test.mjs'];
+    const args = [...MOCHA, '--require', 'redis-test-cluster/setup', 'date.test.mjs'];
     const red = run(folder, args, SEED);
     expect(red.output).toMatch(/Earlier tests have skipped 7200000 ms.*startTime.*\n.*whole file/);
     expect(run(folder, args, red.printed[0]).replies).toBe(red.replies);
+  });
+
+  it('has no date with startTime, at which the first test begins however slow the imports are', () => {
+    const folder = folderWith({
+      'slow.js': `${RECORD}
+        require('node:child_process').execFileSync(process.execPath, ['-e', '']);
+        it('fails', () => Promise.reject(new Error(record(Date.now()))));`,
+      'package.json': JSON.stringify({
+        redisTestCluster: { strict: 'latest', cluster: { startTime: 2e12 } },
+      }),
+    });
+    const red = run(folder, [...MOCHA, '--require', 'redis-test-cluster/setup', 'slow.js'], 0);
+    expect(red, red.output).toMatchObject({ printed: ['0'], replies: `${2e12}\n` });
+  });
+
+  it('comes with a bare start at the top of a file of vitest', () => {
+    const folder = folderWith({
+      'top.test.mjs': `
+        await (await import('redis-test-cluster')).startCluster({ strict: true });
+        test('fails', () => expect.fail());`,
+    });
+    expect(run(folder, VITEST, 3).printed).toEqual(['3']);
   });
 
   it('ends a failed run, which keeps the real date, and no other', () => {

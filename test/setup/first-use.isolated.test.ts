@@ -30,7 +30,7 @@ async function ask(...words: [string, ...string[]]): Promise<unknown> {
 describe("the setup entry's server", () => {
   it('is not started by a sleep or by another address, and then starts on the clock of the file', async () => {
     const { session } = await install();
-    session.beginTests();
+    await session.beginTests();
     const startMs = Date.now();
     await sleep(HOUR_MS);
     await once(connect(1, '127.0.0.1'), 'error');
@@ -52,7 +52,7 @@ describe("the setup entry's server", () => {
   });
 
   it('is not needed for a server of the test to follow the jumps', async () => {
-    (await install()).session.beginTests();
+    await (await install()).session.beginTests();
     await sleep(HOUR_MS);
     const own = await startServer();
     onTestFinished(() => own.stop());
@@ -64,7 +64,7 @@ describe("the setup entry's server", () => {
   });
 
   it('lets time pass for a script that polls TIME', async () => {
-    (await install({ server: { version: '7.0' }, maxHold: '1h' })).session.beginTests();
+    await (await install({ server: { version: '7.0' }, maxHold: '1h' })).session.beginTests();
     const script = `local function now() local t = redis.call('TIME') return t[1] * 1000 + t[2] / 1000 end
       local start = now() while now() - start < 5 do end return 1`;
     await ask('CONFIG', 'SET', 'busy-reply-threshold', '0');
@@ -92,7 +92,7 @@ describe("the setup entry's server", () => {
 
   it('is repaired after the test that has started it, which owns its calls', async () => {
     const installation = await install();
-    installation.session.beginTests();
+    await installation.session.beginTests();
     const test = new RunningTest();
     await installation.beginTest(test, true);
     const server = currentDeployment('server');
@@ -106,7 +106,7 @@ describe("the setup entry's server", () => {
     const run = async (options: SetupOptions) => {
       const installation = await install(options);
       const atImport = Math.random();
-      installation.session.beginTests();
+      await installation.session.beginTests();
       await installation.beginTest(new RunningTest(), true);
       await sleep(HOUR_MS / 2);
       await ask('SADD', 'letters', ...'abcdefghijklmnopqrstuvwxyz');

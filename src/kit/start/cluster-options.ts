@@ -54,7 +54,7 @@ export interface ClusterOptions {
   readonly clock?: ClockMode | 'skipping';
   /** Virtual time at which the cluster is ready, Unix milliseconds. Default: the real time. */
   readonly startTime?: number | Date;
-  /** The seed of all randomness, an integer. With `clock: 'manual'` it repeats a run exactly. Default: random, see `cluster.seed`. */
+  /** The seed of all randomness, an integer. With `clock: 'manual'` it repeats a run exactly. Default: derived from REDIS_TEST_CLUSTER_SEED, or else random; see `cluster.seed`. */
   readonly seed?: number;
   /**
    * Turns off the defaults that are kinder than production, such as KEYS in insertion order and a heal() that delivers at once.

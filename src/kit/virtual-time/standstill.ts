@@ -6,10 +6,12 @@ import { isOwnTimer, type RealTimer, realMonotonicMs, startRealTimer } from '../
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
 
 /**
- * A wait without a timer, such as a blocking command, is recognised after this many naps. They are counted and not
- * timed, so that a computation or a stall of the process is only one of them.
+ * A wait without a timer, such as a blocking command, is recognised after this many naps without traffic.
+ * They are counted and not timed, so that a computation or a stall of the process is only one of them.
  */
-const NAPS = 20;
+const IDLE_NAPS = 20;
+/** Code that keeps sending commands for this long may be polling until a key has expired. */
+const MAX_NAPS = 200;
 const NAP_MS = 5;
 /** Enough to recognise a timer of the runner. */
 const FRAMES = 16;
@@ -41,11 +43,14 @@ export class Standstill {
   watch(): void {
     this.unwatch();
     const startMs = realMonotonicMs();
-    const nap = (left: number): void => {
-      if (left === 0) this.end(realMonotonicMs() - startMs);
-      else this.#nap = startRealTimer(NAP_MS, () => nap(left - 1));
+    let [naps, idleNaps, traffic] = [0, 0, -1];
+    const nap = (): void => {
+      idleNaps = traffic === this.#pump.traffic ? idleNaps + 1 : 0;
+      traffic = this.#pump.traffic;
+      if (idleNaps === IDLE_NAPS || naps++ === MAX_NAPS) this.end(realMonotonicMs() - startMs);
+      else this.#nap = startRealTimer(NAP_MS, nap);
     };
-    nap(NAPS);
+    nap();
     this.#hook.enable();
   }
 

@@ -38,13 +38,19 @@ const recent = new Map<Core, string | undefined>();
 
 /** The tests that fail while these nodes run get the hint, also if no hook or fixture knows of them. */
 export function hintInFailedTests(kit: Core): void {
+  // A test that starts nodes in a loop must not keep them all in memory.
+  forgetStopped();
   if (!recent.has(kit) && watchTestEndings(onTestEnded)) recent.set(kit, vitestWorker()?.filepath);
+}
+
+function forgetStopped(): void {
+  for (const kit of recent.keys()) if (kit.isStopped) recent.delete(kit);
 }
 
 function onTestEnded(printed: string | null): string {
   for (const [kit, file] of recent) if (file !== vitestWorker()?.filepath) recent.delete(kit);
   // Our hooks and fixtures add the hint themselves.
   const bare = [...recent.keys()].filter(({ calls }) => calls.endedTests + calls.owners.size === 0);
-  for (const kit of recent.keys()) if (kit.isStopped) recent.delete(kit);
+  forgetStopped();
   return printed === null || printed.includes(OPENING) ? '' : hintForRuns(bare.map(runOf));
 }
