@@ -113,6 +113,22 @@ describe('the nodes', LONG, () => {
     expect(result).toEqual({ early: true, session: null, lagHours: 0, pause: 'UNSUPPORTED' });
   });
 
+  it('suspend every process, and fire each overdue timer once', async () => {
+    const { result, stderr } = await project.run('nodes.cjs', 'suspension');
+    expect(result).toEqual({ hours: [720], job: 'mail', session: null });
+    expect(stderr).not.toContain('still sending commands');
+  });
+
+  it('do not stop for the connection checks of an HTTP server', async () => {
+    const { stderr } = await project.run('nodes.cjs', 'idleHttpServer');
+    expect(Number(/skipped 24 h in (\d+) jumps/.exec(stderr)?.[1])).toBeLessThan(100);
+  });
+
+  it('name suspend when the command fails in a long advance()', async () => {
+    const { stderr } = await project.run('nodes.cjs', 'abandonedAdvance');
+    expect(stderr).toContain('pass { suspend: true }');
+  });
+
   it('count the time that a condition takes, and check it while they are dead', async () => {
     expect((await project.run('nodes.cjs', 'conditions')).result).toEqual(['TIMEOUT', true]);
   });
@@ -483,6 +499,11 @@ describe('advance() after maxHold', LONG, () => {
       options: { maxHold: 50 },
     });
     expect(result).toEqual([null, true]);
+  });
+
+  it('warns once of a program that is sending commands', needs(program('bash')), async () => {
+    const { stderr } = await project.run('nodes.cjs', 'advanceBesideClient', { options: { maxHold: 50 } });
+    expect(stderr.match(/still sending commands/g)).toHaveLength(1);
   });
 
   it('skips time beside an idle socket, but waits for a reply', async () => {

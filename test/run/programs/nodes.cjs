@@ -259,6 +259,54 @@ const scenarios = {
     return [await redis.get('session'), isReal];
   },
 
+  async advanceBesideClient() {
+    const shared = await require('redis-test-cluster').connectServer();
+    const redis = connect();
+    const loop = `exec 3<>/dev/tcp/127.0.0.1/${shared.port}; while echo INCR beats >&3; do sleep 0.02; done`;
+    const program = spawn('bash', ['-c', loop], { stdio: 'ignore' });
+    while ((await redis.get('beats')) === null) await sleep(10);
+    // The interval makes each call last until the program has sent more.
+    setInterval(() => undefined, 1000);
+    const beats = Number(await redis.get('beats'));
+    while ((await redis.get('beats')) < beats + 20) await shared.advance('1m');
+    program.kill();
+    return [];
+  },
+
+  async suspension() {
+    const shared = await require('redis-test-cluster').connectServer();
+    const [redis, startMs, hours] = [connect(), Date.now(), []];
+    await redis.set('session', 'open', 'PX', 700 * HOUR_MS);
+    setInterval(() => hours.push(Math.round((Date.now() - startMs) / HOUR_MS)), HOUR_MS);
+    setTimeout(() => redis.rpush('jobs', 'mail'), 100 * HOUR_MS);
+    const [job] = await Promise.all([inChild('poll'), shared.advance('30d', { suspend: true })]);
+    return { hours, job, session: await redis.get('session') };
+  },
+
+  async poll() {
+    for (const redis = connect(); ; ) {
+      const item = await redis.blpop('jobs', 5);
+      if (item !== null) return item[1];
+    }
+  },
+
+  async idleHttpServer() {
+    const shared = await require('redis-test-cluster').connectServer();
+    await once(require('node:http').createServer().listen(0, '127.0.0.1'), 'listening');
+    await shared.advance('1d');
+    return [];
+  },
+
+  async abandonedAdvance() {
+    const shared = await require('redis-test-cluster').connectServer();
+    const { uptime } = require('node:os');
+    void shared.advance('30d');
+    await sleep(1000);
+    for (const end = uptime() + 3; uptime() < end; ) await sleep(100);
+    await sleep(1000);
+    process.exit(1);
+  },
+
   async advanceBesideService() {
     const shared = await require('redis-test-cluster').connectServer();
     const socket = net.connect(Number(process.env.OTHER), '127.0.0.1');
