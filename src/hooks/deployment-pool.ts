@@ -80,11 +80,6 @@ export class DeploymentPool<Handle extends Deployment> {
     this.#file++;
   }
 
-  /** A scoped fixture that uses the first deployment has been set up. */
-  async onScopedFixture(): Promise<void> {
-    await outsideTests(() => this.#places[0]?.start?.rollback.onLateFixture(clientWaitMs()));
-  }
-
   /** @returns a function that releases the pool. The last release stops the deployments. */
   retain(): () => Promise<void> {
     this.#owners++;

@@ -6,14 +6,8 @@ import type { RunnerTask, TestAPI } from 'vitest';
 import { type Deployment, RedisTestClusterError } from '../index.js';
 import { type Fixture, interceptExtend, mapFixtures, withSource } from '../runners/fixture-definitions.js';
 import { FixtureLifetime } from '../runners/fixture-lifetime.js';
-import type { DeploymentPool } from './deployment-pool.js';
 import { currentTask } from './vitest-internals.js';
 import type { Lender } from './vitest-lender.js';
-
-interface Lent {
-  readonly pool: DeploymentPool<Deployment>;
-  readonly handle: Deployment;
-}
 
 /** @param name of the deployment's fixture. */
 export function allowScopedDependents(api: TestAPI, name: string, lender: Lender<Deployment>): TestAPI {
@@ -26,13 +20,13 @@ export function allowScopedDependents(api: TestAPI, name: string, lender: Lender
       ([other, text]) =>
         !seen.has(other) && dependencyOn(other).test(source) && reachesNodes(text, seen.add(other)),
     );
-  let lent: Lent | undefined;
+  let lent: Deployment | undefined;
   const withDeployment = (fixture: Fixture): Fixture =>
     // `task` is a dependency that vitest accepts in every scope.
     withSource(String(fixture).replace(dependency, '$1task'), async (context, helpers) => {
       const pool = lender.poolOf(currentTask() as RunnerTask);
       FixtureLifetime.current()?.onEnd(pool.retain());
-      lent = { pool, handle: await pool.first() };
+      lent = await pool.first();
       return await setUpOn(lent, name, fixture, context, helpers);
     });
   // It has not asked for the deployment, but needs it to join virtual time. Vitest has set up the fixtures between them first.
@@ -73,19 +67,17 @@ function dependencyOn(name: string): RegExp {
 
 /** Vitest sets a scoped fixture up during the first test, but its clients belong to the file. */
 async function setUpOn(
-  { pool, handle }: Lent,
+  handle: Deployment,
   name: string,
   fixture: Fixture,
   context: object,
   helpers: unknown,
 ): Promise<unknown> {
-  const ready = async (): Promise<void> => {
-    await pool.onScopedFixture();
+  const ready = <Value>(value: Value): Value => {
     handle.parts.clients.returning.noteKept();
+    return value;
   };
-  const given =
-    typeof helpers === 'function' ? (value: unknown) => ready().then(() => helpers(value)) : helpers;
+  const given = typeof helpers === 'function' ? (value: unknown) => helpers(ready(value)) : helpers;
   const result = await fixture({ ...context, [name]: handle }, given as never);
-  if (given === helpers) await ready();
-  return result;
+  return given === helpers ? ready(result) : result;
 }

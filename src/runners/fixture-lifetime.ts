@@ -39,7 +39,10 @@ export function outsideTests<Result>(run: () => Result): Result {
   }
 }
 
-type ObjectForm = (context: unknown, use: unknown) => unknown;
+/** Called when a scoped fixture in the object form, the only one in vitest 3, has been set up. */
+export const afterScopedFixture = new Set<() => Promise<void>>();
+
+type ObjectForm = (context: unknown, use: (value: unknown) => unknown) => unknown;
 type BuilderForm = (context: unknown, helpers: { onCleanup(cleanup: () => unknown): void }) => unknown;
 
 /** Gives a lifetime to the scoped fixtures of a `test` of vitest, and of every `test` that is derived from it. */
@@ -66,8 +69,12 @@ function withLifetimes(args: readonly unknown[]): unknown[] {
 function inObjectForm(fixture: ObjectForm): ObjectForm {
   return withSource(String(fixture), async (context, use) => {
     const lifetime = new FixtureLifetime();
+    const provide = async (value: unknown): Promise<unknown> => {
+      for (const listener of afterScopedFixture) await listener();
+      return await use(value);
+    };
     try {
-      return await lifetime.run(() => fixture(context, use));
+      return await lifetime.run(() => fixture(context, provide));
     } finally {
       await lifetime.end();
     }

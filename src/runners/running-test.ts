@@ -52,10 +52,6 @@ export class RunningTest {
     return this.#outcome;
   }
 
-  get hasEnded(): boolean {
-    return this.#cleaning !== undefined;
-  }
-
   onEnd(callback: () => void): void {
     this.#endings.push(callback);
   }

@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module';
 import { captureCallSites } from '../runtime/call-sites.js';
 import type { RunnerAdapter } from './adapter.js';
+import { watchScopedFixtures } from './fixture-lifetime.js';
 import type { TestHooks } from './hook-functions.js';
 import { addToError, RunningTest } from './running-test.js';
 import { stopwatches } from './stopwatches.js';
@@ -293,6 +294,12 @@ export function ownFunctionsOfGlobalVitest(): void {
   // Otherwise pending calls still end with their test. Only those that it makes later are not refused.
   if (runners?.VitestTestRunner !== undefined && suites !== undefined)
     ownVitestFunctions(runners.VitestTestRunner, suites.getFn);
+}
+
+/** Makes `afterScopedFixture` work for code that must not import vitest. It does nothing in other runners. */
+export function watchFixturesOfGlobalVitest(): void {
+  const test = Object(indexOfVitest()).test as object | undefined;
+  if (test !== undefined) watchScopedFixtures(test);
 }
 
 /** The suite among the arguments of a beforeAll() or afterAll() hook of vitest. */

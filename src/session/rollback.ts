@@ -2,8 +2,10 @@
 import type { BetweenTestsPlan, TestData } from '../api/between-tests-plan.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { ClusterSnapshot, Deployment } from '../index.js';
+import { afterScopedFixture } from '../runners/fixture-lifetime.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
 import { beforeNextFile } from '../runners/suite-hooks.js';
+import { watchFixturesOfGlobalVitest } from '../runners/vitest-adapter.js';
 
 export type Resettable = Pick<Deployment, 'betweenTests' | 'restore'> & WithCalls;
 
@@ -12,7 +14,7 @@ const loadTestData = () => import('../kit/testkit/lifecycle/test-data.js');
 export class Rollback {
   readonly #handles: readonly Deployment[];
   /** Null until the first test of a file. */
-  #start: { readonly test: RunningTest; readonly data: ReadonlyMap<Deployment, TestData> } | null = null;
+  #start: ReadonlyMap<Deployment, TestData> | null = null;
 
   /** @throws RedisTestClusterError UNSUPPORTED */
   constructor(call: string, handles: readonly Resettable[]) {
@@ -22,21 +24,21 @@ export class Rollback {
         `${call}: betweenTests: 'rollback' needs built-in nodes in the process of the tests, because the state of real servers and of shared nodes cannot be put back in one step. Use betweenTests: 'reset', and create what the application needs in beforeEach.`,
       );
     this.#handles = handles;
+    watchFixturesOfGlobalVitest();
   }
 
   /** The first test gets a rollback too, so that it begins like any other. @param plan of a reset. */
   async beginTest(test: RunningTest, plan: BetweenTestsPlan): Promise<void> {
     if (this.#start === null) {
       await test.setUpScopedFixtures?.();
-      await this.#save(test, plan.waitMs);
+      const save = (): Promise<void> => this.#save(plan.waitMs);
+      await save();
+      // In vitest 3, they cannot be set up ahead of the test.
+      if (test.willEnd) afterScopedFixture.add(save);
+      test.onEnd(() => afterScopedFixture.delete(save));
     }
     await this.#rollBack(plan);
     if (test.sharesHooksWithOtherFiles) beforeNextFile.set(this, () => this.endFile(plan));
-  }
-
-  /** For a scoped fixture that could not be set up ahead of the first test, as in vitest 3. */
-  async onLateFixture(waitMs: number): Promise<void> {
-    if (this.#start?.test.hasEnded === false) await this.#save(this.#start.test, waitMs);
   }
 
   /** The next file finds none of the tests' data, but still has that of an application which lives on. */
@@ -46,15 +48,15 @@ export class Rollback {
     });
   }
 
-  async #save(test: RunningTest, waitMs: number): Promise<void> {
+  async #save(waitMs: number): Promise<void> {
     const { savePresentData } = await loadTestData();
     const running = this.#handles.filter(({ parts }) => !parts.isStopped);
     await Promise.all(running.map(({ parts }) => parts.clients.returning.untilStarted(waitMs)));
-    this.#start = { test, data: new Map(running.map((handle) => [handle, savePresentData(handle.parts)])) };
+    this.#start = new Map(running.map((handle) => [handle, savePresentData(handle.parts)]));
   }
 
   async #rollBack(plan: BetweenTestsPlan): Promise<void> {
-    for (const [handle, data] of this.#start?.data ?? [])
+    for (const [handle, data] of this.#start ?? [])
       if (!handle.parts.isStopped) await handle.betweenTests({ ...plan, data });
   }
 }

@@ -104,8 +104,64 @@ const stopsWithItsFile = `
         for (const { primary } of [server, started]) expect(await primary.command('INCR', 'key')).toBe(count);
     });`;
 
+/** Each of two files starts something, and its tests find only what the starts have left. */
+function rollbackInFiles(name: string, needs: string, command: string[], head: string): Runner {
+  const file = `
+    import assert from 'node:assert/strict';
+    import { currentDeployment } from 'redis-test-cluster';
+    const start = async ({ primary }) => (globalThis.starts = await primary.command('INCR', 'starts'));
+    const check = async ({ primary }) => {
+      assert.equal(await primary.command('INCR', 'starts'), starts + 1);
+      assert.equal(await primary.command('INCR', 'visits'), 1);
+      await primary.kill();
+    };
+    ${head}`;
+  const files = {
+    'package.json': JSON.stringify({ redisTestCluster: { betweenTests: 'rollback' } }),
+    'vitest.config.mjs': `export default { test: { setupFiles: ['redis-test-cluster/setup'], testTimeout: 30000 } };`,
+    'fixture.mjs': `
+      import { serverTest } from 'redis-test-cluster/vitest';
+      export const base = serverTest({ scope: 'worker', betweenTests: 'rollback' });`,
+    'a.test.mjs': file,
+    'b.test.mjs': file,
+  };
+  return { name: `a rollback for each file of ${name}`, needs: [needs], files, command, success: /\b4 pass/ };
+}
+
+const IN_ONE_WORKER = [...VITEST, '--no-isolate', '--maxWorkers=1'];
+
 /** What only one runner can do. */
 export const runnerSpecific: readonly Runner[] = [
+  rollbackInFiles(
+    'Mocha with the setup entry',
+    'mocha',
+    [
+      'node_modules/mocha/bin/mocha.js',
+      '--timeout=30000',
+      '--require=./node_modules/redis-test-cluster/dist/src/setup.js',
+      '*.test.mjs',
+    ],
+    `describe('a file', () => {
+      before(() => start(currentDeployment()));
+      for (const name of ['one', 'two']) it(name, () => check(currentDeployment()));
+    });`,
+  ),
+  rollbackInFiles(
+    'vitest with the setup entry',
+    'vitest',
+    IN_ONE_WORKER,
+    `import { test as base } from 'vitest';
+    const test = base.extend({ app: [async ({}, use) => use(await start(currentDeployment())), { scope: 'file' }] });
+    for (const name of ['one', 'two']) test(name, ({ app }) => check(currentDeployment()));`,
+  ),
+  rollbackInFiles(
+    'vitest with a worker-scoped fixture',
+    'vitest',
+    IN_ONE_WORKER,
+    `import { base } from './fixture.mjs';
+    const test = base.extend({ app: [async ({ server }, use) => use(await start(server)), { scope: 'file' }] });
+    for (const name of ['one', 'two']) test(name, ({ app, server }) => (assert.equal(app, 1), check(server)));`,
+  ),
   {
     name: 'vitest, two projects without isolation',
     needs: ['vitest'],
@@ -120,7 +176,7 @@ export const runnerSpecific: readonly Runner[] = [
       'a.test.mjs': stopsWithItsFile,
       'b.test.mjs': stopsWithItsFile,
     },
-    command: [...VITEST, '--no-isolate', '--maxWorkers=1'],
+    command: IN_ONE_WORKER,
     success: /Tests +16 passed/,
   },
   {

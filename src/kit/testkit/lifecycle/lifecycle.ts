@@ -5,7 +5,7 @@ import { uninterrupted } from '../../../api/calls/cancellation.js';
 import { BY_RESET } from '../../../api/calls/cancelled-error.js';
 import type { ResetOptions } from '../../../api/types/time.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { nextLoopTurn } from '../../../runtime/natives.js';
+import { nextLoopTurn, realNowMs } from '../../../runtime/natives.js';
 import { runningFakeTicks } from '../../../server/io/fake-timers.js';
 import type { Baseline, BaselineHost } from '../../backends/backend.js';
 import { runOn } from '../nodes/operator.js';
@@ -106,12 +106,19 @@ export class Lifecycle {
     return !kit.isStopped && (hasOutage(kit) || kit.clients.returning.areExpected);
   }
 
-  /** Brings the nodes and their clients back, with the data. @param limitMs real time, of which each gets half. */
+  /** Brings the nodes and their clients back, with the data. @param limitMs in real time. */
   async endOutage(limitMs: number): Promise<void> {
     if (this.#resetting !== null || !this.hasOutage) return;
-    const waitMs = limitMs / 2;
-    const nodes = (): Promise<void> => endOutage(this.#kit, waitMs);
-    const plan = { nodes, data: 'keep', rewinds: false, waitMs, application: 'real-time' } as const;
+    const realEndMs = realNowMs() + limitMs;
+    const plan: BetweenTestsPlan = {
+      nodes: () => endOutage(this.#kit, realEndMs),
+      data: 'keep',
+      rewinds: false,
+      application: 'real-time',
+      get waitMs() {
+        return realEndMs - realNowMs();
+      },
+    };
     this.#endingOutage ??= runningFakeTicks(this.betweenTests(plan))
       // The next reset reports what is still wrong.
       .catch(() => undefined)

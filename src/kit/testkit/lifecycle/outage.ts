@@ -25,9 +25,8 @@ function isUnresponsive({ state, instance }: TestNode): boolean {
   return [...instance.node.sessions.values()].some(({ hasFault }) => hasFault);
 }
 
-/** @param limitMs real time after which it stops waiting for the nodes to serve again. */
-export async function endOutage(kit: Parts, limitMs: number): Promise<void> {
-  const realEndMs = realNowMs() + limitMs;
+/** @param realEndMs the real time at which it stops waiting for the nodes to serve again. */
+export async function endOutage(kit: Parts, realEndMs: number): Promise<void> {
   // Clients do not need the replicas to be in sync.
   const isOver = (): boolean => realNowMs() >= realEndMs || kit.topology.problem('ok', () => true) === null;
   // A restarted master would answer CLUSTERDOWN for two seconds, which is longer than ioredis retries.
