@@ -167,7 +167,7 @@ describe('a snapshot between tests', () => {
 
 const log =
   (name: string) =>
-  async ({ server }: Partial<ServerFixtures>) =>
+  async ({ server }: Partial<ServerFixtures & { app: unknown }>) =>
     server?.primary.command('RPUSH', 'log', name);
 const test = serverTest({ betweenTests: 'rollback' })
   .extend('automatic', { auto: true }, log('automatic'))

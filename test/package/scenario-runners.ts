@@ -119,6 +119,7 @@ function rollbackInFiles(name: string, needs: string, command: string[], head: s
   const files = {
     'package.json': JSON.stringify({ redisTestCluster: { betweenTests: 'rollback' } }),
     'vitest.config.mjs': `export default { test: { setupFiles: ['redis-test-cluster/setup'], testTimeout: 30000 } };`,
+    'setup.mjs': `export { mochaHooks } from 'redis-test-cluster/setup';`,
     'fixture.mjs': `
       import { serverTest } from 'redis-test-cluster/vitest';
       export const base = serverTest({ scope: 'worker', betweenTests: 'rollback' });`,
@@ -138,7 +139,7 @@ export const runnerSpecific: readonly Runner[] = [
     [
       'node_modules/mocha/bin/mocha.js',
       '--timeout=30000',
-      '--require=./node_modules/redis-test-cluster/dist/src/setup.js',
+      '--require=./setup.mjs',
       '*.test.mjs',
     ],
     `describe('a file', () => {

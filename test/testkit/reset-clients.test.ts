@@ -239,7 +239,7 @@ describe("a hook's reset", () => {
   });
 
   it('keeps the date for an ioredis Cluster without a connection, and rewinds it once that has closed', async () => {
-    const cluster = await startStill({ masters: 3, replicas: 1, startTime: undefined });
+    await using cluster = await startCluster(3, 1);
     const redis = new Redis.Cluster(cluster.seeds).on('error', ignore);
     onTestFinished(() => redis.disconnect());
     await redis.ping();

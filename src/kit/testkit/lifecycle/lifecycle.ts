@@ -106,6 +106,10 @@ export class Lifecycle {
     return !kit.isStopped && (hasOutage(kit) || kit.clients.returning.areExpected);
   }
 
+  get isEndingOutage(): boolean {
+    return this.#endingOutage !== null;
+  }
+
   /** Brings the nodes and their clients back, with the data. @param limitMs in real time. */
   async endOutage(limitMs: number): Promise<void> {
     if (this.#resetting !== null || !this.hasOutage) return;

@@ -76,6 +76,8 @@ export class SpeedObserver {
   }
 
   warnOf(cause: SlowCause): void {
+    // No test has asked for that wait, and it has a limit of its own.
+    if (this.#nodes.kits.some(({ life }) => life.isEndingOutage)) return;
     this.#application.slowClock.isExplained = true;
     const topic = topicOf(cause);
     if (warnedOf.has(topic)) return;
