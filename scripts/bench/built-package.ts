@@ -12,7 +12,8 @@ const ENTRY = join(ROOT, 'dist/src/index.js');
 /** Path of its entry; null when it was not built, or the sources are newer. */
 export function builtPackage(): string | null {
   if (!existsSync(ENTRY)) return null;
-  const builtAtMs = statSync(ENTRY).mtimeMs;
+  // A build writes only the files that have changed.
+  const builtAtMs = Math.max(...filesIn(join(ROOT, 'dist')).map((file) => statSync(file).mtimeMs));
   const sources = ['src', 'fixtures'].flatMap((folder) => filesIn(join(ROOT, folder)));
   return sources.every((file) => statSync(file).mtimeMs <= builtAtMs) ? ENTRY : null;
 }
