@@ -43,6 +43,8 @@ interface CompiledFile {
 /** The folder of the guard and the router, as the other files name it. */
 const THREAD = '../thread/';
 
+/** Saved by value, because nodes can start in a test that spies on these. */
+const real = { accessSync, mkdirSync, renameSync, writeFileSync };
 /** Saved by value, because each read of the virtual clock can move it. */
 const { bigint: realNanoseconds } = process.hrtime;
 
@@ -154,7 +156,7 @@ export class CodeCache {
     if (files.length === 0 || this.#isFlushed()) return;
     for (const [, file] of files) file.savedUses = (file.savedUses ?? 0) | uses;
     try {
-      for (const [name, file] of files) this.#write(name, file);
+      for (const [name, file] of files) this.#unstubbed(() => this.#write(name, file));
     } catch {
       // A read-only or full disk only costs time.
     }
@@ -171,16 +173,16 @@ export class CodeCache {
   }
 
   #write(name: string, { script, sourceSum, savedUses }: CompiledFile): void {
-    mkdirSync(this.#folder, { recursive: true });
-    accessSync(this.#folder, constants.W_OK);
+    real.mkdirSync(this.#folder, { recursive: true });
+    real.accessSync(this.#folder, constants.W_OK);
     const entry = Buffer.concat([Buffer.alloc(HEADER_BYTES), script.createCachedData()]);
     entry.writeUInt32LE(sourceSum, 0);
     entry.writeUInt32LE(savedUses ?? 0, USES_AT);
     entry.writeUInt32LE(crc32(entry.subarray(USES_AT)), 4);
     const temporary = join(this.#folder, `${name}.${process.pid}-${realNanoseconds()}.tmp`);
     try {
-      writeFileSync(temporary, entry, { flag: 'wx' });
-      renameSync(temporary, join(this.#folder, `${name}.bin`));
+      real.writeFileSync(temporary, entry, { flag: 'wx' });
+      real.renameSync(temporary, join(this.#folder, `${name}.bin`));
     } finally {
       rmSync(temporary, { force: true });
     }
