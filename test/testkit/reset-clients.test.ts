@@ -222,6 +222,22 @@ describe("a hook's reset", () => {
     },
   );
 
+  it('deletes a write that ioredis retries because an earlier reset has closed its connections', async () => {
+    const cluster = await startStill({ masters: 3, replicas: 1 });
+    await cluster.inVirtualTime(async () => {
+      const redis = new Redis.Cluster(cluster.seeds).on('error', ignore);
+      onTestFinished(() => redis.disconnect());
+      await Promise.all(['a', 'b', 'c'].map((key) => redis.get(key)));
+      await cluster.migrateSlot({ key: 'a', to: cluster.nodeForKey('b') });
+      await cluster.betweenTests(plan);
+      await cluster.betweenTests(plan);
+      const queued = redis.incr('a');
+      expect(await Promise.race([queued, sleep(50).then(() => 'pending')])).toBe('pending');
+      await cluster.betweenTests(plan);
+      expect([await queued, await redis.get('a')]).toEqual([1, null]);
+    });
+  });
+
   it.each([80, 2000])('waits for a client that takes %i ms to fetch its credentials', async (delayMs) => {
     await using server = await startServer({ password: 'example' });
     await server.inVirtualTime(async () => {

@@ -59,6 +59,8 @@ export class ReturningClients {
   #phase: Phase = 'test';
   #kept: KeptClients = 'none';
   #outage: Outage | null = null;
+  /** After an outage: an ioredis Cluster that has lost all its masters retries its next command, even on healthy nodes. */
+  #lateRetries: RetryTimers | null = null;
   /** The connections at the start of the test. */
   #keptSessions = new WeakSet<Session>();
   /** Their subscriptions. A client that reconnected during the test may not have renewed them yet. */
@@ -114,6 +116,7 @@ export class ReturningClients {
 
   endTest(): void {
     this.#phase = 'ended';
+    if (this.#lateRetries?.arePending) this.#watch();
   }
 
   async areWorthAWait(): Promise<boolean> {
@@ -159,15 +162,20 @@ export class ReturningClients {
 
   /** @param staysDown a node stays down in the next test, so its clients go on retrying. */
   beginTest(staysDown: boolean): void {
+    const isStillCutOff = this.#kept === 'alive' && this.#lateRetries !== null && !this.#isAnyOpen;
+    const mayRetry = this.#kept === 'cut off' || isStillCutOff;
     this.#kept = this.mayLiveOn ? 'alive' : 'none';
     this.#phase = 'test';
     if (!staysDown) this.forgetLosses();
+    if (mayRetry && this.#outage === null && !this.#kit.isStopped) this.#lateRetries ??= new RetryTimers();
     this.noteKept();
   }
 
   forgetLosses(): void {
     this.#outage?.retries.stop();
     this.#outage = null;
+    this.#lateRetries?.stop();
+    this.#lateRetries = null;
     this.#lost.clear();
     disturbed.delete(this.#kit);
   }
@@ -262,7 +270,7 @@ export class ReturningClients {
   #watch(): Outage | null {
     if (this.#outage !== null || !this.isEnabled || this.#kit.isStopped) return this.#outage;
     if (!canListSockets() || !this.#kit.members.some(({ ports }) => ports.hasSockets)) return null;
-    const retries = new RetryTimers();
+    const retries = this.#lateRetries ?? new RetryTimers();
     // A client that has never connected can be of any library.
     retries.includesSleeps =
       this.#topology.hasSentinels || this.#handshakes === 0 || !this.#sessions.every(isIoredis);
