@@ -54,7 +54,7 @@ const projects = [false, true].map((isEntry) => ({
     setupFiles: isEntry ? ['./setup.mjs'] : [],
     isolate: isEntry,
     globals: true,
-    // The subscriber of an ioredis Cluster retries without a pause through the 15 s of a failover.
+    // During a failover, a busy ioredis Cluster spends seconds of CPU time on rebuilding its slot map.
     testTimeout: 120_000,
     hookTimeout: 30_000,
   },
