@@ -63,7 +63,7 @@ export function drawPlan(seed: number): Plan {
   // A reset deletes a consumer group.
   const reads = hasOneClient
     ? null
-    : oneOf([null, 'XREAD', betweenTests === 'rollback' ? 'XREADGROUP' : 'XREAD']);
+    : oneOf<Plan['reads']>([null, 'XREAD', betweenTests === 'rollback' ? 'XREADGROUP' : 'XREAD']);
   // With startTime, stream ids begin again in each test. The setup entry has one clock for the whole file.
   const hasStartTime = chance(0.1) && reads !== 'XREAD' && way !== 'entry';
   return {
