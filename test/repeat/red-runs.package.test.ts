@@ -18,6 +18,8 @@ const VITEST = [
 ];
 const JEST = [project.path('jest/bin/jest.js'), '--transform={}', '--testTimeout=60000'];
 const MOCHA = [project.path('mocha/bin/mocha.js'), '--timeout=60000'];
+// Mocha is linked into the project, so it cannot find the package by its name.
+const MOCHA_WITH_ENTRY = [...MOCHA, '--require', project.path('redis-test-cluster/dist/src/setup.js')];
 
 function folderWith(files: Record<string, string>): string {
   const folder = mkdtempSync(project.path('red-'));
@@ -201,7 +203,7 @@ describe('the printed line', { timeout: 240_000 }, () => {
         it('fails', () => Promise.reject(new Error(record([Date.now(), Math.random()]))));`,
       'package.json': JSON.stringify({ redisTestCluster: { strict: 'latest' } }),
     });
-    const args = [...MOCHA, '--require', 'redis-test-cluster/setup', 'date.test.mjs'];
+    const args = [...MOCHA_WITH_ENTRY, 'date.test.mjs'];
     const red = run(folder, args, SEED);
     expect(red.output).toMatch(/Earlier tests have skipped 7200000 ms.*startTime.*\n.*whole file/);
     expect(run(folder, args, red.printed[0]).replies).toBe(red.replies);
@@ -216,7 +218,7 @@ describe('the printed line', { timeout: 240_000 }, () => {
         redisTestCluster: { strict: 'latest', cluster: { startTime: 2e12 } },
       }),
     });
-    const red = run(folder, [...MOCHA, '--require', 'redis-test-cluster/setup', 'slow.js'], 0);
+    const red = run(folder, [...MOCHA_WITH_ENTRY, 'slow.js'], 0);
     expect(red, red.output).toMatchObject({ printed: ['0'], replies: `${2e12}\n` });
   });
 
