@@ -137,7 +137,7 @@ export class DeploymentPool<Handle extends Deployment> {
     if (place.start?.file !== this.#file) {
       const rollback = new Rollback(CALL, [handle]);
       const earlier = this.hasWorkerFixture ? place.start?.rollback : undefined;
-      await (earlier?.endFile(plan) ?? handle.betweenTests(plan));
+      await (earlier?.undoTests(plan) ?? handle.betweenTests(plan));
       place.start = { rollback, file: this.#file };
     }
     if (test !== undefined) await place.start.rollback.beginTest(test, plan);

@@ -8,7 +8,7 @@ import type { MochaHooks, RunnerAdapter } from './adapter.js';
 import { mainFile } from './main-file.js';
 import { addToError, RunningTest } from './running-test.js';
 import { stopwatches } from './stopwatches.js';
-import { beforeNextFile, beforeSuiteHook } from './suite-hooks.js';
+import { beforeSuiteHook } from './suite-hooks.js';
 
 type Done = (error?: unknown) => void;
 
@@ -40,8 +40,6 @@ interface MochaContext {
 }
 
 let latest: { readonly runnable: Runnable; readonly test: RunningTest } | undefined;
-/** That of the last test that has begun. */
-let latestFile: string | undefined;
 const roots = new WeakSet<MochaSuite>();
 const timed = new WeakSet<object>();
 
@@ -100,8 +98,6 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
 function afterDueWork(runnable: Runnable, run: () => unknown): unknown {
   const isIn = (name: 'beforeAll' | 'afterAll'): boolean =>
     runnable.parent?.getHooks(name).includes(runnable);
-  if (isIn('beforeAll') && runnable.file !== latestFile)
-    return beforeSuiteHook.before(() => beforeNextFile.before(run));
   return isIn('beforeAll') || isIn('afterAll') ? beforeSuiteHook.before(run) : run();
 }
 
@@ -118,9 +114,8 @@ function mochaTestOf(context: MochaContext): RunningTest | undefined {
   const test = new RunningTest();
   test.name = runnable.fullTitle();
   test.watchSuiteHooks = () => true;
-  test.sharesHooksWithOtherFiles = true;
+  test.sharedFile = runnable.file;
   latest = { runnable, test };
-  latestFile = runnable.file;
   endAfterAllHooks(runnable.parent);
   const { run } = runnable;
   runnable.run = (done) => {

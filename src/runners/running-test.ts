@@ -27,8 +27,8 @@ export class RunningTest {
   watchSuiteHooks: (() => boolean) | undefined;
   /** In vitest: sets up the file- and worker-scoped fixtures now. */
   setUpScopedFixtures: (() => Promise<void>) | undefined;
-  /** As in Mocha, which runs `beforeNextFile`. */
-  sharesHooksWithOtherFiles = false;
+  /** Its file, where several files can share our hooks: in Mocha, and with the setup entry without isolation. */
+  sharedFile: string | undefined;
   readonly #owner = new CallOwner();
   readonly #endings: (() => void)[] = [];
   readonly #cleanUps: (() => Promise<void>)[] = [];

@@ -1,7 +1,7 @@
 /** Work that is needed only if a `beforeAll` or `afterAll` hook comes next. Each adapter runs it before such a hook. */
 import { runAs } from '../api/calls/caller.js';
 
-export class DueWork {
+class DueWork {
   /** By owner, so that each test replaces the work of the one before it. */
   readonly #due = new Map<object, () => Promise<void>>();
   #running: Promise<void> | undefined;
@@ -45,5 +45,3 @@ export class DueWork {
 }
 
 export const beforeSuiteHook = new DueWork();
-/** Only in Mocha, where all files share the root hooks: it runs before the first `before` hook of another file. */
-export const beforeNextFile = new DueWork();

@@ -4,7 +4,7 @@ import { RedisTestClusterError } from '../base/error.js';
 import type { ClusterSnapshot, Deployment } from '../index.js';
 import { afterScopedFixture } from '../runners/fixture-lifetime.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
-import { beforeNextFile } from '../runners/suite-hooks.js';
+import { beforeSuiteHook } from '../runners/suite-hooks.js';
 import { watchFixturesOfGlobalVitest } from '../runners/vitest-adapter.js';
 
 export type Resettable = Pick<Deployment, 'betweenTests' | 'restore'> & WithCalls;
@@ -15,6 +15,10 @@ export class Rollback {
   readonly #handles: readonly Deployment[];
   /** Null until the first test of a file. */
   #start: ReadonlyMap<Deployment, TestData> | null = null;
+  /** That of the latest test, if the nodes serve several files. */
+  #file: string | undefined;
+  /** A test has run since the last rollback. */
+  #isUsed = false;
 
   /** @throws RedisTestClusterError UNSUPPORTED */
   constructor(call: string, handles: readonly Resettable[]) {
@@ -29,6 +33,9 @@ export class Rollback {
 
   /** The first test gets a rollback too, so that it begins like any other. @param plan of a reset. */
   async beginTest(test: RunningTest, plan: BetweenTestsPlan): Promise<void> {
+    // Without a hook since the last test, another file has nothing to add.
+    if (test.sharedFile !== this.#file && !this.#isUsed) this.#start = null;
+    this.#file = test.sharedFile;
     if (this.#start === null) {
       await test.setUpScopedFixtures?.();
       const save = (): Promise<void> => this.#save(plan.waitMs);
@@ -38,19 +45,40 @@ export class Rollback {
       test.onEnd(() => afterScopedFixture.delete(save));
     }
     await this.#rollBack(plan);
-    if (test.sharesHooksWithOtherFiles) beforeNextFile.set(this, () => this.endFile(plan));
+    this.#isUsed = true;
+    // What this file's hooks clean up, and what those of the next one store, must apply to the state of the start.
+    if (this.#file !== undefined && test.watchSuiteHooks?.()) test.onEnd(() => this.#beforeHooks(plan));
   }
 
-  /** The next file finds none of the tests' data, but still has that of an application which lives on. */
+  /** Takes back what the tests have done. */
+  async undoTests(plan: BetweenTestsPlan): Promise<void> {
+    if (this.#isUsed) await this.#rollBack(plan);
+    this.#isUsed = false;
+  }
+
+  /** The next file finds empty nodes, unless the application lives on. */
   async endFile(plan: BetweenTestsPlan): Promise<void> {
-    await this.#rollBack(plan).finally(() => {
-      this.#start = null;
+    await this.undoTests(plan);
+    this.#start = null;
+    for (const handle of this.#running) {
+      await handle.parts.time.settle();
+      if (!handle.parts.clients.returning.mayLiveOn) await handle.betweenTests(plan);
+    }
+  }
+
+  get #running(): Deployment[] {
+    return this.#handles.filter(({ parts }) => !parts.isStopped);
+  }
+
+  #beforeHooks(plan: BetweenTestsPlan): void {
+    beforeSuiteHook.set(this, async () => {
+      if (this.#handles.every(({ parts }) => parts.calls.owners.size === 0)) await this.undoTests(plan);
     });
   }
 
   async #save(waitMs: number): Promise<void> {
     const { savePresentData } = await loadTestData();
-    const running = this.#handles.filter(({ parts }) => !parts.isStopped);
+    const running = this.#running;
     await Promise.all(running.map(({ parts }) => parts.clients.returning.untilStarted(waitMs)));
     this.#start = new Map(running.map((handle) => [handle, savePresentData(handle.parts)]));
   }

@@ -214,7 +214,10 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
   };
   around(begin, end);
   runner.afterFile?.(end);
-  beforeEach((test, isInHook) => installation.beginTest(test, isInHook));
+  beforeEach((test, isInHook) => {
+    if (!endsWithFile) test.sharedFile ??= runner.file;
+    return installation.beginTest(test, isInHook);
+  });
 }
 
 async function closeLatest(): Promise<void> {

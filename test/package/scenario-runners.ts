@@ -104,14 +104,14 @@ const stopsWithItsFile = `
         for (const { primary } of [server, started]) expect(await primary.command('INCR', 'key')).toBe(count);
     });`;
 
-/** Each of two files starts something, and its tests find only what the starts have left. */
+/** Each of two files starts something, and its tests find only what that has left. */
 function rollbackInFiles(name: string, needs: string, command: string[], head: string): Runner {
   const file = `
     import assert from 'node:assert/strict';
     import { currentDeployment } from 'redis-test-cluster';
-    const start = async ({ primary }) => (globalThis.starts = await primary.command('INCR', 'starts'));
+    const start = async ({ primary }) => assert.equal(await primary.command('INCR', 'starts'), 1);
     const check = async ({ primary }) => {
-      assert.equal(await primary.command('INCR', 'starts'), starts + 1);
+      assert.equal(await primary.command('INCR', 'starts'), 2);
       assert.equal(await primary.command('INCR', 'visits'), 1);
       await primary.kill();
     };
@@ -144,6 +144,7 @@ export const runnerSpecific: readonly Runner[] = [
     ],
     `describe('a file', () => {
       before(() => start(currentDeployment()));
+      after(() => currentDeployment().primary.command('DEL', 'starts'));
       for (const name of ['one', 'two']) it(name, () => check(currentDeployment()));
     });`,
   ),
@@ -161,7 +162,7 @@ export const runnerSpecific: readonly Runner[] = [
     IN_ONE_WORKER,
     `import { base } from './fixture.mjs';
     const test = base.extend({ app: [async ({ server }, use) => use(await start(server)), { scope: 'file' }] });
-    for (const name of ['one', 'two']) test(name, ({ app, server }) => (assert.equal(app, 1), check(server)));`,
+    for (const name of ['one', 'two']) test(name, ({ app, server }) => check(server));`,
   ),
   {
     name: 'vitest, two projects without isolation',

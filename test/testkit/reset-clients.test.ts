@@ -225,9 +225,11 @@ describe("a hook's reset", () => {
   it('deletes a write that ioredis retries because an earlier reset has closed its connections', async () => {
     const cluster = await startStill({ masters: 3, replicas: 1 });
     await cluster.inVirtualTime(async () => {
-      const redis = new Redis.Cluster(cluster.seeds).on('error', ignore);
+      const redis = new Redis.Cluster([cluster.url]).on('error', ignore);
       onTestFinished(() => redis.disconnect());
-      await Promise.all(['a', 'b', 'c'].map((key) => redis.get(key)));
+      await redis.ping();
+      await cluster.betweenTests(plan);
+      await Promise.all(redis.nodes('master').map((node) => node.ping()));
       await cluster.migrateSlot({ key: 'a', to: cluster.nodeForKey('b') });
       await cluster.betweenTests(plan);
       await cluster.betweenTests(plan);
