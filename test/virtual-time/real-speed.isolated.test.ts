@@ -36,17 +36,6 @@ describe('the warning about real speed', () => {
     expect(describeRealSpeed({ kind, what }, 'real-time')).toMatch(text);
   });
 
-  it('names suspend for a loop of commands inside a long advance()', SLOW, async () => {
-    const warning = watchFor('a loop that sends commands');
-    const nodes = await server({ strict: 'latest' });
-    await nodes.inVirtualTime(async () => {
-      const [redis, advancing] = [client(nodes), nodes.advance('1d')];
-      while (warning() === undefined) await redis.ping();
-      await advancing;
-    });
-    expect(warning()).toMatch(/setTimeout\(\)\. A long advance\(\) .* \{ suspend: true \}\.$/);
-  });
-
   it('adds up short stretches, but not those before a timer that is cleared', () => {
     const totals: number[] = [];
     const sleeps = new SlowSleeps((_reason, totalMs) => totals.push(totalMs));
@@ -152,6 +141,7 @@ describe('the warning about real speed', () => {
       await waiting;
     });
     expect(warning()).toContain('Let the loop sleep');
+    expect(warning()).toMatch(/A long advance\(\) .* \{ suspend: true \}\.$/);
   });
 
   it('names a loop that polls a key with a TTL', SLOW, async () => {
