@@ -52,7 +52,8 @@ function renew(project, draft) {
     execSync(`npm install --before ${date} ${flags}`, { cwd: draft, stdio: 'inherit' });
     return JSON.parse(readFileSync(join(draft, LOCK), 'utf8')).packages;
   };
-  const newest = lockWith((_, version) => version.replace(/^\d/, '^$&'));
+  // A prerelease stays, because its names need not sort by age.
+  const newest = lockWith((_, version) => version.replace(/^[\d.]+$/, '^$&'));
   lockWith((name) => newest[`node_modules/${name}`].version);
   for (const file of [MANIFEST, LOCK])
     if (existsSync(join(project, file))) copyFileSync(join(draft, file), join(project, file));
