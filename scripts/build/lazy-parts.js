@@ -45,6 +45,8 @@ export const LAZY_PARTS = {
     'kit/topologies/cluster/majority',
   ],
   'maintenance-notices': ['kit/testkit/clients/maintenance-notices'],
+  remedies: ['kit/testkit/time/remedies'],
+  'outside-clients': ['kit/waiting/outside-clients'],
   'retry-timers': ['kit/testkit/lifecycle/retry-timers'],
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
   'undone-writes': ['kit/testkit/data/undone-writes'],

@@ -1,6 +1,9 @@
-/** The rule between the options of advance() that their schemas cannot express. */
+/** The rules of the option `suspend` that its schema cannot express. */
 import { invalid } from '../base/arguments.js';
 import type { AdvanceOptions } from './types/time.js';
+
+/** Before a suspension, work under way ends in this time. After it, clients reconnect and do what is overdue. */
+export const AWAKE_MS = 60_000;
 
 export function assertCanSuspend(call: string, { suspend, timers }: AdvanceOptions): void {
   if (suspend && timers !== undefined)

@@ -1,7 +1,8 @@
 /** advance(), waitFor() and the other waits of the handle while a driver moves the clock: they only say when to wake them. */
+import { AWAKE_MS } from '../../api/advance-options.js';
 import { unlessCancelled } from '../../api/calls/cancellation.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
-import { AWAKE_MS, type ClockOwner } from '../testkit/time/time-control.js';
+import type { ClockOwner } from '../testkit/time/time-control.js';
 
 /** What the nodes may leave out: idle time, nothing, or not even a look at the condition after each instant. */
 type Pace = 'skipping' | 'heartbeat' | 'instant';

@@ -1,5 +1,6 @@
 /** Fast-forward: fires what is due in order, and lets sockets settle wherever something went over them. */
 
+import { AWAKE_MS } from '../../../api/advance-options.js';
 import { assertNotCancelled } from '../../../api/calls/cancellation.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { nextLoopTurn } from '../../../runtime/natives.js';
@@ -24,8 +25,6 @@ const INSTANTS_PER_TURN = 500;
 const ASK_MS = 100;
 /** The maximum number of steps when the fake timers do not expose their next due time. */
 const BLIND_STEPS = 1000;
-/** Before a suspension, work under way ends in this time. After it, clients reconnect and do what is overdue. */
-export const AWAKE_MS = 60_000;
 /** The last moment that a Date can be, in the year 275760. */
 const LAST_MS = 8.64e15;
 /** Awaiting `undefined` creates one more promise, and before Node.js 24 each one runs the async hooks that track pending calls. */

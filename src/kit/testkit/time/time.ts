@@ -1,6 +1,6 @@
 /** The time of a cluster, and waiting for what happens in it. */
 
-import { assertCanSuspend } from '../../../api/advance-options.js';
+import { AWAKE_MS, assertCanSuspend } from '../../../api/advance-options.js';
 import { assertNotCancelled, unlessCancelled } from '../../../api/calls/cancellation.js';
 import type { AdvanceOptions, StepOptions, WaitOptions, WhenOptions } from '../../../api/types/time.js';
 import { CLIENT_PATIENCE_MS, UserCondition } from '../../../api/user-condition.js';
@@ -19,13 +19,7 @@ import { type Condition, withPredicate } from './conditions.js';
 import { IdleTime } from './idle-time.js';
 import { RealTimeWaits } from './real-time-waits.js';
 import { SkippingTime } from './skipping-time.js';
-import {
-  AWAKE_MS,
-  type ClockOwner,
-  type CommandCompletion,
-  clockOwners,
-  TimeControl,
-} from './time-control.js';
+import { type ClockOwner, type CommandCompletion, clockOwners, TimeControl } from './time-control.js';
 import { TwoClocks } from './two-clocks.js';
 
 const DEFAULT_WAIT_MS = 120_000;
