@@ -34,6 +34,7 @@ Object.assign(globalThis, {
     version: 'v20.0.0',
     versions: {},
     nextTick: queueMicrotask.bind(globalThis),
+    hrtime: { bigint: () => BigInt(Math.round(performance.now() * 1e6)) },
     on: () => undefined,
     // Warnings name options, which the playground does not have.
     emitWarning: () => undefined,
