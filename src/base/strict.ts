@@ -67,7 +67,7 @@ export const STRICT_EFFECTS: readonly {
   {
     subject: "Imports and a fixture's set-up, before a test in virtual time",
     byDefault: 'Run in real time',
-    withStrict: 'Take no time unless they wait',
+    withStrict: 'Take no time while they compute',
     needsLatest: true,
   },
 ];

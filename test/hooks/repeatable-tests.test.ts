@@ -1,8 +1,9 @@
 /** Real time and earlier tests do not change how a test in virtual time begins. */
 
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { Redis } from 'ioredis';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Server, serverTest, useServer } from '../../src/hooks/vitest.js';
 import { realMonotonicMs, startRealTimer } from '../../src/runtime/natives.js';
 import { SLOW } from '../support/slow.js';
@@ -67,6 +68,18 @@ describe("with strict: 'latest'", () => {
     });
   });
 
+  describe('without startTime', () => {
+    const test = serverTest(options);
+    let setUpMs = 0;
+    test.beforeEach(async ({ server }) => {
+      const redis = new Redis(server.url);
+      setUpMs = Date.now();
+      await redis.ping();
+      await redis.quit();
+    });
+    test('the commands of a set-up take time', () => expect(Date.now()).toBeGreaterThan(setUpMs));
+  });
+
   describe('a hook that waits for something outside', () => {
     const test = serverTest(options);
     let isReady = false;
@@ -98,6 +111,23 @@ describe("with strict: 'latest'", () => {
       },
     );
   });
+});
+
+describe("the replay of a fixture without strict: 'latest'", () => {
+  const test = serverTest({ virtualTime: true });
+  let setUp: unknown[] = [];
+  beforeAll(() => {
+    vi.stubEnv('REDIS_TEST_CLUSTER_SEED', `1-${Date.parse('2020-06-01')}-00000000-0`);
+    return () => void vi.unstubAllEnvs();
+  });
+  test.beforeEach(async () => {
+    const outside = new Promise((resolve) => startRealTimer(20, () => resolve('ready')));
+    setUp = [
+      new Date().getFullYear(),
+      await Promise.race([outside, once(AbortSignal.timeout(60_000), 'abort')]),
+    ];
+  });
+  test('runs the set-up on the earlier date, at real speed', () => expect(setUp).toEqual([2020, 'ready']));
 });
 
 describe('advanceTo() beside a kept client', () => {

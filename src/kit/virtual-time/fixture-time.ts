@@ -31,10 +31,11 @@ export class FixtureTime {
   constructor(kit: Kit, options: VirtualTimeOptions) {
     this.#kit = kit;
     this.#options = options;
+    const { strict, startTimeMs } = kit.foundation;
     // In the replay of an earlier date, a set-up with the real Date would store timestamps from the test's future.
     this.#isSetUpVirtual =
       options.outsidePeers !== 'always-real-time' &&
-      (kit.foundation.strict === 'latest' || readReplay()?.dates != null);
+      (strict === 'latest' || (startTimeMs == null && readReplay()?.dates != null));
     if (this.#isSetUpVirtual) RunDates.of(kit).enter(false);
     kit.life.onStop(async () => this.#standstill?.end());
   }
@@ -67,7 +68,8 @@ export class FixtureTime {
     const untilFinished = (): Promise<void> =>
       new Promise((resolve) => {
         const end = (): void => {
-          this.#setUps.delete(end);
+          // At real speed, the application's clock is ahead of the nodes, whose date the next step takes.
+          if (this.#setUps.delete(end)) this.#kit.pump.reachOwner();
           resolve();
         };
         const finish = (): Promise<void> => {
@@ -78,8 +80,7 @@ export class FixtureTime {
         outcome = (async () => await run(finish))();
         outcome.then(end, end);
       });
-    // Its commands take no time, so that the test begins at the date of the reset.
-    const step = this.#inScope(untilFinished, { ...this.#options, roundTrip: 0 });
+    const step = this.#inScope(untilFinished, this.#setUpOptions);
     await step;
     return await outcome;
   }
@@ -90,6 +91,14 @@ export class FixtureTime {
     const standstill = this.#standstill;
     standstill?.unwatch();
     return await call().finally(() => standstill?.end());
+  }
+
+  get #setUpOptions(): VirtualTimeOptions {
+    const { strict, startTimeMs } = this.#kit.foundation;
+    // A replay changes only the date of a set-up that had run in real time.
+    if (strict !== 'latest') return { ...this.#options, outsidePeers: 'always-real-time' };
+    // Commands must not make the test begin after its startTime.
+    return startTimeMs == null ? this.#options : { ...this.#options, roundTrip: 0 };
   }
 
   /** Otherwise the test's own inVirtualTime() explains what is wrong. */

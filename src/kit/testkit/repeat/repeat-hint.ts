@@ -7,7 +7,7 @@ import { rootOf } from './default-seed.js';
 import { RunDates } from './run-dates.js';
 
 const OPENING =
-  'To repeat this run, run the whole file, because earlier tests leave state in kept clients, with';
+  'To repeat all of this run without an edit, run the whole file (kept clients carry state) with';
 
 /** What a test's outcome can depend on in one deployment. */
 export interface SeededRun extends Pick<Foundation, 'seed' | 'isSeedGiven' | 'strict'> {
