@@ -34,7 +34,7 @@ export function isOutsideNode(site: NodeJS.CallSite): boolean {
 
 /** What the source maps of the runners read from a frame. */
 const FACTS =
-  'getFileName getScriptNameOrSourceURL getLineNumber getColumnNumber getEnclosingLineNumber getEnclosingColumnNumber getFunctionName getMethodName getTypeName getEvalOrigin isAsync isConstructor isEval isNative isToplevel toString';
+  'getFileName getScriptNameOrSourceURL getLineNumber getColumnNumber getEnclosingLineNumber getEnclosingColumnNumber getFunctionName getMethodName getTypeName getEvalOrigin getPromiseIndex isAsync isConstructor isEval isNative isPromiseAll isToplevel toString';
 
 /** A frame keeps its `this` from being collected, and this copy does not. Libraries clone a frame by the methods of its prototype. */
 export function detached(site: NodeJS.CallSite): NodeJS.CallSite {

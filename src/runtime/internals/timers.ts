@@ -202,8 +202,12 @@ export class RunningTimeout {
   beforeFiring(run: () => void): void {
     const { _onTimeout: callback } = this.#timeout;
     this.#timeout._onTimeout = (...args) => {
-      run();
-      callback.apply(this.#timeout, args);
+      // An error in our report must not keep a test from timing out.
+      try {
+        run();
+      } finally {
+        callback.apply(this.#timeout, args);
+      }
     };
   }
 
