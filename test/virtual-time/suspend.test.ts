@@ -49,7 +49,7 @@ describe.for([false, 'latest'] as const)('advance() with suspend and strict: %s'
     });
   });
 
-  it('lets neither a blocked read nor a command at the end of the first minute time out', async () => {
+  it('lets neither a blocked read nor a command at the start of the suspension time out', async () => {
     const nodes = await server({ strict });
     await nodes.inVirtualTime(async () => {
       const reader = new Redis(nodes.url, { commandTimeout: 10_000 });
@@ -60,7 +60,7 @@ describe.for([false, 'latest'] as const)('advance() with suspend and strict: %s'
         while (!(await reader.xreadgroup('GROUP', 'group', 'one', 'BLOCK', 7000, 'STREAMS', 'jobs', '>')));
       };
       const produce = async () => {
-        await sleep(MINUTE_MS);
+        await sleep(MINUTE_MS + 750);
         for (let count = 0; count < 20; count++) await writer.incr('count');
         await sleep(DAY_MS);
         await writer.xadd('jobs', '*', 'n', 1);
@@ -86,6 +86,17 @@ it('lets the nodes fail over and expire keys on time during a suspension', async
   });
 });
 
+it('lets a short job finish that begins at the end of the first minute', async () => {
+  const nodes = await server();
+  await nodes.inVirtualTime(async () => {
+    const durations: number[] = [];
+    const interval = setInterval(async () => durations.push(await timed(() => sleep(200))), MINUTE_MS);
+    await nodes.advance('1d', suspend);
+    clearInterval(interval);
+    expect(durations).toEqual([200, 200]);
+  });
+});
+
 it('suspends a client that never rests', async () => {
   const nodes = await server();
   const scenario = async () => {
@@ -94,7 +105,7 @@ it('suspends a client that never rests', async () => {
       while (Date.now() < endMs) await redis.incr('count');
     };
     await Promise.all([load(), nodes.advance(DAY_MS, suspend)]);
-    expect(Number(await redis.get('count'))).toBeLessThanOrEqual(241);
+    expect(Number(await redis.get('count'))).toBeLessThanOrEqual(243);
   };
   await nodes.inVirtualTime(scenario, { roundTrip: 500 });
 });

@@ -115,7 +115,7 @@ export class TimeControl implements BackendTime {
     const endMs = pump.clock.steadyMs() + durationMs;
     const leftMs = (): number =>
       pump.isStopped || clockOwners.get(pump) !== owner ? 0 : endMs - pump.clock.steadyMs();
-    await owner.sleep(AWAKE_MS, skipsIdle);
+    await owner.sleep(AWAKE_MS + GRACE_MS, skipsIdle);
     if (leftMs() > AWAKE_MS) await owner.suspend(leftMs() - AWAKE_MS, skipsIdle);
     if (leftMs() > 0) await owner.sleep(leftMs(), skipsIdle);
   }
