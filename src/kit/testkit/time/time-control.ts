@@ -25,6 +25,8 @@ const INSTANTS_PER_TURN = 500;
 const ASK_MS = 100;
 /** The maximum number of steps when the fake timers do not expose their next due time. */
 const BLIND_STEPS = 1000;
+/** The usual periods divide a minute, so a job has often just begun when a suspension would. This lets it finish. */
+const GRACE_MS = 750;
 /** The last moment that a Date can be, in the year 275760. */
 const LAST_MS = 8.64e15;
 /** Awaiting `undefined` creates one more promise, and before Node.js 24 each one runs the async hooks that track pending calls. */
