@@ -136,12 +136,7 @@ export const runnerSpecific: readonly Runner[] = [
   rollbackInFiles(
     'Mocha with the setup entry',
     'mocha',
-    [
-      'node_modules/mocha/bin/mocha.js',
-      '--timeout=30000',
-      '--require=./setup.mjs',
-      '*.test.mjs',
-    ],
+    ['node_modules/mocha/bin/mocha.js', '--timeout=30000', '--require=./setup.mjs', '*.test.mjs'],
     `describe('a file', () => {
       before(() => start(currentDeployment()));
       after(() => currentDeployment().primary.command('DEL', 'starts'));

@@ -90,9 +90,9 @@ export class Time {
     assertCanSuspend('advance()', options);
     const durationMs = toMilliseconds(duration, 'advance(duration)');
     const flushing = durationMs === 0 ? this.completion?.flush() : null;
-    if (flushing) await flushing;
+    if (flushing != null) await flushing;
     // Beside a client that never rests, a wait for the sockets to settle would move the clock.
-    if (flushing && this.completion?.isExact) return this.#kit.assertRunning();
+    if (flushing != null && this.completion?.isExact) return this.#kit.assertRunning();
     await this.#advanceBy(durationMs, options);
     await this.completion?.afterAdvance();
   }
