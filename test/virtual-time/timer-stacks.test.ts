@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { server } from './helpers.js';
+import { cluster, server } from './helpers.js';
 
 function pollOrders(wake: (value: unknown) => void): void {
   setTimeout(wake, 10);
@@ -21,7 +21,9 @@ async function pendingIn(action: (signal: AbortSignal) => Promise<unknown>): Pro
   return String(error).match(/(?<=set at )poll\w+/g);
 }
 
-it('captures few stacks for a loop of sleeps', async () => {
+it('captures few stacks for a loop of sleeps, also after a start that has failed', async () => {
+  const config = { user: 'default on nopass ~* +@all -psync -sync' };
+  await expect(cluster({ config })).rejects.toMatchObject({ code: 'START_FAILED' });
   await (await server()).inVirtualTime(async () => {
     const captures = vi.spyOn(Error, 'captureStackTrace');
     onTestFinished(() => captures.mockRestore());

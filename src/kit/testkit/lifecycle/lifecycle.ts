@@ -55,6 +55,7 @@ export class Lifecycle {
       backend.captureBaseline === undefined
         ? new BuiltInBaseline(this.#kit)
         : await backend.captureBaseline(host);
+    this.#kit.clients.returning.watchForOutages();
   }
 
   /**

@@ -69,7 +69,11 @@ export class ReturningClients {
 
   constructor(kit: Parts) {
     this.#kit = kit;
-    kit.log.onEvent((entry) => {
+  }
+
+  /** Call it after the start. The nodes of a start that fails stop too, and nothing would end that watch. */
+  watchForOutages(): void {
+    this.#kit.log.onEvent((entry) => {
       // A reset stops nodes too, but clients notice that only if their connections close.
       if (this.#phase === 'test' && beginsOutage(entry)) this.#watch();
       if (this.#outage !== null && CHANGES.has(entry.event.kind)) this.#outage.state = 'new';
