@@ -70,7 +70,7 @@ describe('the nodes', LONG, () => {
     expect(result).toEqual({
       visits: '4',
       version: '8.8',
-      variables: ['NODE_OPTIONS', 'REDIS_TEST_CLUSTER_CONTROL'],
+      variables: ['NODE_OPTIONS', 'REDIS_TEST_CLUSTER_CONTROL', 'REDIS_TEST_CLUSTER_SEED'],
     });
   });
 

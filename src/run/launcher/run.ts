@@ -55,10 +55,11 @@ export async function runCommand(args: readonly string[]): Promise<number> {
       for (const text of [tree.standIns.usage, composition?.usage, unsaid]) if (text) summary.notice(text);
     }
     const exitCode = await conclude(tree, given, code, summary);
-    const hasAdvised = await tree.advise(given, code !== 0, composition);
-    if (!tree.hasHadClient && !hasAdvised) summary.noteUnusedNodes();
     const isSeeded = maySkip || isStrict() || tree.nodes.handles.some(({ parts }) => parts.foundation.strict);
     if (exitCode !== 0 && isSeeded) summary.noteRandomSeed(tree.hasHadClient);
+    // A setting to paste stays the last line.
+    const hasAdvised = await tree.advise(given, code !== 0, composition);
+    if (!tree.hasHadClient && !hasAdvised) summary.noteUnusedNodes();
     return exitCode;
   } finally {
     endings.forget();

@@ -112,7 +112,7 @@ export class Summary implements MemberListener {
       );
   }
 
-  /** Call it last after a failure. Test files with nodes of their own have printed their own seeds. */
+  /** Call it after a failure. Test files with nodes of their own have printed their own seeds. */
   noteRandomSeed(hasHadClient: boolean): void {
     if (!hasHadClient && this.#names['own-nodes'].size + this.#names['shared-nodes'].size > 0) return;
     const assignment = assignmentOf({ seed: rootSeed(), dates: null });
