@@ -40,10 +40,13 @@ export function parsersOf(server: object): Record<'all' | 'idle' | 'active', () 
   return hidden(server, 'http.server.connections') as ReturnType<typeof parsersOf>;
 }
 
+/** Node.js 26 has the second name. */
+const SERVER_FILE = /^node:(_http_server|internal\/http\/server)$/;
+
 /** Whether this is that timer. @param sites the callers of setInterval(). */
 export function isConnectionCheck(timer: object, sites: CallSites): boolean {
   const isNamed = Object(DetachedTimeout.callbackOf(timer)).name === 'bound checkConnections';
-  return isNamed && sites.some((site) => site.getFileName() === 'node:_http_server');
+  return isNamed && sites.some((site) => SERVER_FILE.test(site.getFileName() ?? ''));
 }
 
 /**
