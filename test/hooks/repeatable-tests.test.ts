@@ -1,5 +1,6 @@
 /** Real time and earlier tests do not change how a test in virtual time begins. */
 
+import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
@@ -36,6 +37,13 @@ describe.each([false, true, 'latest'] as const)('the set-up of a fixture with st
   });
 
   testAfter((redis) => sleep(20).then(() => redis.get('key')))('expires a key in a sleep', ({ result }) => {
+    expect(result).toBe(null);
+  });
+
+  // Node.js as the child could start so slowly that the idle time alone would count as a wait.
+  testAfter((redis) => once(spawn('sleep', ['0.02']), 'exit').then(() => redis.get('key'))).skipIf(
+    strict === 'latest' || process.platform === 'win32',
+  )('expires a key while a child process runs in real time', ({ result }) => {
     expect(result).toBe(null);
   });
 

@@ -147,7 +147,7 @@ export class FixtureTime {
   #standStill(): Standstill {
     if (this.#standstill !== null) return this.#standstill;
     const timers = this.#isSetUpVirtual ? applicationOf(this.#kit).keep() : null;
-    this.#standstill = new Standstill(this.#kit.pump, () => {
+    this.#standstill = new Standstill(this.#kit.pump, !this.#isSetUpVirtual, () => {
       this.#standstill = null;
       timers?.[Symbol.dispose]();
     });

@@ -19,21 +19,23 @@ const FRAMES = 16;
 export class Standstill {
   readonly #pump: RealTimePump;
   readonly #onEnd: () => void;
-  /** By async id, the timers that were set during the watch. */
-  readonly #sleeps = new Map<number, { readonly timer: object; readonly setAtMs: number }>();
+  /** By async id, the timers and child processes that were started during the watch. */
+  readonly #waits = new Map<number, { readonly resource: object; readonly startMs: number }>();
   readonly #hook;
   #nap: RealTimer | undefined;
 
-  constructor(pump: RealTimePump, onEnd: () => void) {
+  /** @param includesSetUp a set-up runs meanwhile in real time, where a child process is a wait like a sleep. */
+  constructor(pump: RealTimePump, includesSetUp: boolean, onEnd: () => void) {
     this.#pump = pump;
     this.#onEnd = onEnd;
-    const init = (id: number, type: string, _trigger: number, timer: object): void => {
-      if (type === 'Timeout' && runnerTimerOf(captureCallSites(init, FRAMES)) === null)
-        this.#sleeps.set(id, { timer, setAtMs: realMonotonicMs() });
+    const init = (id: number, type: string, _trigger: number, resource: object): void => {
+      const isSleep = type === 'Timeout' && runnerTimerOf(captureCallSites(init, FRAMES)) === null;
+      if (isSleep || (type === 'PROCESSWRAP' && includesSetUp))
+        this.#waits.set(id, { resource, startMs: realMonotonicMs() });
     };
     const before = (id: number): void => {
-      const sleep = this.#sleeps.get(id);
-      if (sleep !== undefined && !isOwnTimer(sleep.timer)) this.end(realMonotonicMs() - sleep.setAtMs);
+      const wait = this.#waits.get(id);
+      if (wait !== undefined && !isOwnTimer(wait.resource)) this.end(realMonotonicMs() - wait.startMs);
     };
     this.#hook = createHook({ trackPromises: false, init, before } as HookCallbacks);
     pump.hold();
@@ -58,7 +60,7 @@ export class Standstill {
   unwatch(): void {
     this.#nap?.cancel();
     this.#hook.disable();
-    this.#sleeps.clear();
+    this.#waits.clear();
   }
 
   /** @param waitedMs the real time that the clock makes up for. */
