@@ -127,8 +127,7 @@ function watchSuitesOfJest29(block: JestBlock | undefined): boolean {
     ({ type, fn }) => type.endsWith('All') && fn.constructor.name !== 'GeneratorFunction',
   )) {
     hook.fn = new Proxy(hook.fn, {
-      apply: (target, self, args) =>
-        beforeSuiteHook.beforeHook(() => Reflect.apply(target, self, args), args),
+      apply: (target, self, args) => beforeSuiteHook.before(() => Reflect.apply(target, self, args), args),
     });
   }
   for (const child of block.children) if ('hooks' in child) watchSuitesOfJest29(child);

@@ -245,7 +245,7 @@ function ownFunctions(): void {
     // The inherited method gets and loses a wrapper of its own later.
     const call = () => (isOverridden ? next : inherited.runInAsyncScope).call(resource, run, self, ...args);
     const { hookType } = resource as NodeTest;
-    return hookType === 'before' || hookType === 'after' ? beforeSuiteHook.beforeHook(call, args) : call();
+    return hookType === 'before' || hookType === 'after' ? beforeSuiteHook.before(call, args) : call();
   };
   new Patches().intercept('Test.runInAsyncScope', owning, ofTests);
 }

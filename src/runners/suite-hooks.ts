@@ -21,16 +21,15 @@ class DueWork {
     return this.#running;
   }
 
-  /** Calls `hook` after the work, and at once if there is none. */
-  before<Result>(hook: () => Result): Result | Promise<Result> {
-    return this.run()?.then(hook) ?? hook();
-  }
-
-  /** The same for a hook that may take the callback `done` as its last argument, and must then return no promise. */
-  beforeHook(hook: () => unknown, args: readonly unknown[]): unknown {
+  /**
+   * Calls `hook` after the work, and at once if there is none.
+   * @param args of a hook that may take the callback `done` last, and must then return no promise.
+   */
+  before(hook: () => unknown, args: readonly unknown[] = []): unknown {
     const done = args.at(-1);
     const running = this.run();
-    if (running === undefined || typeof done !== 'function') return this.before(hook);
+    if (running === undefined) return hook();
+    if (typeof done !== 'function') return running.then(hook);
     running.then(hook).catch((error: unknown) => done(error));
     return undefined;
   }
