@@ -146,6 +146,14 @@ describe('a cluster of redis-server', { ...needs(program('redis-server')), timeo
     expect(cluster.problem('ok')).toBeNull();
   });
 
+  it('copies the functions to a new master', async () => {
+    const cluster = await start({ masters: 1, replicas: 0 });
+    const [master] = cluster.masters as [TestNode];
+    const code = '#!lua name=shop\nredis.register_function("one", function() return 1 end)';
+    await master.command('FUNCTION', 'LOAD', code);
+    expect(await (await cluster.addNode({ functions: true })).command('FCALL', 'one', 0)).toBe(1);
+  });
+
   it('supports TLS, pushes and mapped addresses', async () => {
     const cluster = await start({ tls: true });
     const tls = { ca: cluster.tls?.ca as string };
