@@ -29,6 +29,9 @@ describeParity('a master that sleeps through its failover', () => {
       const [one, two, old, replica] = nodes as [ServerProcess, ServerProcess, ServerProcess, ServerProcess];
       for (const [index, [first, last]] of SLOTS.entries())
         await nodes[index]?.ask('CLUSTER', 'ADDSLOTSRANGE', String(first), String(last));
+      // After a collision of epochs, a replica that has missed its master's new epoch would get no votes.
+      for (const [index, node] of nodes.entries())
+        expect(await node.ask('CLUSTER', 'SET-CONFIG-EPOCH', String(index + 1))).toBe('OK');
       for (const other of [two, old, replica])
         await one.ask('CLUSTER', 'MEET', '127.0.0.1', String(other.port));
       const id = String(await old.ask('CLUSTER', 'MYID'));
