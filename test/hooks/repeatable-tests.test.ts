@@ -7,6 +7,7 @@ import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Server, serverTest, useServer } from '../../src/hooks/vitest.js';
 import { realMonotonicMs, startRealTimer } from '../../src/runtime/natives.js';
+import { needs, program } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
 import { sleep } from '../virtual-time/helpers.js';
 
@@ -42,8 +43,8 @@ describe.each([false, true, 'latest'] as const)('the set-up of a fixture with st
 
   // Node.js as the child could start so slowly that the idle time alone would count as a wait.
   testAfter((redis) => once(spawn('sleep', ['0.02']), 'exit').then(() => redis.get('key'))).skipIf(
-    strict === 'latest' || process.platform === 'win32',
-  )('expires a key while a child process runs in real time', ({ result }) => {
+    strict === 'latest',
+  )('expires a key while a child process runs in real time', needs(program('sleep')), ({ result }) => {
     expect(result).toBe(null);
   });
 
