@@ -20,7 +20,7 @@ describe('SHUTDOWN FAILOVER (clusterAutoFailoverOnShutdown)', () => {
     const key = keyForNode(master);
     await master.command('SET', key, 'last');
     const ended = master.command('SHUTDOWN', 'FAILOVER').catch(() => undefined);
-    // It waits for the next ACK of its replicas, which they send once a second.
+    // The master waits for the next ACK of its replicas, which they send once a second.
     await cluster.waitFor(() => !master.isRunning, { timeout: '2s' });
     await ended;
     expect(replicas.map(({ role }) => role).sort()).toEqual(['master', 'replica']);
