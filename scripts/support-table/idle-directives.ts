@@ -8,7 +8,7 @@ export const IDLE_DIRECTIVES: readonly (readonly [why: string, names: string])[]
   ['The cron has a fixed period', 'hz dynamic-hz'],
   [
     'Node.js manages the memory',
-    'activerehashing activedefrag active-defrag-* jemalloc-bg-thread disable-thp replica-lazy-flush hash-seed array-sparse-kmin',
+    'activerehashing activedefrag active-defrag-* jemalloc-bg-thread disable-thp replica-lazy-flush array-sparse-kmin',
   ],
   [
     'A node has one thread',

@@ -65,9 +65,22 @@ export const STRICT_EFFECTS: readonly {
     needsLatest: true,
   },
   {
+    subject: 'The order of those scans',
+    byDefault: 'Is the same on every node',
+    withStrict: 'Differs by node and after a restart, so a cursor from another node can miss items',
+    needsLatest: true,
+  },
+  {
     subject: "Imports and a fixture's set-up, before a test in virtual time",
     byDefault: 'Run in real time',
     withStrict: 'Take no time while they compute',
+    needsLatest: true,
+  },
+  {
+    subject:
+      "What `beforeAll` and `afterAll` write after a file's first test, with `betweenTests: 'rollback'`",
+    byDefault: 'Is undone before the next test',
+    withStrict: 'Is kept',
     needsLatest: true,
   },
 ];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ScanIndex } from '../../src/server/structures/scan-index.js';
+import { OpenScans, ScanIndex } from '../../src/server/structures/scan-index.js';
 import { Random } from '../../src/server/time/random.js';
 
 const members = (count: number, prefix = 'm'): string[] =>
@@ -22,6 +22,18 @@ function walk(
   }
   return found;
 }
+
+it('keeps the orders apart when two nodes scan one collection', () => {
+  const collection = new Set(members(100));
+  const shared = new OpenScans(collection);
+  const pages = [1, 2, 1].map((seed) => {
+    const order = { seed, bucketSize: 1 };
+    const page = shared.take(0, 10, order);
+    expect(page).toEqual(new OpenScans(collection).take(0, 10, order));
+    return page;
+  });
+  expect(pages[0]).not.toEqual(pages[1]);
+});
 
 describe('ScanIndex', () => {
   it('gives every member exactly once, in steps of about the count', () => {

@@ -58,7 +58,7 @@ export interface ClusterOptions {
   readonly seed?: number;
   /**
    * Turns off the defaults that are kinder than production, such as KEYS in insertion order and a heal() that delivers at once.
-   * `'latest'` also varies round trips, the removal of expired keys and the pages of SCAN, and can gain effects in later releases.
+   * `'latest'` also varies round trips, the removal of expired keys and the pages and order of SCAN, and can gain effects in later releases.
    * Default: `strict` in the options of the setup entry, else the environment variable REDIS_TEST_CLUSTER_STRICT, else false.
    * @since 0.5.0
    */

@@ -1,8 +1,11 @@
 /** Redis walks a hash table in an order that depends on a random seed. Ours keep insertion order, so `strict` scrambles what is read. */
+
+import type { KeyOrder } from '../keyspace/slot-index.js';
 import type { HashValue } from '../keyspace/values/hash-value.js';
 import type { SetValue } from '../keyspace/values/set-value.js';
+import { perRelease, since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { scanHash } from '../structures/scan-index.js';
+import { COMMON_ORDER, type ScanOrder, scanHash } from '../structures/scan-index.js';
 import type { CommandContext } from './context.js';
 
 /** The order depends only on the names and the seed, so HKEYS and HVALS agree, and no random number is used up. */
@@ -27,6 +30,26 @@ export function inOrderOf(
 export function pageSize({ node }: CommandContext, cursor: number, count: number): number {
   const { samplingSeed = null } = node.keyspace.host;
   return samplingSeed === null ? count : count + Math.max(0, (scanHash(`${samplingSeed} ${cursor}`) % 4) - 1);
+}
+
+/** Valkey keeps up to seven entries in one bucket, and a page never ends within a bucket. */
+const bucketSize = perRelease(1, [since({ valkey: '8.1' }), 7]);
+const hasTablePerSlot = since({ redis: '7.4.0', valkey: '8.0.0' });
+
+/** The order of HSCAN, SSCAN and ZSCAN. It comes from the run id, because Redis seeds its hash function at each start. */
+export function scanOrder({ node }: CommandContext, seedText = node.runId): ScanOrder {
+  if (!node.hasOwnScanOrder) return COMMON_ORDER;
+  return { seed: scanHash(seedText), bucketSize: bucketSize(node.version) };
+}
+
+/** The order of SCAN and CLUSTERSCAN. Valkey's `hash-seed` fixes it, but not the order within a value. */
+export function keyScanOrder(context: CommandContext): KeyOrder {
+  const { hasOwnScanOrder, config, runId, cluster, version } = context.node;
+  if (!hasOwnScanOrder) return COMMON_ORDER;
+  return {
+    ...scanOrder(context, config.values['hash-seed'] || runId),
+    isOneTable: cluster === null || !hasTablePerSlot(version),
+  };
 }
 
 export function membersOf(context: CommandContext, set: SetValue): ByteString[] {

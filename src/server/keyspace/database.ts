@@ -21,7 +21,7 @@ import { KeyEntry, KeyTable } from './key-table.js';
 import { EXPIRY_BYTES, piecesOf, storedBytes } from './memory-size.js';
 import type { OwnExpiries } from './own-expiries.js';
 import { SampledExpiryTable } from './sampled-expiry-table.js';
-import type { SlotPlace, SlotScan } from './slot-index.js';
+import type { KeyOrder, SlotPlace, SlotScan } from './slot-index.js';
 import type { HashValue } from './values/hash-value.js';
 import { type StoredValue, typeOfValue } from './values/stored-value.js';
 import type { WatchedData, WatchRegistry } from './watch-registry.js';
@@ -342,13 +342,17 @@ export class Database implements WatchedData {
   }
 
   /** One step of SCAN: about `count` keys, expired ones too, and the next cursor (0 = all seen). */
-  scan(cursor: number, count: number): { readonly cursor: number; readonly keys: ByteString[] } {
-    return this.#keys.scan(cursor, count, this.#owner.hidden);
+  scan(
+    cursor: number,
+    count: number,
+    order?: KeyOrder,
+  ): { readonly cursor: number; readonly keys: ByteString[] } {
+    return this.#keys.scan(cursor, count, this.#owner.hidden, order);
   }
 
   /** As `scan`, up to slot `last`. */
-  scanSlots(from: SlotPlace, last: number, count: number): SlotScan {
-    return this.#keys.scanSlots(from, last, count);
+  scanSlots(from: SlotPlace, last: number, count: number, order?: KeyOrder): SlotScan {
+    return this.#keys.scanSlots(from, last, count, order);
   }
 
   /** A key that has not expired, or null when there is none. */

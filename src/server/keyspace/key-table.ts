@@ -7,7 +7,7 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { Random } from '../time/random.js';
 import type { HiddenSlots } from './hidden-slots.js';
 import { NO_BIN } from './key-sizes.js';
-import { SlotIndex, type SlotPlace, type SlotScan } from './slot-index.js';
+import { type KeyOrder, SlotIndex, type SlotPlace, type SlotScan } from './slot-index.js';
 import type { StoredValue } from './values/stored-value.js';
 
 /** Deleted keys that are tolerated in the sampling list before it is rebuilt. */
@@ -122,13 +122,16 @@ export class KeyTable {
     cursor: number,
     count: number,
     hidden: HiddenSlots,
+    order?: KeyOrder,
   ): { readonly cursor: number; readonly keys: ByteString[] } {
-    return this.size === 0 ? { cursor: 0, keys: [] } : this.#slotIndex().scan(cursor, count, hidden.slots);
+    return this.size === 0
+      ? { cursor: 0, keys: [] }
+      : this.#slotIndex().scan(cursor, count, hidden.slots, order);
   }
 
   /** As `scan`, through the slots up to `last` only. */
-  scanSlots(from: SlotPlace, last: number, count: number): SlotScan {
-    return this.size === 0 ? { next: null, keys: [] } : this.#slotIndex().scanSlots(from, last, count);
+  scanSlots(from: SlotPlace, last: number, count: number, order?: KeyOrder): SlotScan {
+    return this.size === 0 ? { next: null, keys: [] } : this.#slotIndex().scanSlots(from, last, count, order);
   }
 
   /** Built when it is first asked for, kept up to date from then on. */

@@ -4,7 +4,7 @@
  */
 import { SLOT_COUNT } from '../../../fixtures/key-slot.js';
 import type { ByteString } from '../resp/byte-string.js';
-import { ScanIndex } from '../structures/scan-index.js';
+import { COMMON_ORDER, OpenScans, type ScanOrder } from '../structures/scan-index.js';
 import type { Random } from '../time/random.js';
 import { slotOfKey } from './slot-of-key.js';
 
@@ -31,6 +31,12 @@ export interface SlotScan {
   readonly next: SlotPlace | null;
 }
 
+/** How one node walks its keys. */
+export interface KeyOrder extends ScanOrder {
+  /** All keys are in one hash table. Otherwise the scan goes slot by slot. */
+  readonly isOneTable?: boolean;
+}
+
 type SlotKeys = Set<ByteString>;
 
 interface Page {
@@ -42,8 +48,10 @@ interface Page {
 export class SlotIndex {
   readonly #pages = new Array<Page | undefined>(PAGE_COUNT).fill(undefined);
   #size = 0;
-  /** Indexes of large slots that a SCAN is in. */
-  #scanIndexes: Map<number, ScanIndex> | null = null;
+  /** The scans of large slots. */
+  #slotScans: Map<number, OpenScans> | null = null;
+  /** The keys of all slots, from the first scan that treats them as one table. */
+  #oneTable: { readonly keys: Set<ByteString>; readonly scans: OpenScans } | null = null;
 
   constructor(keys: Iterable<ByteString>) {
     for (const key of keys) this.add(key);
@@ -62,7 +70,9 @@ export class SlotIndex {
     else keys.add(key);
     page.size++;
     this.#size++;
-    if (this.#scanIndexes !== null) this.#scanIndexes.get(slot)?.add(key);
+    this.#slotScans?.get(slot)?.add(key);
+    this.#oneTable?.keys.add(key);
+    this.#oneTable?.scans.add(key);
   }
 
   delete(key: ByteString): void {
@@ -71,6 +81,7 @@ export class SlotIndex {
     if (page === undefined || page.slots[slot & PAGE_MASK]?.delete(key) !== true) return;
     page.size--;
     this.#size--;
+    this.#oneTable?.keys.delete(key);
   }
 
   countInSlot(slot: number): number {
@@ -115,14 +126,25 @@ export class SlotIndex {
   scan(
     cursor: number,
     count: number,
-    skipped?: ReadonlySet<number>,
+    skipped: ReadonlySet<number>,
+    order: KeyOrder = COMMON_ORDER,
   ): { readonly cursor: number; readonly keys: ByteString[] } {
+    if (order.isOneTable) {
+      const { members, next } = this.#scansOfAll().take(cursor, count, order);
+      return { cursor: next ?? 0, keys: members.filter((key) => !skipped.has(slotOfKey(key))) };
+    }
     const from = { slot: Math.floor(cursor / SLOT_STEP), position: cursor % SLOT_STEP };
-    const { keys, next } = this.scanSlots(from, SLOT_COUNT - 1, count, skipped);
+    const { keys, next } = this.scanSlots(from, SLOT_COUNT - 1, count, order, skipped);
     return { cursor: next === null ? 0 : next.slot * SLOT_STEP + next.position, keys };
   }
 
-  scanSlots(from: SlotPlace, last: number, count: number, skipped?: ReadonlySet<number>): SlotScan {
+  scanSlots(
+    from: SlotPlace,
+    last: number,
+    count: number,
+    order = COMMON_ORDER,
+    skipped?: ReadonlySet<number>,
+  ): SlotScan {
     const found: ByteString[] = [];
     let { position } = from;
     for (let slot = this.#occupiedFrom(from.slot); slot <= last; slot = this.#occupiedFrom(slot + 1)) {
@@ -131,28 +153,35 @@ export class SlotIndex {
       if (slot !== from.slot) position = 0;
       if (found.length >= count) return { next: { slot, position }, keys: found };
       const keys = this.#keysOf(slot) as SlotKeys;
-      if (position === 0 && keys.size <= count - found.length) {
+      // The common order lists a slot that fits into the page in insertion order.
+      const needsSorting = order !== COMMON_ORDER && keys.size > 1;
+      if (position === 0 && keys.size <= count - found.length && !needsSorting) {
         for (const key of keys) found.push(key);
         continue;
       }
-      const step = this.#scanIndexOf(slot, keys).take(position, count - found.length, (key) => keys.has(key));
+      const step = this.#scansOf(slot, keys).take(position, count - found.length, order);
       for (const key of step.members) found.push(key);
       if (step.next !== null) return { next: { slot, position: step.next }, keys: found };
-      this.#scanIndexes?.delete(slot);
+      this.#slotScans?.delete(slot);
       position = 0;
     }
     return { next: null, keys: found };
   }
 
-  #scanIndexOf(slot: number, keys: SlotKeys): ScanIndex {
-    if (keys.size <= CHEAP_TO_SORT) return new ScanIndex(keys);
-    this.#scanIndexes ??= new Map();
-    let index = this.#scanIndexes.get(slot);
-    if (index === undefined || index.isWorn(keys.size)) {
-      index = new ScanIndex(keys);
-      this.#scanIndexes.set(slot, index);
+  #scansOf(slot: number, keys: SlotKeys): OpenScans {
+    if (keys.size <= CHEAP_TO_SORT) return new OpenScans(keys);
+    this.#slotScans ??= new Map();
+    const scans = this.#slotScans.get(slot) ?? new OpenScans(keys);
+    this.#slotScans.set(slot, scans);
+    return scans;
+  }
+
+  #scansOfAll(): OpenScans {
+    if (this.#oneTable === null) {
+      const keys = new Set(this.scanSlots({ slot: 0, position: 0 }, SLOT_COUNT - 1, this.#size).keys);
+      this.#oneTable = { keys, scans: new OpenScans(keys) };
     }
-    return index;
+    return this.#oneTable.scans;
   }
 
   #keysOf(slot: number): SlotKeys | undefined {

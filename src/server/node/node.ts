@@ -350,6 +350,10 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     return this.#host.clock;
   }
 
+  get hasOwnScanOrder(): boolean {
+    return this.#host.hasOwnScanOrder ?? false;
+  }
+
   get hashSeed(): number | null {
     return this.#host.hashSeed ?? null;
   }

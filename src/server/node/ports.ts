@@ -70,6 +70,8 @@ export interface NodeHost {
   readonly random: Random;
   /** Scrambles the order of hash tables. Default: they keep insertion order. */
   readonly hashSeed?: number | null;
+  /** Gives each start of the node its own scan order. Default: all nodes have the same one. */
+  readonly hasOwnScanOrder?: boolean;
   /** As in `KeyspaceHost`. */
   readonly samplingSeed?: number | null;
   /** For heartbeats and elections, so that they and commands such as SPOP do not change each other. Default: `random`. */

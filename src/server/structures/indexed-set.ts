@@ -43,6 +43,10 @@ export class IndexedSet {
     return true;
   }
 
+  keys(): Iterable<string> {
+    return this.#members;
+  }
+
   /** Valid until the next change. */
   members(): readonly string[] {
     return this.#members;

@@ -15,17 +15,68 @@ export interface ScanStep {
   readonly next: number | null;
 }
 
+/** How one node walks its hash tables. A cursor is valid only in the order that gave it. */
+export interface ScanOrder {
+  readonly seed: number;
+  /** A table of up to this many members is returned in one page. */
+  readonly bucketSize: number;
+}
+
+/** The order that all nodes have by default. */
+export const COMMON_ORDER: ScanOrder = { seed: 0, bucketSize: 0 };
+
+interface Collection {
+  readonly size: number;
+  has(member: string): boolean;
+  keys(): Iterable<string>;
+}
+
+/** The indexes of a collection's unfinished scans. Each order has its own, because nodes can share a value. */
+export class OpenScans {
+  readonly #collection: Collection;
+  readonly #bySeed = new Map<number, ScanIndex>();
+
+  constructor(collection: Collection) {
+    this.#collection = collection;
+  }
+
+  /** Records a member that the collection has gained. */
+  add(member: string): void {
+    for (const [seed, index] of this.#bySeed) {
+      index.add(member);
+      // The index of an abandoned scan must not grow forever.
+      if (index.isOutgrown) this.#bySeed.delete(seed);
+    }
+  }
+
+  /** One page of a scan, as in `ScanIndex.take()`. */
+  take(from: number, count: number, { seed, bucketSize }: ScanOrder): ScanStep {
+    const collection = this.#collection;
+    let index = this.#bySeed.get(seed);
+    if (index === undefined || index.isWorn(collection.size)) {
+      index = new ScanIndex(collection.keys(), seed);
+      this.#bySeed.set(seed, index);
+    }
+    const limit = collection.size <= bucketSize ? Number.POSITIVE_INFINITY : count;
+    const step = index.take(from, limit, (member) => collection.has(member));
+    if (step.next === null) this.#bySeed.delete(seed);
+    return step;
+  }
+}
+
 export class ScanIndex {
   /** Ascending. */
   readonly #hashes: Uint32Array;
   /** In the order of their hashes; members that were deleted since are still here. */
   readonly #members: string[];
   /** Members that came after the sorting. */
-  readonly #added: string[] = [];
+  readonly #added: { readonly member: string; readonly hash: number }[] = [];
+  readonly #seed: number;
 
-  constructor(members: Iterable<string>) {
+  constructor(members: Iterable<string>, seed = 0) {
+    this.#seed = seed;
     const unsorted = [...members];
-    const hashes = Uint32Array.from(unsorted, scanHash);
+    const hashes = Uint32Array.from(unsorted, (member) => scanHash(member, seed));
     const order = Uint32Array.from(unsorted.keys()).sort(
       (a, b) => (hashes[a] as number) - (hashes[b] as number),
     );
@@ -35,13 +86,17 @@ export class ScanIndex {
 
   /** To be called for every member that the collection gets while the index is kept. */
   add(member: string): void {
-    this.#added.push(member);
+    this.#added.push({ member, hash: scanHash(member, this.#seed) });
+  }
+
+  /** True when so many members were added that sorting again is cheaper. */
+  get isOutgrown(): boolean {
+    return this.#added.length > FREE_ADDITIONS + this.#members.length / 8;
   }
 
   /** True when a new index would be cheaper to walk. @param size what the collection holds now. */
   isWorn(size: number): boolean {
-    const sorted = this.#members.length;
-    return this.#added.length > FREE_ADDITIONS + sorted / 8 || sorted > 2 * size + FREE_ADDITIONS;
+    return this.isOutgrown || this.#members.length > 2 * size + FREE_ADDITIONS;
   }
 
   /**
@@ -62,8 +117,7 @@ export class ScanIndex {
       const member = this.#members[position] as string;
       if (has(member)) found.add(member);
     }
-    for (const member of this.#added) {
-      const hash = scanHash(member);
+    for (const { member, hash } of this.#added) {
       if (hash >= from && hash <= last && has(member)) found.add(member);
     }
     return { members: [...found], next: last === LAST_HASH ? null : last + 1 };
@@ -82,8 +136,8 @@ export class ScanIndex {
 }
 
 /** 32-bit FNV-1a with a final mix: stable, so that a cursor means the same in every run. */
-export function scanHash(member: string): number {
-  let hash = 0x811c9dc5;
+export function scanHash(member: string, seed = 0): number {
+  let hash = 0x811c9dc5 ^ seed;
   for (let index = 0; index < member.length; index++) {
     hash = Math.imul(hash ^ member.charCodeAt(index), 0x01000193);
   }

@@ -69,6 +69,8 @@ export class Network implements ConnectionNetwork {
   readonly disturbedClients = new Set<DisturbedClient>();
   /** The option `strict`: a client's lost data wait for their retransmission after a heal, and nodes scramble their hash tables. */
   strict: Strict = false;
+  /** All nodes scan in the same order, even with `strict: 'latest'`. */
+  keepsCommonScanOrder = false;
   /** Null: nodes know only real addresses. */
   resolver: Resolver | null = null;
   /** Null unless addresses are redirected to these nodes. */

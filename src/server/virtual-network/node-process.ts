@@ -268,6 +268,10 @@ export class NodeProcess implements NodeHost {
     return this.network.strict === 'latest' ? this.random.seed : null;
   }
 
+  get hasOwnScanOrder(): boolean {
+    return this.network.strict === 'latest' && !this.network.keepsCommonScanOrder;
+  }
+
   get hashSeed(): number | null {
     return this.network.isStrict ? this.random.seed : null;
   }

@@ -58,6 +58,8 @@ export async function runSchedule(
   options: RunOptions = {},
 ): Promise<Run> {
   const handle = await plan.start(schedule.seed);
+  // A stored replay string names a command by its first key, which can come from a page of a scan.
+  handle.parts.network.keepsCommonScanOrder = true;
   let scope: Scope | null = null;
   try {
     if (options.isVirtual ?? plan.virtualTime)

@@ -16,11 +16,12 @@ import {
   SYNTAX_ERROR,
 } from '../../resp/errors/index.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
+import { scanHash } from '../../structures/scan-index.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { keysThatMatch } from '../generic/scan.js';
 import { parseScanOptions } from '../generic/scan-arguments.js';
-import { pageSize } from '../table-order.js';
+import { keyScanOrder, pageSize } from '../table-order.js';
 import { wordAt } from '../word-at.js';
 import { inClusterMode, isError, slotOrError } from './subcommand.js';
 
@@ -52,13 +53,14 @@ function runClusterScan(
   if (matched !== null && slot !== matched)
     return [!isVoid && matched > slot ? beginningOf(matched) : '0', []];
 
-  const fingerprint = fingerprintOf(context.node.runId);
+  const fingerprint = fingerprintOf(context);
   const position = cursor[1] === fingerprint ? Math.floor(Number(cursor[3]) / 2 ** SLOT_BITS) : 0;
   const last = only ?? lastOfRun(cluster, slot);
   const step = context.db.scanSlots(
     { slot, position },
     last,
     pageSize(context, slot + position, options.count),
+    keyScanOrder(context),
   );
   const found = keysThatMatch(context, step.keys, options);
   if (step.next !== null) {
@@ -98,9 +100,10 @@ function lastOfRun({ state }: ClusterStateMachine, slot: number): number {
   return state.slots.endOfRun(slot, SLOT_COUNT - 1);
 }
 
-/** Identifies this run of the node: 32 bits in six base-64 characters. */
-function fingerprintOf(runId: string): string {
-  let bits = Number.parseInt(runId.slice(0, 8), 16) || 1;
+/** Identifies the `hash-seed`, or else this run of the node: 32 bits in six base-64 characters. */
+function fingerprintOf({ node }: CommandContext): string {
+  const hashSeed = node.config.values['hash-seed'];
+  let bits = (hashSeed ? scanHash(hashSeed) : Number.parseInt(node.runId.slice(0, 8), 16)) || 1;
   let text = '';
   for (let digit = 0; digit < FINGERPRINT_LENGTH; digit++) {
     text = String.fromCharCode(FIRST_DIGIT + (bits % 64)) + text;

@@ -5,7 +5,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { matchesPattern, parseCursor, parseScanOptions } from '../generic/scan-arguments.js';
 import { oneKey } from '../key-specs.js';
-import { pageSize } from '../table-order.js';
+import { pageSize, scanOrder } from '../table-order.js';
 import { setForRead } from './set-lookup.js';
 
 /** Options are not checked if the key is missing. */
@@ -17,7 +17,7 @@ function runSscan(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (set instanceof ErrorReply) return set;
   const options = parseScanOptions(argv, 3, 'sscan', context.node.version);
   if (options instanceof ErrorReply) return options;
-  const step = set.scan(cursor, pageSize(context, cursor, options.count));
+  const step = set.scan(cursor, pageSize(context, cursor, options.count), scanOrder(context));
   return [String(step.cursor), step.members.filter((member) => matchesPattern(options, member))];
 }
 

@@ -6,7 +6,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { matchesPattern, parseCursor, parseScanOptions } from '../generic/scan-arguments.js';
 import { oneKey } from '../key-specs.js';
-import { pageSize } from '../table-order.js';
+import { pageSize, scanOrder } from '../table-order.js';
 import { sortedSetForRead } from './sorted-set-lookup.js';
 
 const SKIPLIST_DIGITS = 17;
@@ -20,7 +20,7 @@ function runZscan(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (set instanceof ErrorReply) return set;
   const options = parseScanOptions(argv, 3, 'zscan', context.node.version);
   if (options instanceof ErrorReply) return options;
-  const step = set.scan(cursor, pageSize(context, cursor, options.count));
+  const step = set.scan(cursor, pageSize(context, cursor, options.count), scanOrder(context));
   // A listpack holds scores as text, and gives them as it holds them.
   const isListpack = set.encoding === 'listpack';
   const found: ByteString[] = [];

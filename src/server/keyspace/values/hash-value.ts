@@ -3,7 +3,7 @@
  * https://redis.io/docs/latest/develop/data-types/hashes/
  */
 import type { ByteString } from '../../resp/byte-string.js';
-import { ScanIndex } from '../../structures/scan-index.js';
+import { COMMON_ORDER, OpenScans } from '../../structures/scan-index.js';
 import { ExpiryTable } from '../expiry-table.js';
 
 /** hash-max-listpack-entries and hash-max-listpack-value: a hash within both is a listpack. */
@@ -26,8 +26,8 @@ export class HashValue {
   #textLength = 0;
   /** Unix ms at which fields expire; null while none ever did. */
   #expiries: ExpiryTable | null = null;
-  /** Kept during an HSCAN of a large hash. */
-  #scanIndex: ScanIndex | null = null;
+  /** Created by the first HSCAN of a large hash. */
+  #scans: OpenScans | null = null;
   /** The fields as an array, cached for HRANDFIELD until a field is added or removed. */
   #numbered: readonly ByteString[] | null = null;
   /** The cached result of `withoutExpired`. */
@@ -83,7 +83,7 @@ export class HashValue {
     const isNew = previous === undefined;
     this.#textLength += isNew ? field.length + value.length : value.length - previous.length;
     if (isNew) {
-      this.#scanIndex?.add(field);
+      this.#scans?.add(field);
       this.#numbered = null;
     } else if (this.#expiries !== null && !keepsExpiry) {
       this.removeExpiry(field);
@@ -201,13 +201,14 @@ export class HashValue {
   }
 
   /** One step of HSCAN: fields, and the next cursor (0 at the end). A listpack is returned whole. */
-  scan(cursor: number, count: number): { readonly cursor: number; readonly fields: ByteString[] } {
+  scan(
+    cursor: number,
+    count: number,
+    order = COMMON_ORDER,
+  ): { readonly cursor: number; readonly fields: ByteString[] } {
     if (this.#encoding !== 'hashtable') return { cursor: 0, fields: [...this.#fields.keys()] };
-    if (this.#scanIndex === null || this.#scanIndex.isWorn(this.#fields.size)) {
-      this.#scanIndex = new ScanIndex(this.#fields.keys());
-    }
-    const step = this.#scanIndex.take(cursor, count, (field) => this.#fields.has(field));
-    if (step.next === null) this.#scanIndex = null;
+    this.#scans ??= new OpenScans(this.#fields);
+    const step = this.#scans.take(cursor, count, order);
     return { cursor: step.next ?? 0, fields: step.members };
   }
 

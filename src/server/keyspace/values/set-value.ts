@@ -3,7 +3,7 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { parseInteger } from '../../resp/integer.js';
 import { IndexedSet } from '../../structures/indexed-set.js';
 import { IntSet } from '../../structures/int-set.js';
-import { ScanIndex } from '../../structures/scan-index.js';
+import { COMMON_ORDER, OpenScans } from '../../structures/scan-index.js';
 
 /** What decides the encoding of a set: set-max-intset-entries, set-max-listpack-entries, set-max-listpack-value. */
 export interface SetLimits {
@@ -25,8 +25,8 @@ export class SetValue {
   #members: IntSet | Set<ByteString> | IndexedSet;
   /** Total length of all members; not maintained for an intset. */
   #textLength = 0;
-  /** Kept during an SSCAN of a large set. */
-  #scanIndex: ScanIndex | null = null;
+  /** Created by the first SSCAN of a large set. */
+  #scans: OpenScans | null = null;
 
   private constructor(members: IntSet | Set<ByteString> | IndexedSet) {
     this.#members = members;
@@ -83,7 +83,7 @@ export class SetValue {
     if (members instanceof IndexedSet) {
       const isNew = members.add(member);
       if (!isNew) return false;
-      this.#scanIndex?.add(member);
+      this.#scans?.add(member);
       this.#textLength += member.length;
       return true;
     }
@@ -125,6 +125,7 @@ export class SetValue {
 
   convertToHashtable(): IndexedSet {
     const members = new IndexedSet(this.members());
+    this.#scans = null;
     this.#members = members;
     this.#measure();
     return members;
@@ -152,14 +153,15 @@ export class SetValue {
   }
 
   /** One step of SSCAN: members, and the next cursor (0 at the end). Only a hash table takes several steps. */
-  scan(cursor: number, count: number): { readonly cursor: number; readonly members: ByteString[] } {
+  scan(
+    cursor: number,
+    count: number,
+    order = COMMON_ORDER,
+  ): { readonly cursor: number; readonly members: ByteString[] } {
     const members = this.#members;
     if (!(members instanceof IndexedSet)) return { cursor: 0, members: this.toArray() };
-    if (this.#scanIndex === null || this.#scanIndex.isWorn(members.size)) {
-      this.#scanIndex = new ScanIndex(members.members());
-    }
-    const step = this.#scanIndex.take(cursor, count, (member) => members.has(member));
-    if (step.next === null) this.#scanIndex = null;
+    this.#scans ??= new OpenScans(members);
+    const step = this.#scans.take(cursor, count, order);
     return { cursor: step.next ?? 0, members: step.members };
   }
 

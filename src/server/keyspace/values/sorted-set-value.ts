@@ -1,7 +1,7 @@
 /** A sorted set: members in the order of their scores. https://redis.io/docs/latest/develop/data-types/sorted-sets/ */
 import type { ByteString } from '../../resp/byte-string.js';
 import { type EntryTest, type RankedEntry, RankedTree } from '../../structures/ranked-tree.js';
-import { ScanIndex } from '../../structures/scan-index.js';
+import { COMMON_ORDER, OpenScans } from '../../structures/scan-index.js';
 
 /** zset-max-listpack-entries and zset-max-listpack-value: a sorted set within both is a listpack. */
 export interface SortedSetLimits {
@@ -19,8 +19,8 @@ export class SortedSetValue {
   readonly #byScore = new RankedTree();
   #encoding: SortedSetEncoding;
   #textLength = 0;
-  /** Kept during a ZSCAN of a large set. */
-  #scanIndex: ScanIndex | null = null;
+  /** Created by the first ZSCAN of a large set. */
+  #scans: OpenScans | null = null;
 
   constructor(encoding: SortedSetEncoding = 'listpack') {
     this.#encoding = encoding;
@@ -55,7 +55,7 @@ export class SortedSetValue {
         const { maxListpackEntries, maxListpackValue } = limits;
         if (this.size >= maxListpackEntries || member.length > maxListpackValue) this.convertToSkiplist();
       }
-      this.#scanIndex?.add(member);
+      this.#scans?.add(member);
       this.#textLength += member.length;
     } else {
       this.#byScore.remove(previous.score, member);
@@ -65,7 +65,7 @@ export class SortedSetValue {
 
   /** As `set` for a new member, whatever the encoding is. */
   add(member: ByteString, score: number, keepsNegativeZero = false): void {
-    this.#scanIndex?.add(member);
+    this.#scans?.add(member);
     this.#textLength += member.length;
     this.#put(member, score, keepsNegativeZero);
   }
@@ -141,15 +141,16 @@ export class SortedSetValue {
   }
 
   /** One step of ZSCAN: members, and the next cursor (0 at the end). A listpack is returned whole. */
-  scan(cursor: number, count: number): { readonly cursor: number; readonly members: ByteString[] } {
+  scan(
+    cursor: number,
+    count: number,
+    order = COMMON_ORDER,
+  ): { readonly cursor: number; readonly members: ByteString[] } {
     if (this.#encoding === 'listpack') {
       return { cursor: 0, members: this.slice(0, this.size).map(({ member }) => member) };
     }
-    if (this.#scanIndex === null || this.#scanIndex.isWorn(this.size)) {
-      this.#scanIndex = new ScanIndex(this.#byMember.keys());
-    }
-    const step = this.#scanIndex.take(cursor, count, (member) => this.has(member));
-    if (step.next === null) this.#scanIndex = null;
+    this.#scans ??= new OpenScans(this.#byMember);
+    const step = this.#scans.take(cursor, count, order);
     return { cursor: step.next ?? 0, members: step.members };
   }
 

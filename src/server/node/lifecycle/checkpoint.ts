@@ -43,6 +43,7 @@ type Unaffected =
       | 'clock'
       | 'random'
       | 'hashSeed'
+      | 'hasOwnScanOrder'
       | 'shutdown'
       | 'slotMigrations'
       | 'migrationLinks'
