@@ -31,6 +31,37 @@ describe.each<[string, (cluster: Cluster) => unknown]>([
   });
 });
 
+describe.each(['flowing', 'skipping'] as const)('after a test that has paused a %s clock', (clock) => {
+  const server = useServer({ clock });
+  afterAll(async () => expect(await server.primary.command('BLPOP', 'jobs', 0.001)).toBeNull());
+  it('a blocking command of the shutdown times out', () => server.pause());
+});
+
+describe('after a test on a manual clock', () => {
+  const server = useServer({ clock: 'manual' });
+  afterAll(() => void expect(server.parts.pump.mode).toBe('manual'));
+  it('the clock still stands', async () => {
+    server.pause();
+    await server.primary.kill();
+  });
+});
+
+describe('after an unfinished migration', () => {
+  const cluster = useCluster(2, 0);
+  afterAll(async () => {
+    expect(await cluster.nodeForKey('a').command('MGET', '{a}1', '{a}2')).toEqual(['one', null]);
+  });
+  it('a command of the shutdown with several keys gets no TRYAGAIN', async () => {
+    const from = cluster.nodeForKey('a');
+    const to = cluster.masters.find((node) => node !== from)!;
+    const slot = Number(await from.command('CLUSTER', 'KEYSLOT', 'a'));
+    await from.command('SET', '{a}1', 'one');
+    await to.command('CLUSTER', 'SETSLOT', slot, 'IMPORTING', from.id);
+    await from.command('CLUSTER', 'SETSLOT', slot, 'MIGRATING', to.id);
+    await expect(from.command('MGET', '{a}1', '{a}2')).rejects.toThrow('TRYAGAIN');
+  });
+});
+
 describe('without a hook in between', () => {
   const server = useServer();
   let [tests, starts] = [0, 0];

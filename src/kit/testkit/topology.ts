@@ -56,6 +56,8 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   holds?(condition: HealthCondition): boolean;
   /** What the nodes would do as time passes, such as a failover; null if nothing. advance() on real servers cannot skip it. */
   whatIsPending(): UnderWay | null;
+  /** Closes these migrating slots, and cancels the atomic migrations of these nodes. Only a cluster has it. */
+  endMigrations?(slots: readonly number[], nodes: readonly TestNode[]): Promise<void>;
   /** Records the members and their roles for reset(). */
   remember(): void;
   /** Returns to the remembered members. Those that come back may be stopped. */

@@ -12,16 +12,19 @@ import { runOn } from '../nodes/operator.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { BuiltInBaseline } from './baseline.js';
 import { type Parts, runBetweenTests } from './between-tests.js';
+import { Disturbances, type DisturbedParts } from './disturbances.js';
 import { FormerPorts } from './former-ports.js';
 import { awaitReleasedCommands, releaseClients } from './kept-clients.js';
-import { endOutage, hasOutage } from './outage.js';
+import { endOutage } from './outage.js';
 
 /** Turns of the event loop in which a client reads the end of its socket, closes it and emits `close`. */
 const CLOSE_TURNS = 3;
 
 export class Lifecycle {
   readonly formerPorts: FormerPorts;
-  readonly #kit: Parts;
+  /** With `betweenTests: 'rollback'`: a function for each node that restores its users, directives and scripts. */
+  readonly savedSettings = new WeakMap<TestNode, () => void>();
+  readonly #kit: Parts & DisturbedParts;
   #stopping: Promise<void> | null = null;
   #resetting: { readonly plan: BetweenTestsPlan; readonly done: Promise<void> } | null = null;
   #endingOutage: Promise<void> | null = null;
@@ -30,7 +33,7 @@ export class Lifecycle {
   readonly #afterUse: (() => void)[] = [];
   readonly #endings: (() => Promise<void>)[] = [];
 
-  constructor(kit: Parts) {
+  constructor(kit: Parts & DisturbedParts) {
     this.#kit = kit;
     this.formerPorts = new FormerPorts(kit);
   }
@@ -94,17 +97,22 @@ export class Lifecycle {
     const plan = { ...given };
     const done = uninterrupted(() => runBetweenTests(this.#kit, baseline, plan)).finally(() => {
       this.#resetting = null;
-      // After an error, they are still held.
+      // After an error, the clients are still held.
       if (plan.data !== 'delete') releaseClients(this.#kit);
     });
     this.#resetting = { plan, done };
     return done;
   }
 
-  /** A test has left stopped nodes, faults or disconnected clients. */
+  /** @returns the disturbances that begin from now on. */
+  watchDisturbances(): Disturbances {
+    return new Disturbances(this.#kit, true);
+  }
+
+  /** Whether a test has left a disturbance or disconnected clients. */
   get hasOutage(): boolean {
     const kit = this.#kit;
-    return !kit.isStopped && (hasOutage(kit) || kit.clients.returning.areExpected);
+    return !kit.isStopped && (new Disturbances(kit, false).exist || kit.clients.returning.areExpected);
   }
 
   get isEndingOutage(): boolean {
@@ -154,17 +162,17 @@ export class Lifecycle {
     return this.#stopping;
   }
 
-  /** What ends with the cluster. */
+  /** Registers a function that stop() awaits. */
   onStop(ending: () => Promise<void>): void {
     this.#endings.push(ending);
   }
 
-  /** What runs when it stops, or when it is left running for clients that stay open. */
+  /** Registers a function that runs when the nodes stop, or are left running for clients that stay open. */
   onLastUse(run: () => void): void {
     this.#afterUse.push(run);
   }
 
-  /** Its tests have ended. A runner may end the process without an 'exit' event. */
+  /** Call it when the last test has ended, because a runner may end the process without an 'exit' event. */
   endUse(): void {
     this.#kit.clients.returning.forgetLosses();
     for (const run of this.#afterUse) run();

@@ -6,7 +6,7 @@ import type { Core } from '../core.js';
 import { putBackBuiltIn, restoreBuiltIn, snapshotBuiltIn } from '../data/snapshot/built-in-data.js';
 import { checkSnapshot } from '../data/snapshot/format.js';
 import { Masters } from '../data/snapshot/masters.js';
-import { startSettings } from './outage.js';
+import type { DisturbedParts } from './disturbances.js';
 
 const ROLLBACK = "betweenTests: 'rollback'";
 
@@ -16,18 +16,18 @@ export function dataOfSnapshot({ nodes, pump }: Core, saved: ClusterSnapshot): T
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT if a master is down. */
-export function savePresentData({ nodes, members, pump }: Core): TestData {
+export function savePresentData({ nodes, members, pump, life }: DisturbedParts): TestData {
   pump.sync();
   const saved = snapshotBuiltIn(new Masters(ROLLBACK, nodes));
   for (const member of members.filter(({ isRunning }) => isRunning)) {
     const restore = saveSettings(member.process.node);
-    startSettings.set(member, () =>
+    life.savedSettings.set(member, () =>
       pump.input(() => member.process.deliver(() => restore(member.process.node))),
     );
   }
   return () => {
     for (const member of members) {
-      startSettings.get(member)?.();
+      life.savedSettings.get(member)?.();
       // To a subscriber, these keys have been there all along.
       member.process.node.keyspaceEvents.configure('');
     }

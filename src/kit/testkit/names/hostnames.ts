@@ -175,20 +175,22 @@ export class Hostnames implements Resolver {
     this.onChange?.();
   }
 
-  /** @returns what makes the moves that are delayed from now on happen at once. */
-  watchMoves(): () => void {
-    const earlier = new Set(this.#moves.keys());
-    const publishRelocations = this.relocations.watch();
-    return () => {
-      publishRelocations();
-      this.onChange?.();
-      for (const [timer, { apply }] of this.#moves) {
-        if (earlier.has(timer)) continue;
-        this.#moves.delete(timer);
-        timer.cancel();
-        this.#kit.pump.input(apply);
-      }
-    };
+  /** The changes of DNS records that still wait for their delay. */
+  get delayedMoves(): object[] {
+    return [...this.relocations.unpublished, ...this.#moves.keys()];
+  }
+
+  /** Makes some of `delayedMoves` happen now. */
+  completeMoves(moves: readonly object[]): void {
+    for (const relocation of this.relocations.unpublished)
+      if (moves.includes(relocation)) relocation.publishedAtMs = Number.NEGATIVE_INFINITY;
+    this.onChange?.();
+    for (const [timer, { apply }] of this.#moves) {
+      if (!moves.includes(timer)) continue;
+      this.#moves.delete(timer);
+      timer.cancel();
+      this.#kit.pump.input(apply);
+    }
   }
 
   /** How long it takes until the last delayed move has happened. */

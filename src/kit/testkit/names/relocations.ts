@@ -41,13 +41,9 @@ export class Relocations {
     return this.#lastOf(node, this.#clock.steadyMs());
   }
 
-  /** @returns a function that ends the delays of the relocations that are added from now on. */
-  watch(): () => void {
-    const earlier = count;
-    return () => {
-      for (const relocation of [...this.#byRole.values()].flat())
-        if (relocation.number > earlier) relocation.publishedAtMs = Number.NEGATIVE_INFINITY;
-    };
+  /** The relocations that lookups do not show yet. */
+  get unpublished(): { publishedAtMs: number }[] {
+    return [...this.#byRole.values()].flat().filter((one) => one.publishedAtMs > this.#clock.steadyMs());
   }
 
   clear(): void {

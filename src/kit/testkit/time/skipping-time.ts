@@ -21,6 +21,10 @@ export class SkippingTime {
     this.#kit = kit;
   }
 
+  get isOn(): boolean {
+    return this.#isOn;
+  }
+
   stop(): void {
     this.#isOn = false;
   }

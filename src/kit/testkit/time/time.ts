@@ -190,6 +190,13 @@ export class Time {
     this.#setMode('manual');
   }
 
+  /** Whether pause() has stopped a clock that would otherwise move by itself. */
+  get isPaused(): boolean {
+    if (this.#firstMode === null) return false;
+    if (this.#skipping !== null) return !this.#skipping.isOn;
+    return this.#firstMode !== 'manual' && (this.#lentMode ?? this.#kit.pump.mode) === 'manual';
+  }
+
   resume(): void {
     this.#firstMode ??= this.#lentMode ?? this.#kit.pump.mode;
     if (this.#skipping !== null) this.#skipping.start();

@@ -83,6 +83,12 @@ export class ClusterTopology implements Topology {
     return pendingFailures(this.dataNodes, this.problem('ok'));
   }
 
+  async endMigrations(slots: readonly number[], nodes: readonly TestNode[]): Promise<void> {
+    const { cancelAtomicMigrations, closeSlots } = await import('./moves/fix.js');
+    await cancelAtomicMigrations(this.#kit, nodes);
+    await closeSlots(this.#kit, slots);
+  }
+
   remember(): void {
     this.#firstMembers = new Map(this.#kit.members.map((node) => [node, node.instance]));
     this.#kit.addresses.remember();
