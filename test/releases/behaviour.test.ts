@@ -1,6 +1,6 @@
 /** What each release does in its own way: replies that the real servers gave. test/parity compares all of them. */
 import { describe, expect, it, vi } from 'vitest';
-import { startCluster } from '../../src/index.js';
+import { startCluster, startServer } from '../../src/index.js';
 import { REDIS_VERSIONS, type RedisVersion } from '../../src/server/releases/releases.js';
 import { type Machine, World } from '../node/world.js';
 
@@ -203,4 +203,43 @@ it('a replica of Valkey that joins during a move of a slot learns of it', async 
     expect(nodes).toContain(`[1->-${target!.id}]`);
     expect(nodes).toContain(`[16000-<-${target!.id}]`);
   }, 5000);
+});
+
+it.each([
+  ['7.2', 0],
+  ['8.8', 0],
+  ['valkey-7.2', 0],
+  ['valkey-8.0', 1],
+  ['valkey-9.1', 1],
+] as const)('SCAN with TYPE on %s leaves %i expired key(s) of another type', async (version, left) => {
+  await using server = await startServer({
+    version,
+    clock: 'manual',
+    config: { 'enable-debug-command': 'yes' },
+  });
+  const ask = (line: string) => server.primary.command(...line.split(' '));
+  for (const line of [
+    'DEBUG SET-ACTIVE-EXPIRE 0',
+    'SET other 1 PX 1',
+    'SADD old 1',
+    'PEXPIRE old 1',
+    'SADD live 1',
+  ])
+    await ask(line);
+  await server.advance(20);
+  expect(await ask('SCAN 0 TYPE set')).toEqual(['0', ['live']]);
+  expect(await ask('DBSIZE')).toBe(1 + left);
+});
+
+it.each([
+  ['7.2', 1],
+  ['valkey-7.2', 1],
+  ['7.4', 0],
+  ['valkey-8.0', 0],
+  ['valkey-9.1', 0],
+] as const)('a command on %s uses up %i id(s) of a slow log of length 0', (version, id) => {
+  const machine = nodeOf(version, false, { 'slowlog-max-len': '0', 'slowlog-log-slower-than': '0' });
+  machine.ask('PING');
+  machine.ask('CONFIG SET slowlog-max-len 10');
+  expect(machine.ask('SLOWLOG GET').split('\r\n')[2]).toBe(`:${id}`);
 });

@@ -1,7 +1,7 @@
 /** KEYS and SCAN. https://redis.io/docs/latest/commands/scan/ */
 
 import { typeNameOf } from '../../keyspace/values/stored-value.js';
-import { perRelease, until } from '../../releases/since.js';
+import { inValkey, perRelease, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 import { globMatches } from '../../structures/glob.js';
@@ -51,6 +51,11 @@ export function keysThatMatch(
 }
 
 function isOfType(context: CommandContext, key: ByteString, type: ByteString): boolean {
+  // Valkey compares the type before the TTL, so an expired key of another type stays. It counts no hit or miss.
+  if (inValkey(context.node.version)) {
+    const stored = context.db.peekStored(key);
+    return stored !== undefined && typeNameOf(stored) === type && !context.db.expireIfNeeded(key);
+  }
   const value = context.db.lookupRead(key, howToLook(context.node.version));
   return value !== undefined && typeNameOf(value).toLowerCase() === type;
 }

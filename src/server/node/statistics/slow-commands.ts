@@ -19,6 +19,7 @@ export function logSlowCommand(
 ): void {
   const thresholdUs = node.config.values['slowlog-log-slower-than'];
   if (thresholdUs < 0 || durationUs < thresholdUs || command.flags.has('skip_slowlog')) return;
+  if (node.config.values['slowlog-max-len'] === 0 && isOffAtLengthZero(node.version)) return;
   log.add(
     {
       atMs: node.clock.nowMs(),
@@ -38,6 +39,8 @@ export function logSlowCommand(
   counters.slow = { count: count + 1, sumMs: sumMs + ms, maxMs: Math.max(maxMs, ms) };
 }
 
+/** Older releases make an entry and drop it, which uses up an id. */
+const isOffAtLengthZero = since({ redis: '7.4.0', valkey: '8.0.0' });
 const countsSlowCalls = since({ redis: '8.8.0' });
 
 /** Since Valkey 8.1 there are logs of large requests and replies. */
