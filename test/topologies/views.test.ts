@@ -91,6 +91,28 @@ describe('a node that changes its address', () => {
 });
 
 describe('a stale view', () => {
+  it.each(['graceful', 'force', 'takeover', 'crash'] as const)(
+    'leaves two masters after a failover in mode %s',
+    async (mode) => {
+      const cluster = await startStill();
+      const master = cluster.nodeForSlot(0);
+      const stale = cluster.staleView(master);
+      const { promoted } = await cluster.failover(master, { mode, oldMaster: 'replica' });
+      expect([master.role, promoted.role]).toEqual(['master', 'master']);
+      expect(ownerBy(cluster, cluster.nodeForSlot(16383), 0)).toBe(promoted);
+      stale.dispose();
+      await cluster.waitFor('ok');
+      expect(master.master).toBe(promoted);
+    },
+  );
+
+  it('does not delay the failover of another shard', async () => {
+    const cluster = await startStill({ nodeTimeout: '15s' });
+    cluster.staleView(cluster.nodeForSlot(16383));
+    const { ms } = await cluster.failover(cluster.nodeForSlot(0), { mode: 'takeover' });
+    expect(ms).toBeLessThan(1000);
+  });
+
   it('stays as it is through a failover and a slot move, and catches up in the end', async () => {
     const cluster = await startStill({ nodeTimeout: '5s' });
     const [first, second, third] = cluster.masters as [TestNode, TestNode, TestNode];

@@ -286,13 +286,16 @@ class Failover {
     const { master, oldMaster } = this.#plan;
     const patienceEndsAtMs = this.#kit.time.now() + this.#nodeTimeoutMs;
     const demotedWell = (): boolean =>
-      oldMaster !== 'replica' ||
-      master.role === 'replica' ||
-      this.#kit.links.separates('bus', promoted, master);
+      oldMaster !== 'replica' || master.role === 'replica' || this.#cannotHearOf(promoted, master);
     await this.#waitUntil(
       () => demotedWell() && (this.#isSeenByAll(promoted) || this.#kit.time.now() >= patienceEndsAtMs),
       `all nodes to see the failover of ${master.name}`,
     );
+  }
+
+  /** A stale view or a partition keeps the viewer from learning of the promotion. */
+  #cannotHearOf(promoted: TestNode, viewer: TestNode): boolean {
+    return viewer.instance.busFilter !== null || this.#kit.links.separates('bus', promoted, viewer);
   }
 
   #isSeenByAll(promoted: TestNode): boolean {
@@ -300,7 +303,7 @@ class Failover {
     return this.#kit.members.every((viewer) => {
       if (viewer.state !== 'running' || isStarting(viewer) || isOutOfTouch(this.#kit.links, viewer))
         return true;
-      if (this.#kit.links.separates('bus', promoted, viewer)) return true;
+      if (this.#cannotHearOf(promoted, viewer)) return true;
       const seen = viewer.instance.node.cluster?.state.nodes.get(promoted.id);
       return (
         own !== undefined &&
