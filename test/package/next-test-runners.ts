@@ -1,5 +1,5 @@
-/** One application through a file of tests, for the clients, topologies and runners that next-test/plans.ts does not draw. */
-import { type Plan, SHARED_FILES } from './next-test/plans.js';
+/** One application through a file of tests, for the clients, topologies and runners that next-test/disturbances does not draw. */
+import { type Plan, SHARED_FILES } from './next-test/disturbances/plans.js';
 import { JEST, type Runner, VITEST } from './runners.js';
 
 const TESTS: Plan['tests'] = (

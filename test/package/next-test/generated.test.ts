@@ -1,103 +1,62 @@
-/** Does a test find a working application and the promised keys and date, whatever the test before it did? */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { beforeAll, expect, it } from 'vitest';
-import type { JsonTestResults } from 'vitest/reporters';
+/** Runs generated test files on this checkout or on a packed release. test/long-runs.md has the variables. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { Project } from '../../run/project.js';
-import { SEED, SEED_ENV } from '../../support/seed.js';
-import { PROGRAM_TIMEOUT_MS } from '../runners.js';
-import { drawPlan, SHARED_FILES } from './plans.js';
+import { needs } from '../../support/needs.js';
+import { disturbances } from './disturbances/family.js';
+import type { Verdict } from './family.js';
+import { shapes } from './shapes/family.js';
 
-/** The last four have a client without a connection in an outage, which few seeds draw. */
-const SEEDS_OF_CI = `${SEED}-${SEED + 11},49,72,138,173`;
-
-const seeds = (process.env['NEXT_TEST_SEEDS'] ?? SEEDS_OF_CI).split(',').flatMap((range) => {
-  if (!/^\d+(-\d+)?$/.test(range))
-    throw new Error('NEXT_TEST_SEEDS takes seeds and ranges, such as 7,20-30.');
-  const [first = 0, last = first] = range.split('-').map(Number);
-  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
-});
-const timeoutMs = PROGRAM_TIMEOUT_MS + 10_000 * seeds.length;
-const fileOf = (seed: number): string => `${seed}.test.mjs`;
-
-function filesOf(seed: number): Record<string, string> {
-  const plan = drawPlan(seed);
-  const { way, topology } = plan;
-  const nodes = { replicas: 1, seed };
-  const options = JSON.stringify({ ...plan.options, ...(way === 'entry' ? { [topology]: nodes } : nodes) });
-  const tests = {
-    hook: `withHooks(kit.${topology === 'cluster' ? 'useCluster' : 'useServer'}(${options}), plan);`,
-    fixture: `withFixtures(kit.${topology}Test(${options}), plan);`,
-    entry: 'withHooks(kit.currentDeployment(), plan);',
-  };
-  return {
-    [fileOf(seed)]: `
-      import * as kit from 'redis-test-cluster/vitest';
-      import { withFixtures, withHooks } from './tests.cjs';
-      const plan = ${JSON.stringify(plan)};
-      ${tests[way]}`,
-    ...(way === 'entry' && { [`${fileOf(seed)}.json`]: options }),
-  };
-}
-
-const SETUP = `
-  import { readFileSync } from 'node:fs';
-  import { setUpTests } from 'redis-test-cluster/hooks';
-  await setUpTests(JSON.parse(readFileSync(expect.getState().testPath + '.json', 'utf8')));`;
-
-/** Loading the clients takes longer than most files, so those without the setup entry share processes. */
-const projects = [false, true].map((isEntry) => ({
-  test: {
-    include: seeds.filter((seed) => (drawPlan(seed).way === 'entry') === isEntry).map(fileOf),
-    setupFiles: isEntry ? ['./setup.mjs'] : [],
-    isolate: isEntry,
-    globals: true,
-    // During a failover, a busy ioredis Cluster spends seconds of CPU time on rebuilding its slot map.
-    testTimeout: 120_000,
-    hookTimeout: 30_000,
-  },
-}));
+const { NEXT_TEST_SEEDS, NEXT_TEST_PACKAGE, NEXT_TEST_AGAINST } = process.env;
+/** Each child process has a timeout of its own. */
+const NO_TIMEOUT = 0;
 
 const project = new Project();
-let run: JsonTestResults & { readonly output: string };
 
-beforeAll(async () => {
-  const cwd = mkdtempSync(project.path('generated'));
-  const files: Record<string, string> = Object.assign(
-    { 'setup.mjs': SETUP, 'vitest.config.mjs': `export default ${JSON.stringify({ test: { projects } })};` },
-    SHARED_FILES,
-    ...seeds.map(filesOf),
-  );
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
-  const env = Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => !/^(REDIS|VITEST)/.test(name)),
-  );
-  const flags = ['--maxWorkers=2', '--reporter=dot', '--reporter=json', '--outputFile=results.json'];
-  const vitest = spawn(process.execPath, [project.path('vitest/vitest.mjs'), 'run', ...flags], {
-    cwd,
-    env: { ...env, ...SEED_ENV, NO_COLOR: '1' },
-    stdio: ['ignore', 'ignore', 'pipe'],
-    timeout: timeoutMs,
+function parseSeeds(text: string): number[] {
+  const seeds = text.split(',').flatMap((range) => {
+    const [first = 0, last = first] = range.split('-').map(Number);
+    if (!/^\d+(-\d+)?$/.test(range) || last < first)
+      throw new Error('NEXT_TEST_SEEDS takes seeds and ranges, such as 7,20-30.');
+    return Array.from({ length: last - first + 1 }, (_, index) => first + index);
   });
-  const [chunks] = await Promise.all([vitest.stderr.setEncoding('utf8').toArray(), once(vitest, 'close')]);
-  run = { ...JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8')), output: chunks.join('') };
-}, timeoutMs);
+  return [...new Set(seeds)];
+}
 
-it.each(seeds)('one application lives through the file of seed %i', (seed) => {
-  const plan = drawPlan(seed);
-  const file = run.testResults.find(({ name }) => basename(name) === fileOf(seed));
-  const problems = [
-    ...(file?.assertionResults ?? []).flatMap(({ title, failureMessages }) =>
-      (failureMessages ?? []).map((message) => `${title}: ${message.split(/\n +at /)[0]}`),
-    ),
-    file?.message,
-  ].filter(Boolean);
-  if (problems.length > 0) expect.fail([...problems, JSON.stringify(plan)].join('\n'));
-  expect(file?.assertionResults.map(({ status }) => status)).toEqual(plan.tests.map(() => 'passed'));
-});
+/** Makes a folder whose files import the package from the tarball, or else from the build of this checkout. */
+function folderFor(tarball: string | undefined): string {
+  const folder = mkdtempSync(project.path('generated'));
+  if (tarball) {
+    const target = join(folder, 'node_modules/redis-test-cluster');
+    mkdirSync(target, { recursive: true });
+    execFileSync('tar', ['-xzf', tarball, '-C', target, '--strip-components=1']);
+  }
+  return folder;
+}
 
-it('no generated file has an unhandled error', () => {
-  expect(/Unhandled Errors.*/s.exec(run.output)?.[0]).toBeUndefined();
-});
+const failedSeeds = (verdicts: readonly Verdict[]): number[] =>
+  verdicts.filter(({ problems }) => problems.length > 0).map(({ seed }) => seed);
+
+for (const family of [disturbances, shapes])
+  describe(family.name, family.needs ? needs(family.needs) : {}, () => {
+    const seeds = parseSeeds(NEXT_TEST_SEEDS ?? family.seedsOfCi);
+    let verdicts: Verdict[];
+    let failedBefore: number[] = [];
+
+    beforeAll(async () => {
+      const folderOfRelease = NEXT_TEST_AGAINST && folderFor(NEXT_TEST_AGAINST);
+      verdicts = await family.run(seeds, folderFor(NEXT_TEST_PACKAGE));
+      const failed = failedSeeds(verdicts);
+      if (folderOfRelease && failed.length > 0)
+        failedBefore = failedSeeds(await family.run(failed, folderOfRelease));
+    }, NO_TIMEOUT);
+
+    const claim = NEXT_TEST_AGAINST ? 'passes if it passes on the release' : 'passes';
+    it.for(seeds)(`the file of seed %i ${claim}`, (seed, { skip }) => {
+      skip(failedBefore.includes(seed), 'it fails on the release too');
+      const { problems, description } = verdicts.find((verdict) => verdict.seed === seed)!;
+      if (problems.length > 0) expect.fail(`${problems.join('\n')}\n\n${description}`);
+    });
+  });

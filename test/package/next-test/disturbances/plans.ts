@@ -1,7 +1,7 @@
 /** Draws a file of tests around one application from a seed. tests.cjs carries the plan out. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Random } from '../../../src/server/time/random.js';
+import { drawsOf } from '../draws.js';
 
 const DISTURBANCES = [
   'nothing',
@@ -51,9 +51,7 @@ export const SHARED_FILES = Object.fromEntries(
 );
 
 export function drawPlan(seed: number): Plan {
-  const random = new Random(seed);
-  const oneOf = <const T>(values: readonly T[]): T => values[random.below(values.length)] as T;
-  const chance = (share: number): boolean => random.fraction() < share;
+  const { oneOf, chance, several } = drawsOf(seed);
 
   const way = oneOf(['hook', 'hook', 'fixture', 'fixture', 'entry']);
   const topology = oneOf(['server', 'cluster', 'cluster']);
@@ -80,7 +78,7 @@ export function drawPlan(seed: number): Plan {
     isLazy: chance(0.4),
     subscribes: !hasOneClient && chance(0.8),
     reads,
-    tests: Array.from({ length: 1 + random.below(6) }, () => ({
+    tests: several(1, 6, () => ({
       key: oneOf(KEYS),
       usesClient: chance(0.5),
       disturbance: oneOf(topology === 'cluster' ? CLUSTER_DISTURBANCES : DISTURBANCES),

@@ -1,0 +1,69 @@
+/** Says which data each step of a file must find, by sending the writes that are still in effect to a real server. */
+import type { RealRedis } from '../../../support/real-redis.js';
+// biome-ignore lint/correctness/useImportExtensions: the generated files share this CommonJS module.
+import { readData, sendWrites } from './data.cjs';
+import type { Shape, Step } from './plans.js';
+
+/** A step that has run, with the keys that it found and the error codes of its writes. */
+export interface Visit extends Step {
+  readonly found: readonly string[];
+  readonly errors: readonly string[];
+}
+
+function targetOf({ command }: RealRedis) {
+  return {
+    command,
+    async transaction(commands: string[][]): Promise<void> {
+      for (const words of [['MULTI'], ...commands, ['EXEC']]) await command(...words);
+    },
+    async advance(seconds: number): Promise<void> {
+      for (const key of (await command('KEYS', '*')) as string[]) {
+        const ttl = Number(await command('TTL', key));
+        if (ttl >= 0) await command('EXPIRE', key, ttl - seconds);
+      }
+    },
+  };
+}
+
+/** Reports only the first difference, because later ones follow from it. */
+export async function checkData(
+  { frame }: Shape,
+  visits: readonly Visit[],
+  real: RealRedis,
+): Promise<string[]> {
+  const target = targetOf(real);
+  /** The writes of suite hooks and scoped fixtures. */
+  const kept: string[] = [];
+  let keepsHooks = true;
+  let isInSetUpOfTest = false;
+  let followsTest = false;
+  // Mocha's files can share the nodes, so the other modes undo a test before any suite hook there.
+  const undoesBeforeHooks = frame.runner === 'mocha' && frame.options.strict !== 'latest';
+  await real.command('FLUSHALL');
+  for (const { kind, id, writes, found, errors } of visits) {
+    const beginsTest = (kind === 'beforeEach' || kind === 'test') && !isInSetUpOfTest;
+    isInSetUpOfTest = kind === 'beforeEach';
+    // The other modes keep only the hooks that run before the first test.
+    if (beginsTest && frame.options.strict !== 'latest') keepsHooks = false;
+    const isSuiteHook = kind === 'beforeAll' || kind === 'afterAll';
+    const undoesForHook = undoesBeforeHooks ? isSuiteHook && followsTest : kind === 'beforeAll' && keepsHooks;
+    followsTest = !isSuiteHook;
+    if (beginsTest || kind === 'fixture' || undoesForHook) {
+      await real.command('FLUSHALL');
+      await sendWrites(kept, target);
+    }
+    const expected = await readData([real]);
+    if (String(found) !== String(expected))
+      return [
+        `wrong data in ${kind}: ${id} finds [${without(found, expected)}] instead of [${without(expected, found)}]`,
+      ];
+    const expectedErrors = await sendWrites(writes, target);
+    if (String(errors) !== String(expectedErrors))
+      return [`wrong errors: ${id} gets [${errors}] instead of [${expectedErrors}]`];
+    if (kind === 'fixture' || (isSuiteHook && keepsHooks)) kept.push(...writes);
+  }
+  return [];
+}
+
+const without = (lines: readonly string[], others: readonly string[]): string =>
+  lines.filter((line) => !others.includes(line)).join(' | ');

@@ -1,0 +1,55 @@
+/** Checks that each test has run, and whether and when each scoped fixture has started. */
+import { type Fixture, type Shape, type Step, type Test, testsOf } from './plans.js';
+
+/** The names of those fixtures that are automatic or used, directly or through another one. */
+function neededOf(fixtures: readonly Fixture[], tests: readonly Test[]): string[] {
+  const names = new Set(tests.flatMap(({ uses }) => uses));
+  for (const { id, isAuto, uses } of fixtures.toReversed())
+    if (isAuto || names.has(id)) for (const name of [id, ...uses]) names.add(name);
+  return fixtures.map(({ id }) => id).filter((id) => names.has(id));
+}
+
+export function checkOrder({ root, fixtures }: Shape, steps: readonly Step[]): string[] {
+  const countOf = ({ id }: Step): number => steps.filter((step) => step.id === id).length;
+  const tests = testsOf(root);
+  const problems = tests
+    .filter((test) => countOf(test) !== (test.isSkipped ? 0 : 1))
+    .map((test) => `wrong number of runs: ${test.id} has ${countOf(test)}`);
+  const report = (problem: string, names: readonly string[]): void => {
+    if (names.length > 0) problems.push(`${problem}: ${names.join(', ')}`);
+  };
+  const used = neededOf(fixtures, tests);
+  const plainTests = tests.filter(({ style, isSkipped }) => style === 'plain' && !isSkipped);
+  // vitest starts a fixture once for each `test` function that has it.
+  const runningByLevel = new Map<number, string[]>();
+  let started: string[] = [];
+
+  for (const [index, { kind, id }] of steps.entries()) {
+    if (kind === 'fixture') {
+      started.push(id);
+      if (!used.includes(id)) report('an unused fixture starts', [id]);
+      if (steps[index - 1]?.kind === 'beforeEach') report('a fixture starts after a beforeEach', [id]);
+    }
+    const test = tests.find((one) => one.id === id);
+    if (test === undefined) continue;
+    const isFirst = runningByLevel.size === 0;
+    const known = fixtures.slice(0, test.level);
+    const running = runningByLevel.get(test.level) ?? [];
+    // Before the first test, those of its fixtures start that the file plainly uses. Its other used fixtures may.
+    const due = neededOf(known, isFirst ? [test, ...plainTests] : [test]).filter(
+      (name) => !running.includes(name),
+    );
+    const allowed = isFirst ? known.map((fixture) => fixture.id) : due;
+    report(
+      'a fixture starts too late',
+      due.filter((name) => !started.includes(name)),
+    );
+    report(
+      'a fixture starts too early or twice',
+      started.filter((name, at) => !allowed.includes(name) || started.indexOf(name) < at),
+    );
+    runningByLevel.set(test.level, [...running, ...started]);
+    started = [];
+  }
+  return problems;
+}
