@@ -135,9 +135,10 @@ export class DeploymentPool<Handle extends Deployment> {
     if (this.#options.betweenTests === 'reset') return await handle.betweenTests(plan);
     handle.parts.assertRunning();
     if (place.start?.file !== this.#file) {
-      const rollback = new Rollback(CALL, [handle]);
-      const earlier = this.hasWorkerFixture ? place.start?.rollback : undefined;
-      await (earlier?.undoTests(plan) ?? handle.betweenTests(plan));
+      const rollback = place.start?.rollback ?? new Rollback(CALL, [handle]);
+      const keepsData = this.hasWorkerFixture && place.start !== undefined;
+      await (keepsData ? rollback.undoTests(plan) : handle.betweenTests(plan));
+      rollback.close();
       place.start = { rollback, file: this.#file };
     }
     if (test !== undefined) await place.start.rollback.beginTest(test, plan);

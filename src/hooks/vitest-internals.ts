@@ -2,6 +2,7 @@
 import type { RunnerTask, RunnerTestSuite, TestContext } from 'vitest';
 import * as vitest from 'vitest';
 import { beforeVitestTests, warningAboutVitest } from '../runners/vitest-adapter.js';
+import { ensureTeardown } from '../runners/vitest-suites.js';
 import { vitestWorker } from '../runners/vitest-worker.js';
 import type { TestHooks } from '../session/test-hooks.js';
 
@@ -46,8 +47,9 @@ export function currentTask(): RunnerTask | undefined {
 /** Runs `stop` after the suite's own afterAll() hooks. Unlike afterAll(), it works while tests run. */
 export function afterHooksOf(suite: RunnerTestSuite, stop: () => Promise<void>): void {
   const { afterAll } = internals.hooksOf(suite);
-  if (vitestWorker()?.config.sequence?.hooks === 'stack') afterAll.unshift(stop);
-  else afterAll.push(stop);
+  const hook = ensureTeardown(suite, stop);
+  if (vitestWorker()?.config.sequence?.hooks === 'stack') afterAll.unshift(hook);
+  else afterAll.push(hook);
 }
 
 async function loadInternals(): Promise<Internals> {

@@ -47,7 +47,7 @@ function wrapHooks(suite: RunnerTestSuite): void {
       return loan === undefined ? setUp() : loan.handle.then((handle) => setUpForVirtualTime(handle, setUp));
     };
     // Vitest keeps the timeout of a hook's cleanup on the function.
-    beforeEach[index] = Object.assign(wrapped, hook);
+    beforeEach[index] = Object.assign(wrapped, hook, { original: hook });
   }
   wrapHooks(suite.suite ?? suite.file);
 }

@@ -40,6 +40,7 @@ import {
   useSentinel as useSentinelWith,
   useServer as useServerWith,
 } from './use-server.js';
+import type { ScopedBuilders } from './vitest-builder-types.js';
 import { withDeployment } from './vitest-fixture.js';
 import { hooks } from './vitest-internals.js';
 import { startOwned } from './vitest-lifetime.js';
@@ -176,7 +177,9 @@ export interface ClusterTestOptions extends ClusterOptions {
  * const test = clusterTest({ masters: 3, replicas: 2 });
  * test('...', async ({ cluster }) => { ... });
  */
-export function clusterTest(options: ClusterTestOptions = {}): TestAPI<ClusterFixtures> {
+export function clusterTest(
+  options: ClusterTestOptions = {},
+): ScopedBuilders<ClusterFixtures> & TestAPI<ClusterFixtures> {
   return withDeployment(base, 'cluster', (own) => start(own), options);
 }
 
@@ -195,7 +198,9 @@ export interface ServerTestOptions
  * const test = serverTest({ hazards: true });
  * test('...', async ({ server }) => { ... });
  */
-export function serverTest(options: ServerTestOptions = {}): TestAPI<ServerFixtures> {
+export function serverTest(
+  options: ServerTestOptions = {},
+): ScopedBuilders<ServerFixtures> & TestAPI<ServerFixtures> {
   return withDeployment(base, 'server', startUnmanagedServer, options);
 }
 
@@ -214,7 +219,9 @@ export interface SentinelTestOptions
  * const test = sentinelTest({ downAfter: '5s' });
  * test('...', async ({ group }) => { ... });
  */
-export function sentinelTest(options: SentinelTestOptions = {}): TestAPI<SentinelFixtures> {
+export function sentinelTest(
+  options: SentinelTestOptions = {},
+): ScopedBuilders<SentinelFixtures> & TestAPI<SentinelFixtures> {
   return withDeployment(base, 'group', startUnmanagedSentinel, options);
 }
 
@@ -222,7 +229,8 @@ export function sentinelTest(options: SentinelTestOptions = {}): TestAPI<Sentine
  * `test` with the fixtures `cluster` (3 masters, 1 replica each), `server` and `group`. For other options see clusterTest(),
  * serverTest() and sentinelTest().
  */
-export const test: TestAPI<ClusterFixtures & ServerFixtures & SentinelFixtures> = withDeployment(
+export const test: ScopedBuilders<ClusterFixtures & ServerFixtures & SentinelFixtures> &
+  TestAPI<ClusterFixtures & ServerFixtures & SentinelFixtures> = withDeployment(
   withDeployment(clusterTest(), 'server', startUnmanagedServer, {}),
   'group',
   startUnmanagedSentinel,

@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { checkFields } from '../api/check-value.js';
 import { fileTimeOptions } from '../api/file-time-options.js';
 import { flag, flagOrLatest, integer, list, nonEmpty, noted, oneOf, optional, text } from '../api/schema.js';
+import { invalid } from '../base/arguments.js';
 import { SOCKET_PATH } from '../kit/addresses/address-book.js';
 
 const MAX_SERVERS = 100;
@@ -38,6 +39,7 @@ function setupOptions() {
       unreachable: addresses,
       passThrough: addresses,
       betweenTests: optional(oneOf('repair', 'flush', 'reset', 'nothing', 'rollback')),
+      rewind: optional(flag()),
       strict: optional(flagOrLatest()),
       virtualTime: optional(flag()),
       // `run --explore` checks the rest.
@@ -51,6 +53,7 @@ function setupOptions() {
 export function mergeOptions(sources: readonly [string, unknown][]): object {
   const { all, own } = setupOptions();
   const options: Record<string, unknown> = {};
+  let rewindSource = '';
   for (const [source, value = {}] of sources) {
     checkFields(source, all, value);
     const fields = Object.entries(value as object).filter(([, field]) => field !== undefined);
@@ -60,6 +63,24 @@ export function mergeOptions(sources: readonly [string, unknown][]): object {
         checkFields(`${source} ${name}`, own, { addresses, replicaAddresses });
     if (deployments.length > 0) for (const name of DEPLOYMENTS) delete options[name];
     Object.assign(options, Object.fromEntries(fields));
+    if (fields.some(([name]) => name === 'rewind')) rewindSource = source;
   }
+  if (options['rewind'] === true) checkRewind(rewindSource, options);
   return options;
+}
+
+function checkRewind(source: string, options: Record<string, unknown>): void {
+  const { betweenTests = 'repair' } = options;
+  if (betweenTests !== 'reset' && betweenTests !== 'rollback')
+    invalid(
+      source,
+      `rewind sets the date back at each reset, but betweenTests: '${betweenTests}' does not reset the nodes. Set betweenTests to 'reset' or 'rollback'`,
+    );
+  const named = DEPLOYMENTS.filter((name) => name in options);
+  for (const name of named.length > 0 ? named : ['server'])
+    if ([options[name]].flat().some((one) => Object(one).startTime === undefined))
+      invalid(
+        source,
+        `rewind sets the date back to startTime, which is missing in ${name}. Give each deployment a startTime in Unix milliseconds, as in {"startTime":1893499200000}`,
+      );
 }

@@ -62,6 +62,12 @@ export interface SetupOptions extends FileTimeOptions {
    */
   readonly betweenTests?: 'repair' | 'flush' | 'reset' | 'rollback' | 'nothing';
   /**
+   * With `betweenTests: 'reset'` or `'rollback'`, each reset sets the date back to the nodes' `startTime`, so that a restored job is
+   * not overdue after a test that has skipped time. Every deployment needs a `startTime`. Default false.
+   * @since 0.8.0
+   */
+  readonly rewind?: boolean;
+  /**
    * Turns off the defaults that are kinder than production, also for nodes that the tests start themselves. Default: the
    * environment variable REDIS_TEST_CLUSTER_STRICT, else false.
    * @since 0.5.0

@@ -2,13 +2,20 @@
 import { currentCaller, runAs, trackCallers } from '../api/calls/caller.js';
 import type { FileCaller } from '../api/calls/pending-call.js';
 import { mapFixtures, withSource } from './fixture-definitions.js';
+import { ensureTeardown } from './vitest-suites.js';
+import { vitestWorker } from './vitest-worker.js';
 
 export class FixtureLifetime implements FileCaller {
   readonly kind = 'file';
   readonly #endings: (() => Promise<void>)[] = [];
   #stopTracking: (() => void) | null = trackCallers();
 
-  /** That of the fixture whose code is running. */
+  constructor(scope: Scope) {
+    const file: object | undefined = Object(vitestWorker()?.current).file;
+    if (scope === 'file' && file !== undefined) ensureTeardown(file, () => this.end());
+  }
+
+  /** The lifetime of the fixture whose code is running. */
   static current(): FixtureLifetime | undefined {
     const caller = currentCaller();
     return caller instanceof FixtureLifetime && caller.#stopTracking !== null ? caller : undefined;
@@ -29,7 +36,7 @@ export class FixtureLifetime implements FileCaller {
   }
 }
 
-/** For nodes that outlive the calling test: their timers and sockets must not count as its code. */
+/** Starts nodes that outlive the calling test, so that their timers and sockets do not count as that test's code. */
 export function outsideTests<Result>(run: () => Result): Result {
   const stopTracking = trackCallers();
   try {
@@ -39,9 +46,18 @@ export function outsideTests<Result>(run: () => Result): Result {
   }
 }
 
-/** Called when a scoped fixture in the object form, the only one in vitest 3, has been set up. */
-export const afterScopedFixture = new Set<() => Promise<void>>();
+/** By owner, functions that are called before a scoped fixture's set-up. What they return is called after it. */
+export const scopedFixtureWatchers = new Map<object, () => (() => unknown) | undefined>();
 
+/** @returns the function to call when the fixture has been set up. */
+function announceSetUp(): () => Promise<void> {
+  const endings = [...scopedFixtureWatchers.values()].map((watcher) => watcher());
+  return async () => {
+    for (const ending of endings) await ending?.();
+  };
+}
+
+type Scope = 'file' | 'worker';
 type ObjectForm = (context: unknown, use: (value: unknown) => unknown) => unknown;
 type BuilderForm = (context: unknown, helpers: { onCleanup(cleanup: () => unknown): void }) => unknown;
 
@@ -62,15 +78,18 @@ export function watchScopedFixtures(test: object): void {
 function withLifetimes(args: readonly unknown[]): unknown[] {
   return mapFixtures(args, (fixture, { scope, form }) => {
     if (scope === 'test') return fixture;
-    return form === 'object' ? inObjectForm(fixture as ObjectForm) : inBuilderForm(fixture as BuilderForm);
+    return form === 'object'
+      ? inObjectForm(fixture as ObjectForm, scope)
+      : inBuilderForm(fixture as BuilderForm, scope);
   });
 }
 
-function inObjectForm(fixture: ObjectForm): ObjectForm {
+function inObjectForm(fixture: ObjectForm, scope: Scope): ObjectForm {
   return withSource(String(fixture), async (context, use) => {
-    const lifetime = new FixtureLifetime();
+    const lifetime = new FixtureLifetime(scope);
+    const endSetUp = announceSetUp();
     const provide = async (value: unknown): Promise<unknown> => {
-      for (const listener of afterScopedFixture) await listener();
+      await endSetUp();
       return await use(value);
     };
     try {
@@ -81,9 +100,10 @@ function inObjectForm(fixture: ObjectForm): ObjectForm {
   });
 }
 
-function inBuilderForm(fixture: BuilderForm): BuilderForm {
+function inBuilderForm(fixture: BuilderForm, scope: Scope): BuilderForm {
   return withSource(String(fixture), async (context, helpers) => {
-    const lifetime = new FixtureLifetime();
+    const lifetime = new FixtureLifetime(scope);
+    const endSetUp = announceSetUp();
     let hasCleanup = false;
     const onCleanup = (cleanup: () => unknown): void => {
       hasCleanup = true;
@@ -98,6 +118,7 @@ function inBuilderForm(fixture: BuilderForm): BuilderForm {
     try {
       const value = await lifetime.run(() => fixture(context, { ...helpers, onCleanup }));
       if (!hasCleanup) helpers.onCleanup(() => lifetime.end());
+      await endSetUp();
       return value;
     } catch (error) {
       await lifetime.end();

@@ -4,7 +4,7 @@ import type { RunnerAdapter } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
 import { isInJest, type JestBlock, type JestTest, jestTestPath, stateOfJest } from './jest-state.js';
 import { RunningTest } from './running-test.js';
-import { beforeSuiteHook } from './suite-hooks.js';
+import { beforeSuiteHook, type SuiteHook } from './suite-hooks.js';
 
 interface JestEvent {
   readonly name: string;
@@ -51,7 +51,7 @@ export const jestAdapter: RunnerAdapter = {
   testOf: currentJestTest,
 };
 
-/** What waits for the globals of Jest. */
+/** The callbacks that wait until Jest has defined its globals. */
 const onHooks: (() => void)[] = [];
 
 /** Jest 29 awaits only what `setupFiles` export, and defines its globals after them. The last of those is `expect`. */
@@ -71,7 +71,7 @@ export function whenJestHasHooks(hooks: TestHooks, run: () => void): void {
   });
 }
 
-/** Call it before the tests begin. @returns false outside of Jest 30. */
+/** Subscribes to Jest's events. Call it before the tests begin. @returns false outside of Jest 30. */
 export function followJest(): boolean {
   const handlers: unknown = Reflect.get(globalThis, Symbol.for('EVENT_HANDLERS'));
   if (!Array.isArray(handlers)) return false;
@@ -96,7 +96,7 @@ export function runLastInJest(hook: object): void {
   };
 }
 
-/** In Jest 29, hooks take the place of the events. @returns what gives a beforeEach hook its test; undefined in other runners. */
+/** In Jest 29, hooks take the place of the events. @returns a function that gives a beforeEach hook its test; undefined in other runners. */
 export function followJest29(
   afterEach: (hook: () => Promise<void>) => unknown,
 ): (() => RunningTest | undefined) | undefined {
@@ -122,12 +122,13 @@ export function followJest29(
 function watchSuitesOfJest29(block: JestBlock | undefined): boolean {
   if (block === undefined || watchedBlocks.has(block)) return block !== undefined;
   watchedBlocks.add(block);
-  // A generator has to be returned at once.
+  // A hook that is a generator cannot wait, because Jest expects the generator at once.
   for (const hook of block.hooks.filter(
     ({ type, fn }) => type.endsWith('All') && fn.constructor.name !== 'GeneratorFunction',
   )) {
     hook.fn = new Proxy(hook.fn, {
-      apply: (target, self, args) => beforeSuiteHook.before(() => Reflect.apply(target, self, args), args),
+      apply: (target, self, args) =>
+        beforeSuiteHook.before(hook.type as SuiteHook, () => Reflect.apply(target, self, args), args),
     });
   }
   for (const child of block.children) if ('hooks' in child) watchSuitesOfJest29(child);
@@ -161,7 +162,7 @@ export function isInConcurrentJestTest(): boolean {
 function onEvent({ name, test, error, describeBlock, hook }: JestEvent): Promise<void> | undefined {
   if (name === 'run_describe_start' && describeBlock !== undefined) sortHooks(describeBlock);
   if (name === 'run_finish') return endFile();
-  if (name === 'hook_start' && hook?.type.endsWith('All')) return beforeSuiteHook.run();
+  if (name === 'hook_start' && hook?.type.endsWith('All')) return beforeSuiteHook.run(hook.type as SuiteHook);
   if (test === undefined) return undefined;
   if (name === 'test_fn_failure' || name === 'hook_failure') onFailure(test, error);
   if (name === 'test_started') return begin(test);

@@ -32,9 +32,9 @@ interface MochaSuite {
 }
 
 interface MochaContext {
-  /** That of the running hook. */
+  /** The timeout of the running hook. */
   timeout?(): number;
-  /** The hook. */
+  /** The running hook, despite its name. */
   readonly test: Runnable;
   readonly currentTest?: Runnable;
 }
@@ -45,7 +45,7 @@ const timed = new WeakSet<object>();
 
 export const mocha: RunnerAdapter = {
   hookTimeoutMs: () => hookTimeoutMs,
-  // With its pool of workers.
+  // Mocha runs parallel files through workerpool.
   files: /[\\/]node_modules[\\/](mocha[-\d]*[\\/]lib|workerpool)[\\/]/,
   startsTimeout: /(^|\.)resetTimeout$/,
   checksDuration: /(^|\.)done$/,
@@ -96,9 +96,9 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
 }
 
 function afterDueWork(runnable: Runnable, run: () => unknown): unknown {
-  const isIn = (name: 'beforeAll' | 'afterAll'): boolean =>
-    runnable.parent?.getHooks(name).includes(runnable);
-  return isIn('beforeAll') || isIn('afterAll') ? beforeSuiteHook.before(run) : run();
+  const kinds = ['beforeAll', 'afterAll'] as const;
+  const kind = kinds.find((name) => runnable.parent?.getHooks(name).includes(runnable));
+  return kind === undefined ? run() : beforeSuiteHook.before(kind, run);
 }
 
 let hookTimeoutMs: number | undefined;
@@ -139,7 +139,7 @@ async function fail(test: RunningTest, error: unknown, done: Done): Promise<void
   done(reported);
 }
 
-/** A later test may throw the same object, and compare its message. */
+/** Copies an error before a note is added, because a later test may throw the same object and compare its message. */
 function copyOf(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   const copy: Error = Object.setPrototypeOf(new Error('copy'), Object.getPrototypeOf(error));

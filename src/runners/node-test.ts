@@ -47,15 +47,15 @@ const tests = new WeakMap<object, RunningTest>();
 let ownsFunctions = false;
 let heldHooks: Promise<unknown> | null = null;
 
-/** Taken before mock.timers can replace it. A simulated browser has no global of that name. */
+/** The real setImmediate(), taken before mock.timers can replace it. A simulated browser has no global of that name. */
 const unmockedImmediate = timers.setImmediate;
 
 const IN_ONE_PROCESS = /^--(experimental-)?test-isolation[= ]none\b/m;
-/** In a line that is not indented, or before a test. */
+/** Matches an `await` in a line that is not indented, or before a test. */
 const TOP_LEVEL_AWAIT = /^(\S.*)?\bawait\b|\bawait\s+(test|it|describe|suite)\b/m;
 
 export const nodeTest: RunnerAdapter = {
-  // Without its mocks.
+  // The timers of its mocks are not the runner's.
   files: /^node:internal\/test_runner\/(?!mock)/,
   startsTimeout: /(^|\.)stopTest$/,
   // The timeout and the interval of t.waitFor(), and the option wait of t.plan().
@@ -245,7 +245,8 @@ function ownFunctions(): void {
     // The inherited method gets and loses a wrapper of its own later.
     const call = () => (isOverridden ? next : inherited.runInAsyncScope).call(resource, run, self, ...args);
     const { hookType } = resource as NodeTest;
-    return hookType === 'before' || hookType === 'after' ? beforeSuiteHook.before(call, args) : call();
+    if (hookType !== 'before' && hookType !== 'after') return call();
+    return beforeSuiteHook.before(`${hookType}All`, call, args);
   };
   new Patches().intercept('Test.runInAsyncScope', owning, ofTests);
 }

@@ -10,6 +10,7 @@ import { endAfterNodeTests, holdingNodeTestHooks, isInNodeTestHook } from './nod
 import { testOf } from './runners.js';
 import type { RunningTest } from './running-test.js';
 import { callsCleanupsOf, ownFunctionsOfGlobalVitest, vitestSuiteAmong } from './vitest-adapter.js';
+import { ensureTeardown } from './vitest-suites.js';
 
 type Hook = (run: () => Promise<void>, ...rest: never[]) => unknown;
 type Work = () => Promise<void>;
@@ -72,13 +73,14 @@ export function registrationOf(hooks: RunnerHooks): FoundHooks {
 function registerAround(
   hooks: RunnerHooks,
   begin: Work,
-  end: Work,
+  teardown: Work,
   timeoutMs: number | undefined,
 ): () => void {
   const { before, after, isLikeJest } = hooks;
   // node:test adds a hook to the suite of the async resource that defines it. Jest would list that resource as an open handle.
   const suite = isInJest() ? undefined : new AsyncResource('redis-test-cluster');
   let latestHook = 0;
+  let end = teardown;
   const defineAfterHook = (): void => {
     const own = ++latestHook;
     const hook = async function (this: unknown): Promise<void> {
@@ -99,10 +101,12 @@ function registerAround(
       this.timeout(timeoutMs);
     if (isMochaContext(this)) timeRunnablesOfMocha(this);
     const isNodeTest = isInNodeTestHook();
+    // biome-ignore lint/complexity/noArguments: see above.
+    const vitestSuite = vitestSuiteAmong([...arguments]);
+    if (vitestSuite !== undefined) end = ensureTeardown(vitestSuite, teardown);
     await holdingNodeTestHooks(begin);
     if (isNodeTest) defineAfterHook();
-    // biome-ignore lint/complexity/noArguments: see above.
-    return vitestSuiteAmong([...arguments]) === undefined ? undefined : end;
+    return vitestSuite === undefined ? undefined : end;
   };
   const timeout = timeoutMs !== undefined && isLikeJest ? [timeoutMs] : [];
   (before as (...args: unknown[]) => unknown)(beforeHook, ...timeout);

@@ -9,9 +9,9 @@ export interface WithCalls {
 }
 
 export class RunningTest {
-  /** The same in all hooks of this test. */
+  /** A value that identifies this test in all of its hooks. */
   readonly identity: unknown;
-  /** With those of its suites, and of its file where the runner tells it. */
+  /** The test's name, after those of its suites, and of its file if the runner tells it. */
   name = '';
   /** In node:test, its name after those of its suites and parent tests. */
   path: string | undefined;
@@ -21,12 +21,18 @@ export class RunningTest {
   expectsFailure = false;
   /** Its suite or parent test has ended first. The runner then starts the next test without waiting for this one's hooks. */
   isAbandoned = false;
-  /** For a runner whose timeout outlasts the test's hooks: it calls this right after it has started that timer. Once `isMoot`, the timer cannot fail the test. */
-  onTimeoutStarted: ((isMoot: () => boolean) => void) | undefined;
+  /**
+   * A runner whose timeout outlasts the test's hooks calls this right after it has started that timer.
+   * Once `isObsolete()` holds, the timer cannot fail the test.
+   */
+  onTimeoutStarted: ((isObsolete: () => boolean) => void) | undefined;
   /** Makes the later hooks of its suites wait for `beforeSuiteHook`. @returns false if the runner does not allow that. */
   watchSuiteHooks: (() => boolean) | undefined;
-  /** In vitest: sets up the file- and worker-scoped fixtures now. */
-  setUpScopedFixtures: (() => Promise<void>) | undefined;
+  /**
+   * In vitest: finds the file- and worker-scoped fixtures that have yet to start, and that this test or its file uses.
+   * @returns a function that sets them up, or undefined if there are none.
+   */
+  findScopedFixtures: ((usedBy: 'test' | 'file') => Promise<(() => Promise<void>) | undefined>) | undefined;
   /** Its file, where several files can share our hooks: in Mocha, and with the setup entry without isolation. */
   sharedFile: string | undefined;
   readonly #owner = new CallOwner();
@@ -56,7 +62,7 @@ export class RunningTest {
     this.#endings.push(callback);
   }
 
-  /** The runner waits for it, after the test's calls have ended. */
+  /** Registers a cleanup that the runner awaits after the test's calls have ended. */
   afterEnd(cleanUp: () => Promise<void>): void {
     this.#cleanUps.push(cleanUp);
   }
@@ -71,7 +77,7 @@ export class RunningTest {
     this.#reports.set(handle, write);
   }
 
-  /** What would be added to its error now. */
+  /** The texts that would be added to the test's error now. */
   get notes(): string[] {
     return [...this.#notes].map((note) => note(this.#error)).filter((text) => text !== '');
   }

@@ -1,12 +1,16 @@
 /** Work that is needed only if a `beforeAll` or `afterAll` hook comes next. Each adapter runs it before such a hook. */
 import { runAs } from '../api/calls/caller.js';
 
+export type SuiteHook = 'beforeAll' | 'afterAll';
+
 class DueWork {
-  /** By owner, so that each test replaces the work of the one before it. */
+  /** By owner, functions that are asked before each hook. The work that they return runs after the work of set(). */
+  readonly watchers = new Map<object, (hook: SuiteHook) => (() => Promise<void>) | undefined>();
+  /** The work by owner, so that each test replaces the work of the one before it. */
   readonly #due = new Map<object, () => Promise<void>>();
   #running: Promise<void> | undefined;
 
-  /** @param work its errors are ignored, because they are not those of the hook. */
+  /** Runs `work` once, before the next hook. Its errors are ignored, because they are not the hook's. */
   set(owner: object, work: () => Promise<void>): void {
     this.#due.set(owner, work);
   }
@@ -16,7 +20,12 @@ class DueWork {
   }
 
   /** @returns undefined if there is nothing to wait for. Hooks that run in parallel wait for the same work. */
-  run(): Promise<void> | undefined {
+  run(hook?: SuiteHook): Promise<void> | undefined {
+    if (hook !== undefined && this.#running === undefined)
+      for (const [owner, watcher] of this.watchers) {
+        const work = watcher(hook);
+        if (work !== undefined) this.set(owner, work);
+      }
     if (this.#due.size > 0) this.#running ??= runAs(undefined, () => this.#runAll());
     return this.#running;
   }
@@ -25,9 +34,9 @@ class DueWork {
    * Calls `hook` after the work, and at once if there is none.
    * @param args of a hook that may take the callback `done` last, and must then return no promise.
    */
-  before(hook: () => unknown, args: readonly unknown[] = []): unknown {
+  before(kind: SuiteHook, hook: () => unknown, args: readonly unknown[] = []): unknown {
     const done = args.at(-1);
-    const running = this.run();
+    const running = this.run(kind);
     if (running === undefined) return hook();
     if (typeof done !== 'function') return running.then(hook);
     running.then(hook).catch((error: unknown) => done(error));

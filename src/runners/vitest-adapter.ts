@@ -6,11 +6,12 @@ import { watchScopedFixtures } from './fixture-lifetime.js';
 import type { TestHooks } from './hook-functions.js';
 import { addToError, RunningTest } from './running-test.js';
 import { stopwatches } from './stopwatches.js';
+import type { VitestIndex } from './vitest-fixture-uses.js';
+import { FixtureUses } from './vitest-fixture-uses.js';
 import {
-  setUpScopedFixtures,
+  runSkippedTeardowns,
   type TaskInFile,
   type VitestHooks,
-  type VitestIndex,
   type VitestSuite,
   watchVitestSuites,
 } from './vitest-suites.js';
@@ -53,7 +54,7 @@ export const beforeVitestFunctions = new Set<(context: VitestContext) => Promise
 const SUPPORTED = /^(3\.[2-9]|4\.[1-9]|5\.)/;
 
 const ENTRY_FILE = /[\\/]redis-test-cluster[\\/]dist[\\/]src[\\/]setup\.js$/;
-/** Enough to get from the adapter to the module that has called setUpTests(). */
+/** The number of stack frames from the adapter to the module that has called setUpTests(). */
 const FRAMES = 12;
 
 const PARALLEL_SETUP =
@@ -65,7 +66,7 @@ export const vitest: RunnerAdapter = {
   // The second is for aroundEach() and aroundAll().
   startsTimeout: /(^|\.)(runWithTimeout|createTimeoutPromise)$/,
   checksDuration: /^resolve\W?\d*$/,
-  // The option retry.delay.
+  // This function waits for the option retry.delay.
   startsWait: /^runTest$/,
   waits: {
     // The chunks of vitest 3, 4 and 5 with vi.waitFor() and expect.poll().
@@ -154,7 +155,7 @@ export function beforeVitestTests(
   if (getSuiteHooks === undefined) return;
   const hasAround = (suite: VitestSuite): boolean =>
     suite.tasks !== undefined && (getSuiteHooks(suite).aroundEach.length > 0 || suite.tasks.some(hasAround));
-  // Only where it is needed, since such a hook changes the order in which concurrent tests begin.
+  // An aroundEach() hook is added only beside those of the user, since it changes the order in which concurrent tests begin.
   getCurrentSuite().on('beforeAll', (suite) => {
     isAround = hasAround(suite);
     if (isAround) getSuiteHooks(suite).aroundEach.unshift(aroundHookOf(hook));
@@ -188,9 +189,9 @@ export function vitestTestOf({ task, signal, onTestFinished }: VitestContext): R
   const test = new RunningTest();
   test.name = nameOf(task);
   test.watchSuiteHooks = () => watchSuitesOf(task as TaskInFile);
-  test.setUpScopedFixtures = () => setUpFixturesOf(task as TaskInFile);
+  test.findScopedFixtures = (usedBy) => findFixturesOf(task as TaskInFile, usedBy);
   const errors = (): readonly unknown[] => (task as VitestTask).result?.errors ?? [];
-  // Those of earlier attempts.
+  // vitest keeps the errors of earlier attempts.
   const earlier = errors().length;
   const fail = (error: unknown): void =>
     addToError(error, test.fail(/^(Test|Hook) timed out in /.test(Object(error).message), error));
@@ -225,16 +226,16 @@ function watchSuitesOf({ file }: TaskInFile): boolean {
   return hooksOf !== undefined;
 }
 
-async function setUpFixturesOf(task: TaskInFile & { readonly timeout?: number }): Promise<void> {
+async function findFixturesOf(
+  task: TaskInFile & { readonly timeout?: number },
+  usedBy: 'test' | 'file',
+): Promise<(() => Promise<void>) | undefined> {
   const index = indexOfVitest();
-  // They would otherwise be set up in the test or in a hook. 0 means no limit.
+  if (index?.TestRunner === undefined) return undefined;
+  // The fixtures would otherwise be set up in the test or in a hook, so they get the longer timeout. 0 means none.
   const timeouts = [task.timeout ?? 0, vitestWorker()?.config.hookTimeout ?? 0];
-  if (index?.TestRunner !== undefined)
-    await setUpScopedFixtures(
-      index as unknown as VitestIndex,
-      task,
-      Math.min(...timeouts) && Math.max(...timeouts),
-    );
+  const timeoutMs = Math.min(...timeouts) && Math.max(...timeouts);
+  return await FixtureUses.of(index as unknown as VitestIndex)?.find(task, usedBy, timeoutMs);
 }
 
 /** If the test has failed, writes its reports now, for nodes that stop before its end. */
@@ -248,13 +249,21 @@ function nameOf(task: object): string {
   return parent === undefined ? String(name) : `${nameOf(parent)} > ${name}`;
 }
 
-/** Makes vitest run each test's function through RunningTest.run(). A runner with a runTask() of its own is left alone. */
+/**
+ * Makes vitest run each test's function through RunningTest.run(), and our skipped teardowns after each suite.
+ * A runner with a runTask() of its own keeps it.
+ */
 export function ownVitestFunctions(
   { prototype }: VitestRunnerClass,
   functionOf: (task: never) => () => unknown,
 ): void {
   if (hookedRunners.has(prototype)) return;
   hookedRunners.add(prototype);
+  const afterSuite = Reflect.get(prototype, 'onAfterRunSuite') as ((suite: object) => unknown) | undefined;
+  Reflect.set(prototype, 'onAfterRunSuite', async function (this: unknown, suite: object): Promise<void> {
+    await runSkippedTeardowns(suite);
+    await afterSuite?.call(this, suite);
+  });
   const inherited = Reflect.get(prototype, 'runTask') as ((task: VitestTask) => unknown) | undefined;
   Reflect.set(prototype, 'runTask', async function (this: unknown, task: VitestTask): Promise<void> {
     const test = vitestTestOf(task.context);
@@ -282,7 +291,7 @@ function startTiming(task: VitestTask): () => void {
   };
 }
 
-/** The same for code that must not import vitest. It does nothing in other runners. */
+/** Calls ownVitestFunctions() for code that must not import vitest. It does nothing in other runners. */
 export function ownFunctionsOfGlobalVitest(): void {
   const runner = indexOfVitest()?.TestRunner;
   if (runner !== undefined) {
@@ -296,7 +305,7 @@ export function ownFunctionsOfGlobalVitest(): void {
     ownVitestFunctions(runners.VitestTestRunner, suites.getFn);
 }
 
-/** Makes `afterScopedFixture` work for code that must not import vitest. It does nothing in other runners. */
+/** Makes `scopedFixtureWatchers` work for code that must not import vitest. It does nothing in other runners. */
 export function watchFixturesOfGlobalVitest(): void {
   const test = Object(indexOfVitest()).test as object | undefined;
   if (test !== undefined) watchScopedFixtures(test);

@@ -89,8 +89,7 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
     purpose: 'Jest does not delete the methods of Date after the file. The mark is never removed.',
   },
   {
-    object:
-      "vitest's list of fixtures and its collector, for one call before the first test with `'rollback'`",
+    object: "vitest's list of fixtures and its collector, for single calls before a test with `'rollback'`",
     properties: 'get on',
     purpose: 'Scoped fixtures are set up before the `beforeEach` hooks.',
   },

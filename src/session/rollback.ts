@@ -1,109 +1,176 @@
-/** `betweenTests: 'rollback'`, and a snapshot between tests: the reset that ends with data. */
-import type { BetweenTestsPlan, TestData } from '../api/between-tests-plan.js';
+/** `betweenTests: 'rollback'`: decides when the state of the nodes is saved, and when it is restored. */
+import type { BetweenTestsPlan } from '../api/between-tests-plan.js';
 import { RedisTestClusterError } from '../base/error.js';
-import type { ClusterSnapshot, Deployment } from '../index.js';
-import { afterScopedFixture } from '../runners/fixture-lifetime.js';
+import type { Deployment } from '../index.js';
+import type { SavedState } from '../kit/testkit/lifecycle/saved-state.js';
+import { scopedFixtureWatchers } from '../runners/fixture-lifetime.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
-import { beforeSuiteHook } from '../runners/suite-hooks.js';
+import { beforeSuiteHook, type SuiteHook } from '../runners/suite-hooks.js';
 import { watchFixturesOfGlobalVitest } from '../runners/vitest-adapter.js';
-
-export type Resettable = Pick<Deployment, 'betweenTests' | 'restore'> & WithCalls;
-
-const loadTestData = () => import('../kit/testkit/lifecycle/test-data.js');
+import { betweenFixtureTests } from './test-setup.js';
 
 export class Rollback {
   readonly #handles: readonly Deployment[];
-  /** Null until the first test of a file. */
-  #start: ReadonlyMap<Deployment, TestData> | null = null;
-  /** That of the latest test, if the nodes serve several files. */
+  /** With `strict: 'latest'`, what any suite hook writes joins the saved state. Otherwise only a file's first hooks count. */
+  readonly #keepsHooks: boolean;
+  /** Empty until the first test of a file. */
+  readonly #saved = new Map<Deployment, SavedState>();
+  /** The file of the latest test, if the nodes serve several files. */
   #file: string | undefined;
-  /** A test has run since the last rollback. */
-  #isUsed = false;
+  /** The nodes hold what a test has written. Otherwise they hold the saved state, and what hooks have added to it. */
+  #hasTestData = false;
+  #isRecording = false;
 
   /** @throws RedisTestClusterError UNSUPPORTED */
-  constructor(call: string, handles: readonly Resettable[]) {
+  constructor(call: string, handles: readonly WithCalls[]) {
     if (!handles.every(isBuiltIn))
       throw new RedisTestClusterError(
         'UNSUPPORTED',
         `${call}: betweenTests: 'rollback' needs built-in nodes in the process of the tests, because the state of real servers and of shared nodes cannot be put back in one step. Use betweenTests: 'reset', and create what the application needs in beforeEach.`,
       );
     this.#handles = handles;
+    this.#keepsHooks = handles.every(({ parts }) => parts.foundation.strict === 'latest');
     watchFixturesOfGlobalVitest();
+    for (const { parts } of handles) parts.life.onLastUse(() => this.#running.length === 0 && this.close());
   }
 
-  /** The first test gets a rollback too, so that it begins like any other. @param plan of a reset. */
+  /** Restores the saved state, also for the first test, so that it begins like any other. @param plan of a reset. */
   async beginTest(test: RunningTest, plan: BetweenTestsPlan): Promise<void> {
+    await this.#stopWatching();
     // Without a hook since the last test, another file has nothing to add.
-    if (test.sharedFile !== this.#file && !this.#isUsed) this.#start = null;
+    if (test.sharedFile !== this.#file && !this.#hasTestData) this.#saved.clear();
     this.#file = test.sharedFile;
-    if (this.#start === null) {
-      await test.setUpScopedFixtures?.();
-      const save = (): Promise<void> => this.#save(plan.waitMs);
-      await save();
-      // In vitest 3, they cannot be set up ahead of the test.
-      if (test.willEnd) afterScopedFixture.add(save);
-      test.onEnd(() => afterScopedFixture.delete(save));
-    }
-    await this.#rollBack(plan);
-    this.#isUsed = true;
-    // What this file's hooks clean up, and what those of the next one store, must apply to the state of the start.
-    if (this.#file !== undefined && test.watchSuiteHooks?.()) test.onEnd(() => this.#beforeHooks(plan));
+    test.onEnd(() => this.#watch(plan));
+    // A runner that does not allow this keeps only the data of a file's first hooks.
+    if (this.#keepsHooks || this.#file !== undefined) test.watchSuiteHooks?.();
+    if (this.#saved.size === 0) await this.#saveFirst(test, plan);
+    else await this.#saveAdditions(test, plan);
+    await this.#restore(plan);
+    this.#hasTestData = true;
   }
 
   /** Takes back what the tests have done. */
   async undoTests(plan: BetweenTestsPlan): Promise<void> {
-    if (this.#isUsed) await this.#rollBack(plan);
-    this.#isUsed = false;
+    await this.#finishRecording();
+    if (this.#hasTestData) await this.#restore(plan);
+    this.#hasTestData = false;
   }
 
-  /** The next file finds empty nodes, unless the application lives on. */
-  async endFile(plan: BetweenTestsPlan): Promise<void> {
-    await this.undoTests(plan);
-    this.#start = null;
+  /** Prepares the nodes for another file. @param empties it finds empty nodes, unless the application lives on. */
+  async endFile(plan: BetweenTestsPlan, empties: boolean): Promise<void> {
+    if (this.#file !== undefined) await this.undoTests(plan);
+    if (!empties) return;
+    this.close();
     for (const handle of this.#running) {
       await handle.parts.time.settle();
       if (!handle.parts.clients.returning.mayLiveOn) await handle.betweenTests(plan);
     }
   }
 
+  /** Forgets the saved state, and ignores later hooks. */
+  close(): void {
+    this.#setRecording(false);
+    void this.#stopWatching();
+    this.#saved.clear();
+  }
+
+  async #saveFirst(test: RunningTest, { waitMs }: BetweenTestsPlan): Promise<void> {
+    const setUpFixtures = await test.findScopedFixtures?.('file');
+    await setUpFixtures?.();
+    const { SavedState } = await import('../kit/testkit/lifecycle/saved-state.js');
+    const save = async (): Promise<void> => {
+      const running = this.#running;
+      await Promise.all(running.map(({ parts }) => parts.clients.returning.untilStarted(waitMs)));
+      const states = running.map((handle) => [handle, new SavedState(handle.parts)] as const);
+      for (const [handle, state] of states) this.#saved.set(handle, state);
+    };
+    await save();
+    // In vitest 3, scoped fixtures cannot be set up ahead of the test.
+    if (test.willEnd) scopedFixtureWatchers.set(this, () => save);
+  }
+
+  /** Adds the data of the `beforeAll` hooks since the last test, and of the fixtures that this test is the first to use. */
+  async #saveAdditions(test: RunningTest, plan: BetweenTestsPlan): Promise<void> {
+    const setUpFixtures = await test.findScopedFixtures?.('test');
+    if (!this.#hasHookData) {
+      if (setUpFixtures === undefined) return;
+      await this.#restore(plan);
+    }
+    try {
+      await setUpFixtures?.();
+    } finally {
+      // The fixtures before a failed one stay set up. If the save fails, later tests get the earlier state.
+      this.#hasTestData = true;
+      await Promise.all(this.#running.map((handle) => this.#saved.get(handle)?.saveAgain(plan.waitMs)));
+    }
+  }
+
+  async #restore(plan: BetweenTestsPlan): Promise<void> {
+    for (const [handle, { restore }] of this.#saved)
+      if (!handle.parts.isStopped) await handle.betweenTests({ ...plan, data: restore });
+  }
+
+  /** Follows the hooks and fixtures that run before the next test. */
+  #watch(plan: BetweenTestsPlan): void {
+    if (this.#saved.size === 0) return;
+    scopedFixtureWatchers.set(this, () => this.#recordFixture());
+    if (this.#keepsHooks || this.#file !== undefined)
+      beforeSuiteHook.watchers.set(this, (hook) => this.#workBefore(hook, plan));
+  }
+
+  async #stopWatching(): Promise<void> {
+    scopedFixtureWatchers.delete(this);
+    beforeSuiteHook.watchers.delete(this);
+    await this.#finishRecording();
+  }
+
+  #workBefore(hook: SuiteHook, plan: BetweenTestsPlan): (() => Promise<void>) | undefined {
+    const [handle] = this.#running;
+    if (handle === undefined || !this.#hasTestData || this.#isInTest) return undefined;
+    // A cleanup may need the last test's data, as XGROUP DESTROY does, so its commands run on both states.
+    if (hook === 'afterAll' && this.#keepsHooks)
+      return this.#isRecording ? undefined : async () => this.#setRecording(true);
+    // The rollback ends the test's outage too.
+    for (const one of this.#handles) beforeSuiteHook.cancel(one);
+    return () => betweenFixtureTests(handle, () => this.undoTests(plan));
+  }
+
+  /** Keeps the data of a fixture that a suite hook asks for, also where the hook's own data is not kept. */
+  #recordFixture(): (() => void) | undefined {
+    if (this.#hasHookData || this.#isRecording || this.#isInTest) return undefined;
+    this.#setRecording(true);
+    return () => this.#setRecording(false);
+  }
+
+  async #finishRecording(): Promise<void> {
+    if (!this.#isRecording) return;
+    // The hook may not have awaited its commands.
+    for (const { parts } of this.#running) await parts.time.settle();
+    this.#setRecording(false);
+  }
+
+  #setRecording(isOn: boolean): void {
+    this.#isRecording = isOn;
+    for (const state of this.#saved.values())
+      if (isOn) state.startRecording();
+      else state.stopRecording();
+  }
+
+  /** The nodes hold the saved state, and additions that the next test is going to save. */
+  get #hasHookData(): boolean {
+    return this.#keepsHooks && !this.#hasTestData;
+  }
+
+  /** A hook can run beside a concurrent test, and node:test reports a test's own hooks as those of a suite. */
+  get #isInTest(): boolean {
+    return this.#handles.some(({ parts }) => parts.calls.owners.size > 0);
+  }
+
   get #running(): Deployment[] {
     return this.#handles.filter(({ parts }) => !parts.isStopped);
   }
-
-  #beforeHooks(plan: BetweenTestsPlan): void {
-    beforeSuiteHook.set(this, async () => {
-      if (this.#handles.every(({ parts }) => parts.calls.owners.size === 0)) await this.undoTests(plan);
-    });
-  }
-
-  async #save(waitMs: number): Promise<void> {
-    const { savePresentData } = await loadTestData();
-    const running = this.#running;
-    await Promise.all(running.map(({ parts }) => parts.clients.returning.untilStarted(waitMs)));
-    this.#start = new Map(running.map((handle) => [handle, savePresentData(handle.parts)]));
-  }
-
-  async #rollBack(plan: BetweenTestsPlan): Promise<void> {
-    for (const [handle, data] of this.#start ?? [])
-      if (!handle.parts.isStopped) await handle.betweenTests({ ...plan, data });
-  }
 }
 
-/** Only built-in nodes of this process can do both in one step. */
-export async function resetAndRestore(
-  handle: Resettable,
-  plan: BetweenTestsPlan,
-  saved: ClusterSnapshot,
-): Promise<void> {
-  if (isBuiltIn(handle)) {
-    const { dataOfSnapshot } = await loadTestData();
-    await handle.betweenTests({ ...plan, data: dataOfSnapshot(handle.parts, saved) });
-    return await handle.parts.time.advance(0);
-  }
-  await handle.betweenTests(plan);
-  await handle.restore(saved);
-}
-
-function isBuiltIn(handle: Resettable): handle is Deployment {
+export function isBuiltIn(handle: WithCalls): handle is Deployment {
   return 'life' in handle.parts && (handle as Deployment).parts.backend.kind === 'built-in';
 }

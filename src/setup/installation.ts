@@ -38,9 +38,9 @@ export class Installation {
   readonly #lender: AddressLender;
   readonly #redirectNotes: RedirectNotes;
   #session: Session | undefined;
-  /** Until the server's first use. */
+  /** The port of a server that starts at its first use. */
   #reservation: Reservation | null = null;
-  /** Those of the tests that are running. */
+  /** The repairs that follow the running tests. */
   #repairers: Repairer[] | null = null;
   #rollback: Rollback | null = null;
   #hasHadTests = false;
@@ -128,9 +128,9 @@ export class Installation {
     );
   };
 
-  /** Another file is going to use the same nodes. */
-  async endFile(): Promise<void> {
-    await this.#rollback?.endFile(this.#plan);
+  /** Another file may use the same nodes. @param isSetUpAgain the entry runs anew for that file. */
+  async endFile(isSetUpAgain: boolean): Promise<void> {
+    await this.#rollback?.endFile(this.#plan, isSetUpAgain);
   }
 
   /** No further test of this file runs. */
@@ -180,9 +180,16 @@ export class Installation {
       setUpFile.startNodes = null;
       setUpFile.onStarted = null;
     }
+    this.#rollback?.close();
     await this.#session?.close();
     if (reservation !== null) await releasePort(reservation.port);
     await Promise.all(this.#deployments.handles.map(keepsNodes ? endCallsOf : stopAfterCalls));
+  }
+
+  /** Stops the heartbeats of nodes that only answer the clients of a finished file, so that they use no CPU time. */
+  stopCrons(): void {
+    for (const { parts } of this.#running)
+      for (const process of parts.builtIn) if (process.isRunning) process.node.cron.stop();
   }
 
   get #running(): Deployments['handles'] {
@@ -193,11 +200,11 @@ export class Installation {
     return this.options.betweenTests === 'reset' || this.options.betweenTests === 'rollback';
   }
 
-  /** The deployments share the timeout of one hook. The date never goes back, as the application lives on. */
+  /** The deployments share the timeout of one hook. The application lives on, so the date goes back only on request. */
   get #plan(): BetweenTestsPlan {
     return {
       ...planOf(this.#resets ? 'reset' : 'flush', clientWaitMs() / this.#running.length),
-      rewinds: false,
+      rewinds: this.options.rewind === true,
     };
   }
 

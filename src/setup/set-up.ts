@@ -63,7 +63,7 @@ export async function setUp(
   if (own !== installed) {
     if (runner !== null) warnOfGlobalSetup(runner, own.installation, caller);
     const bringFakesBack = isLaterFile ? setFakesAside() : undefined;
-    await install(own).finally(bringFakesBack);
+    await install(own, runner?.endsWithFile === true).finally(bringFakesBack);
   }
   if (runner === null) return mochaHooks;
   const { folders } = runner;
@@ -164,7 +164,8 @@ function forThisEnvironment(options: SetupOptions): SetupOptions {
   return { ...options, virtualTime: false };
 }
 
-async function install(own: Installed): Promise<void> {
+/** @param endsWithFile the next file gets new modules, so it cannot use this file's clients. */
+async function install(own: Installed, endsWithFile: boolean): Promise<void> {
   const { installation } = own;
   const earlier = closeLatest();
   installed = own;
@@ -177,6 +178,7 @@ async function install(own: Installed): Promise<void> {
   latest.add(async () => {
     if (installed === own) installed = null;
     await installation.close(await installation.hasClients());
+    if (endsWithFile) installation.stopCrons();
   });
 }
 
@@ -201,7 +203,7 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
   };
   const end = async (): Promise<void> => {
     own.pending = null;
-    if (!endsWithFile && runner.file !== undefined) await installation.endFile();
+    if (!endsWithFile) await installation.endFile(runner.file !== undefined);
     session.endTests();
     installation.endUse();
     installation.boundary.releaseChildren();
@@ -209,7 +211,7 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
     if (!endsWithFile && runner.file === undefined)
       startRealTimer(LINGERING_MS, () => own.pending === null && installation.warnOfLeftTimers());
     if (!endsWithFile || installed !== own) return;
-    // Clients that were left open keep their nodes until the next file.
+    // Clients that were left open keep their nodes.
     await ((await installation.hasClients()) ? session.close() : closeLatest());
   };
   around(begin, end);

@@ -182,7 +182,11 @@ export interface LatencyEvents {
 
 export interface NodeContext {
   /** Only the nodes of the test kit have one. */
-  readonly interceptor?: { readonly streamIds?: GeneratedStreamIds } | null;
+  readonly interceptor?: {
+    readonly streamIds?: GeneratedStreamIds;
+    /** Called after each command of a client or of its transaction, also if it has changed nothing. */
+    onExecuted?(session: Session, command: KnownCommand, argv: readonly ByteString[]): void;
+  } | null;
   /** Its errors name Valkey, not Redis. */
   readonly saysValkey: boolean;
   readonly version: RedisVersion;

@@ -77,6 +77,7 @@ export class Clients {
       streamIds: this.streamIds,
       twoClocks: kit.time.twoClocks,
       hazards: null,
+      onExecuted: null,
       commandCount: 0,
     };
   }
@@ -84,6 +85,11 @@ export class Clients {
   /** Grows with each command of a client. */
   get commandCount(): number {
     return this.#shared.commandCount;
+  }
+
+  /** Sees each command that a built-in node has run, also those of node.command(). */
+  set onExecuted(listener: Interception['onExecuted']) {
+    this.#shared.onExecuted = listener;
   }
 
   connect(node?: TestNode): Duplex {

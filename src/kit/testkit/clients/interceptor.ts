@@ -2,7 +2,7 @@
 
 import { nodesOfThread } from '../../../runtime/natives.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
-import type { Session } from '../../../server/commands/session.js';
+import type { QueuedCommand, Session } from '../../../server/commands/session.js';
 import type {
   CommandAction,
   DatasetChange,
@@ -41,6 +41,7 @@ export interface Interception {
   readonly streamIds: StreamIds;
   readonly twoClocks: TwoClocks;
   hazards: HazardDetector | null;
+  onExecuted: ((node: TestNode, session: Session, call: QueuedCommand) => void) | null;
   commandCount: number;
 }
 
@@ -104,6 +105,10 @@ export class Interceptor implements ClientInterceptor {
   get onScriptCall(): ((call: ScriptCommand) => void) | undefined {
     const { hazards } = this.#shared;
     return hazards === null ? undefined : (call) => hazards.onScriptCall(this.#node, call);
+  }
+
+  onExecuted(session: Session, command: KnownCommand, argv: readonly ByteString[]): void {
+    this.#shared.onExecuted?.(this.#node, session, { command, argv });
   }
 
   onReply(argv: readonly ByteString[], reply: Reply): void {

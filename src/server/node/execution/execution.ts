@@ -127,6 +127,7 @@ export class Executor {
     let reply: Reply = null;
     try {
       reply = this.#run(session, command, argv);
+      if (session.kind === 'normal') this.#host.context.interceptor?.onExecuted?.(session, command, argv);
       return reply;
     } finally {
       this.runsFor = outer;

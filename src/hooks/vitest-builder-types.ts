@@ -1,0 +1,31 @@
+/**
+ * vitest's types read from fields such as `$__file` which fixtures a scoped one may use. Only the builder form adds
+ * them here, because they would hide the fixtures of the object form from `test.beforeAll()`.
+ */
+import type { TestAPI, TestContext } from 'vitest';
+
+type Scope = 'test' | 'file' | 'worker';
+
+/** A fixture's function in the builder form, or its value. */
+type Builder<Context, Value> =
+  | ((context: Context, helpers: { onCleanup(cleanup: () => unknown): void }) => Value | Promise<Value>)
+  | (Value extends (...args: never) => unknown ? never : Value);
+
+type Extended<Nodes, Added, Of extends Scope> = TestAPI<
+  Nodes & Added & { readonly $__worker?: Nodes } & { readonly [Field in `$__${Of}`]?: Added }
+>;
+
+/** The builder form of `test.extend()`, in which a fixture of any scope can depend on the nodes. @hidden */
+export interface ScopedBuilders<Nodes> {
+  /** Adds a fixture with options. It needs vitest 4.1. */
+  extend<Name extends string, Value, Of extends Scope = 'test'>(
+    name: Name,
+    options: { readonly scope?: Of; readonly auto?: boolean; readonly injected?: boolean },
+    fixture: Builder<Of extends 'test' ? Nodes & TestContext : Nodes, Value>,
+  ): Extended<Nodes, Record<Name, Value>, Of>;
+  /** Adds a test-scoped fixture. It needs vitest 4.1. */
+  extend<Name extends string, Value>(
+    name: Name,
+    fixture: Builder<Nodes & TestContext, Value>,
+  ): Extended<Nodes, Record<Name, Value>, 'test'>;
+}

@@ -1,0 +1,200 @@
+/**
+ * Sets up file- and worker-scoped fixtures ahead of a test's hooks, in vitest 4.1 and newer. vitest itself waits
+ * until a fixture is needed, which can be after a `beforeEach` hook has written data.
+ */
+import { symbolOf } from '../runtime/internals/symbols.js';
+import { withSource } from './fixture-definitions.js';
+import type { TaskInFile, VitestHooks, VitestSuite } from './vitest-suites.js';
+
+type Callable = (...args: unknown[]) => unknown;
+
+/** The parts of the module `vitest` that are used here. */
+export interface VitestIndex {
+  readonly test: object;
+  readonly TestRunner: {
+    getCurrentSuite(): { on(name: string, hook: Callable): void };
+    getSuiteHooks(suite: VitestSuite): VitestHooks;
+    getTestFn(task: TaskInFile): Callable | undefined;
+  };
+  beforeEach(hook: () => void, timeoutMs: number): void;
+}
+
+interface Fixture {
+  readonly name: string;
+  readonly scope: string;
+  readonly auto: boolean;
+  readonly value: unknown;
+  readonly deps?: Iterable<string>;
+  /** The fixture of the same name that this one overrides. */
+  readonly parent?: Fixture | undefined;
+}
+
+type Fixtures = ReadonlyMap<string, Fixture>;
+
+/** vitest's class TestFixtures. Each test.extend() makes one, which has its own values of the scoped fixtures. */
+interface Registry {
+  get(this: Registry, suite: unknown): Fixtures;
+  getFileContext(file: VitestSuite): object;
+  getWorkerContext(): object;
+}
+
+/** The names of the functions in which vitest wraps a test or a hook. Any other function would really run. */
+const RESOLVES_FIXTURES = /^(runWithTimeout|runWithCancel|wrapper)$/;
+
+export class FixtureUses {
+  readonly #vitest: VitestIndex;
+  readonly #prototype: Registry;
+
+  /** @returns undefined if this release of vitest has other internals. */
+  static of(vitest: VitestIndex): FixtureUses | undefined {
+    const chain = symbolOf(vitest.test, 'kChainableContext');
+    const registry = chain && Reflect.get(vitest.test, chain)?.getFixtures?.();
+    if (typeof registry?.get !== 'function') return undefined;
+    return new FixtureUses(vitest, Object.getPrototypeOf(registry));
+  }
+
+  private constructor(vitest: VitestIndex, prototype: Registry) {
+    this.#vitest = vitest;
+    this.#prototype = prototype;
+  }
+
+  /**
+   * Finds the scoped fixtures of the task's `test` that have yet to start, and that the task or its file uses.
+   * @returns a function that sets them up, or undefined if there are none.
+   */
+  async find(
+    task: TaskInFile,
+    usedBy: 'test' | 'file',
+    timeoutMs: number,
+  ): Promise<(() => Promise<void>) | undefined> {
+    const { registry, waiting } = this.#waitingFor(task);
+    if (waiting.size === 0) return undefined;
+    const users = usedBy === 'test' ? [task] : testsOf(task.file);
+    const own = new Set(users.filter((user) => this.#waitingFor(user).registry === registry));
+    const used = new Set<Fixture>();
+    for (const user of own) {
+      for (const fixture of await this.#usedBy(user)) used.add(fixture);
+      if ([...waiting].every((fixture) => used.has(fixture))) break;
+    }
+    const setUps: [TaskInFile, Fixture[]][] = [];
+    const add = (user: TaskInFile, fixtures: Iterable<Fixture>): void => {
+      const found = [...fixtures].filter((fixture) => waiting.delete(fixture));
+      if (found.length > 0) setUps.push([user, found]);
+    };
+    add(task, used);
+    // A test of an extended `test` would not get the value that was set up for this one.
+    for (const user of users) if (waiting.size > 0 && !own.has(user)) add(user, await this.#usedBy(user));
+    if (setUps.length === 0) return undefined;
+    return async () => {
+      for (const [user, fixtures] of setUps) await this.#setUp(user, fixtures, timeoutMs);
+    };
+  }
+
+  /** The scoped fixtures of the task's `test` that have not been set up. */
+  #waitingFor(task: TaskInFile): { registry: Registry | undefined; waiting: Set<Fixture> } {
+    const found = { registry: undefined as Registry | undefined, waiting: new Set<Fixture>() };
+    const look = (fixtures: Fixtures, registry: Registry): Fixtures => {
+      const values = { ...registry.getWorkerContext(), ...registry.getFileContext(task.file) };
+      found.registry = registry;
+      for (const [name, fixture] of fixtures)
+        if (fixture.scope !== 'test' && typeof fixture.value === 'function' && !Object.hasOwn(values, name))
+          found.waiting.add(fixture);
+      return new Map();
+    };
+    this.#withFixtures(look, () => this.#runEmptyHook(task, [], 0));
+    return found;
+  }
+
+  /** The fixtures that a test and its hooks name in their parameters, with their dependencies and the automatic ones. */
+  async #usedBy(task: TaskInFile): Promise<Set<Fixture>> {
+    const used = new Set<Fixture>();
+    // vitest reads the value of each fixture that a function uses, in order, before it runs anything. The last one ends the call.
+    const spy = (fixtures: Fixtures): Fixtures => {
+      const add = (fixture: Fixture | undefined): void => {
+        if (fixture === undefined || used.has(fixture)) return;
+        used.add(fixture);
+        for (const name of fixture.deps ?? [])
+          add(name === fixture.name ? fixture.parent : fixtures.get(name));
+      };
+      const spies = [...fixtures.values()].map((one) => spyOn(one.name, one.auto, () => add(one)));
+      return new Map([...spies, spyOn('', true, endCall)]);
+    };
+    for (const [wrapped, ...args] of this.#callsOf(task))
+      if (wrapped !== undefined && RESOLVES_FIXTURES.test(wrapped.name))
+        await Promise.allSettled([this.#withFixtures(spy, () => wrapped(...args))]);
+    return used;
+  }
+
+  /** The test's function and its hooks, each with the arguments that vitest passes. */
+  #callsOf(task: TaskInFile): [Callable | undefined, ...unknown[]][] {
+    const { getTestFn, getSuiteHooks } = this.#vitest.TestRunner;
+    const args = [task.context, task.suite ?? task.file];
+    const calls: [Callable | undefined, ...unknown[]][] = [[getTestFn(task)]];
+    const suites = new Set<VitestSuite>([task.file]);
+    for (let { suite } = task; suite !== undefined; { suite } = suite) suites.add(suite);
+    for (const { beforeEach, afterEach, aroundEach } of [...suites].map(getSuiteHooks)) {
+      for (const hook of [...beforeEach, ...afterEach]) calls.push([hook.original ?? hook, ...args]);
+      for (const hook of aroundEach) calls.push([hook as Callable, undefined, ...args]);
+    }
+    return calls;
+  }
+
+  async #setUp(task: TaskInFile, wanted: readonly Fixture[], timeoutMs: number): Promise<void> {
+    // The hook would also set up automatic fixtures.
+    const manual = (fixtures: Fixtures): Fixtures => ({
+      ...fixtures,
+      size: wanted.length,
+      values: () => [...fixtures.values()].filter((fixture) => wanted.includes(fixture)).values(),
+      get: (name) => fixtures.get(name),
+    });
+    await this.#withFixtures(manual, () => this.#runEmptyHook(task, wanted, timeoutMs));
+  }
+
+  /** Runs a `beforeEach` hook that does nothing but ask for these fixtures, without adding it to a suite. */
+  #runEmptyHook(task: TaskInFile, fixtures: readonly Fixture[], timeoutMs: number): unknown {
+    const collector = this.#vitest.TestRunner.getCurrentSuite();
+    const { on } = collector;
+    let hook: Callable | undefined;
+    collector.on = (_name, wrapped) => {
+      hook = wrapped;
+    };
+    try {
+      const source = `({ ${fixtures.map(({ name }) => name)} }) => {}`;
+      this.#vitest.beforeEach(
+        withSource(source, () => undefined),
+        timeoutMs,
+      );
+    } finally {
+      collector.on = on;
+    }
+    return hook?.(task.context, task.suite ?? task.file);
+  }
+
+  /** Gives a test or a hook another list of fixtures. vitest reads the list once, before its first `await`. */
+  #withFixtures(replace: (fixtures: Fixtures, registry: Registry) => Fixtures, call: () => unknown): unknown {
+    const prototype = this.#prototype;
+    const { get } = prototype;
+    prototype.get = function (suite) {
+      prototype.get = get;
+      return replace(get.call(this, suite), this);
+    };
+    try {
+      return call();
+    } finally {
+      prototype.get = get;
+    }
+  }
+}
+
+/** Skipped tests count too, so that a filter by name does not change what a test finds. */
+function testsOf(suite: VitestSuite): TaskInFile[] {
+  return suite.tasks === undefined ? [suite as TaskInFile] : suite.tasks.flatMap(testsOf);
+}
+
+function spyOn(name: string, auto: boolean, onUse: () => void): [string, Fixture] {
+  return [name, Object.defineProperty({ name, auto, scope: 'test', value: null }, 'value', { get: onUse })];
+}
+
+function endCall(): never {
+  throw new Error('Only the parameters of this function were needed.');
+}

@@ -1,0 +1,122 @@
+/** What a rollback does with the writes of suite hooks. package/next-test draws further files, for every runner. */
+import { Redis } from 'ioredis';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { useCluster, useServer } from '../../src/hooks/vitest.js';
+
+const options = { betweenTests: 'rollback', strict: 'latest', virtualTime: true } as const;
+/** The subject of these blocks is what one leaves for the next. */
+const IN_ORDER: object = { shuffle: false };
+
+describe.each([true, false])('with virtualTime: %s, a later block', IN_ORDER, (virtualTime) => {
+  const server = useServer({ ...options, virtualTime });
+  const run = (...words: string[]) => server.primary.command(...words);
+  let kept: Redis;
+  beforeAll(async () => {
+    kept = new Redis(server.url).on('error', () => undefined);
+    await kept.ping();
+    return () => kept.disconnect();
+  });
+
+  describe.for(['admin', 'guest', 'clerk'])('for the role %s', (role) => {
+    beforeAll(async () => {
+      expect(await run('KEYS', '*')).toEqual([]);
+      void kept.rpush('roles', role);
+      const application = new Redis(server.url).on('error', () => undefined);
+      setTimeout(() => application.incr('starts'), 5);
+      return async () => {
+        await application.del('starts');
+        application.disconnect();
+      };
+    });
+    afterAll(async () => {
+      expect(await run('XGROUP', 'DESTROY', 'orders', 'billing')).toBe(1);
+      void kept.del('roles');
+    });
+
+    it.for([1, 2])('has only the data of its own hook, in test %i', async () => {
+      expect([await run('LPOP', 'roles', '9'), await run('INCR', 'starts')]).toEqual([[role], 2]);
+      await run('XGROUP', 'CREATE', 'orders', 'billing', '$', 'MKSTREAM');
+      await server.primary.kill();
+    });
+  });
+});
+
+describe('the commands of an afterAll hook', IN_ORDER, () => {
+  const cluster = useCluster(3, 1, { ...options, version: '8.8', modules: true });
+  const run = (...words: string[]) => cluster.nodeForKey('a').command(...words);
+  let sha = '';
+  beforeAll(async () => {
+    await run('FT.CREATE', 'books', 'SCHEMA', 'title', 'TEXT');
+    await run('ACL', 'SETUSER', 'clerk');
+    await run('RPUSH', '{a}jobs', 'mail');
+  });
+
+  describe('that follows a failover', () => {
+    afterAll(async () => {
+      await run('EVALSHA', sha, '1', 'a');
+      await run('MULTI');
+      await run('INCR', 'a');
+      expect(await run('EXEC')).toEqual([102]);
+      expect(await run('BLPOP', '{a}jobs', '1')).toBeNull();
+      await run('ACL', 'DELUSER', 'clerk');
+      await run('FT.DROPINDEX', 'books');
+    });
+    it("run on the test's data", async () => {
+      await cluster.failover(cluster.nodeForKey('a'));
+      await run('SET', 'a', '100');
+      expect(await run('DEL', '{a}jobs')).toBe(1);
+      sha = String(
+        await run('SCRIPT', 'LOAD', "redis.call('SET', KEYS[1], (redis.call('GET', KEYS[1]) or 0) + 1)"),
+      );
+    });
+  });
+
+  it.for([1, 2])('run once on the saved state, as test %i sees', async () => {
+    expect(await run('GET', 'a')).toBe('2');
+    expect(await run('LLEN', '{a}jobs')).toBe(1);
+    expect(await run('ACL', 'USERS')).toEqual(['default']);
+    for (const master of cluster.masters) expect(await master.command('FT._LIST')).toEqual([]);
+    await cluster.failover(cluster.nodeForKey('a'), { mode: 'crash' });
+    expect(await run('GET', 'a')).toBe('2');
+  });
+});
+
+describe('the writes of a worker between the blocks', () => {
+  const server = useServer(options);
+  beforeAll(async () => {
+    const redis = new Redis(server.url).on('error', () => undefined);
+    await redis.ping();
+    const timer = setInterval(() => redis.incr('ticks').catch(() => undefined), 17);
+    return () => {
+      clearInterval(timer);
+      redis.disconnect();
+    };
+  });
+  const seen: number[] = [];
+
+  describe.for([1, 2, 3, 4])('block %i', () => {
+    beforeAll(() => undefined);
+    afterAll(() => undefined);
+    it('are not saved', async () => {
+      seen.push(Number(await server.primary.command('GET', 'ticks')));
+      expect(seen.at(-1)).toBe(seen[0]);
+      await server.advance('1s');
+    });
+  });
+});
+
+describe.for([
+  [true, null],
+  ['latest', 'guest'],
+] as const)('with strict: %s', IN_ORDER, ([strict, role]) => {
+  const server = useServer({ ...options, strict });
+  it('the first test has no data', async () => expect(await server.primary.command('DBSIZE')).toBe(0));
+
+  describe('a later hook that writes and then stops the server', () => {
+    beforeAll(async () => {
+      await server.primary.command('SET', 'role', 'guest');
+      await server.primary.kill();
+    });
+    it(`leaves the role ${role}`, async () => expect(await server.primary.command('GET', 'role')).toBe(role));
+  });
+});

@@ -1,0 +1,79 @@
+/** Which scoped fixtures a rollback starts, and when. These tests pass in any order. */
+import { aroundEach, describe, expect, expectTypeOf } from 'vitest';
+import { type Server, type ServerFixtures, serverTest } from '../../src/hooks/vitest.js';
+
+const count =
+  (name: string) =>
+  async ({ server }: Partial<ServerFixtures>) =>
+    Number(await server?.primary.command('INCR', name));
+const counts = async ({ primary }: Server, ...names: string[]) =>
+  ((await primary.command('MGET', ...names)) as unknown[]).map(Number);
+const file = { scope: 'file' } as const;
+
+for (const options of [{}, { virtualTime: true }, { strict: 'latest', virtualTime: true }] as const) {
+  const test = serverTest({ betweenTests: 'rollback', ...options })
+    .extend('commented', file, count('commented'))
+    .extend('ofHook', file, count('ofHook'))
+    .extend('ofAround', file, count('ofAround'))
+    .extend('ofSuite', file, count('ofSuite'))
+    .extend('inherited', file, count('inherited'))
+    .extend('worker', file, count('worker'));
+  const built = test.extend('built', file, ({ server }) => count('built')({ server }));
+  const listed = test.extend<{ listed: number }>({
+    listed: [async ({ server }, use) => use(await count('listed')({ server })), file],
+  });
+
+  describe(`a rollback with ${JSON.stringify(options)}`, () => {
+    let runs = 0;
+    test.beforeEach(({ server }) => count('each')({ server }));
+
+    test('starts the fixtures that the file uses, and no other', async ({ server }) => {
+      await server.primary.command('SET', 'job', JSON.stringify({ worker: 'mail' }));
+      expect(await counts(server, 'commented', 'ofHook', 'ofAround', 'inherited')).toEqual([1, 1, 1, 1]);
+      expect(await counts(server, 'worker', 'each')).toEqual([0, 1]);
+    });
+
+    test('runs a test only once, although it reads its parameters', ({
+      // This comment hides nothing.
+      commented,
+    }) => {
+      expect([commented, ++runs]).toEqual([1, 1]);
+    });
+
+    built.for([1, 2])('keeps a late builder, in test %i', async (_, { server, built, inherited }) => {
+      expectTypeOf(built).toEqualTypeOf<number>();
+      expect([built, inherited, ...(await counts(server, 'built', 'each'))]).toEqual([1, 1, 1, 1]);
+    });
+
+    listed.for([1, 2])(
+      'keeps a late fixture in the object form, in test %i',
+      async (_, { server, listed }) => {
+        expect([listed, ...(await counts(server, 'listed', 'each'))]).toEqual([1, 1, 1]);
+      },
+    );
+
+    describe('with hooks that ask for fixtures', () => {
+      test.beforeAll(({ ofSuite }) => void expect(ofSuite).toBe(1));
+      test.beforeEach(({ ofHook }) => void expect(ofHook).toBe(1));
+      aroundEach<{ ofAround: number }>((run, { ofAround: _ }) => run());
+      test.for([1, 2])('keeps their data, in test %i', async (_, { server }) => {
+        expect(await counts(server, 'ofSuite', 'ofHook', 'ofAround', 'each')).toEqual([1, 1, 1, 1]);
+      });
+    });
+  });
+}
+
+const typed = serverTest()
+  .extend('label', 'shop')
+  .extend('port', file, ({ server }) => server.port);
+const inObjectForm = serverTest().extend<{ port: number }>({
+  port: [({ server }, use) => use(server.port), file],
+});
+
+describe('the types of scoped fixtures', () => {
+  inObjectForm.beforeAll(({ port }) => void expectTypeOf(port).toEqualTypeOf<number>());
+  typed('follow from their definitions', ({ label, port, server }) => {
+    expectTypeOf({ label, port }).toEqualTypeOf<{ label: string; port: number }>();
+    expect(port).toBe(server.port);
+  });
+});
