@@ -1,6 +1,6 @@
 /** Draws a file of tests around one application from a seed. tests.cjs carries the plan out. */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { drawsOf } from '../draws.js';
 
 const DISTURBANCES = [
@@ -47,7 +47,10 @@ export interface Plan {
 }
 
 export const SHARED_FILES = Object.fromEntries(
-  ['app.cjs', 'tests.cjs'].map((name) => [name, readFileSync(join(import.meta.dirname, name), 'utf8')]),
+  ['../app.cjs', 'tests.cjs'].map((path) => [
+    basename(path),
+    readFileSync(join(import.meta.dirname, path), 'utf8'),
+  ]),
 );
 
 export function drawPlan(seed: number): Plan {

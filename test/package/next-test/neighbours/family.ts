@@ -1,0 +1,40 @@
+/** Are sleeps, dates and stream ids right beside a database, slow imports and a stream reader? */
+import { readFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { basename, join } from 'node:path';
+import { SEED } from '../../../support/seed.js';
+import type { Family, Verdict } from '../family.js';
+import { runFile } from '../frames.js';
+import { mapSeeds } from '../processes.js';
+// biome-ignore lint/correctness/useImportExtensions: the generated files share this CommonJS module.
+import { startPeer } from './peer.cjs';
+import { drawNeighbourhood } from './plans.js';
+import { sourceOf } from './source.js';
+
+const MODULES = Object.fromEntries(
+  ['checks.cjs', 'peer.cjs', '../app.cjs'].map((path) => [
+    basename(path),
+    readFileSync(join(import.meta.dirname, path), 'utf8'),
+  ]),
+);
+
+async function runNeighbourhood(seed: number, folder: string): Promise<Verdict> {
+  const plan = drawNeighbourhood(seed);
+  const source = sourceOf(plan);
+  await using peer = plan.peer && (await startPeer(plan.peer.protocol));
+  const port = peer && (peer.address() as AddressInfo).port;
+  const modules = { ...MODULES, 'plan.json': JSON.stringify({ ...plan, port }) };
+  const { trace, problems } = await runFile<string[]>(plan.frame, folder, source, modules);
+  if (trace.length !== plan.tests.length) problems.push(`only ${trace.length} tests have ended`);
+  return {
+    seed,
+    problems: [...trace.flat(), ...problems],
+    description: `${JSON.stringify(plan)}\n${source}`,
+  };
+}
+
+export const neighbours: Family = {
+  name: 'neighbours',
+  seedsOfCi: `${SEED}-${SEED + 11}`,
+  run: (seeds, folder) => mapSeeds(seeds, (seed) => runNeighbourhood(seed, folder)),
+};
