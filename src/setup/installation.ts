@@ -188,8 +188,11 @@ export class Installation {
 
   /** Stops the heartbeats of nodes that only answer the clients of a finished file, so that they use no CPU time. */
   stopCrons(): void {
-    for (const { parts } of this.#running)
-      for (const process of parts.builtIn) if (process.isRunning) process.node.cron.stop();
+    const processes = this.#running.flatMap(({ parts }) => parts.builtIn);
+    for (const { node } of processes.filter(({ isRunning }) => isRunning)) {
+      node.cron.stop();
+      node.sentinel?.suspend();
+    }
   }
 
   get #running(): Deployments['handles'] {

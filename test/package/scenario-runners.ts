@@ -1,6 +1,7 @@
 /** One set of files, in scenarios/, for every runner in each of its modes. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { afterTests } from './after-tests-runners.js';
 import { JEST, type Runner, VITEST } from './runners.js';
 
 const FOLDER = join(import.meta.dirname, 'scenarios');
@@ -133,6 +134,7 @@ const IN_ONE_WORKER = [...VITEST, '--no-isolate', '--maxWorkers=1'];
 
 /** What only one runner can do. */
 export const runnerSpecific: readonly Runner[] = [
+  ...afterTests,
   rollbackInFiles(
     'Mocha with the setup entry',
     'mocha',

@@ -40,6 +40,9 @@ describe('the options of the setup entry', () => {
       { servers: [{ addresses: ['redis://:secret@cache:1'] }] },
       /^(?!.*secret).*addresses\[0\] must be an address/,
     ],
+    [{ rewind: true, server: { startTime: 1e12 } }, /package\.json.*betweenTests: 'repair' does not reset/],
+    [{ rewind: true, betweenTests: 'reset' }, /startTime, which is missing in server/],
+    [{ rewind: true, betweenTests: 'rollback', servers: [{ startTime: 1e12 }, {}] }, /missing in servers/],
     [null, /package\.json/],
   ])('refuses %j, and names its source', (options, message) => {
     expect(() => readOptions({}, [workspace(options)])).toThrow(

@@ -5,6 +5,7 @@ import { type Billing, startBilling } from '../src/billing.js';
 const cluster = useCluster(3, 1, {
   betweenTests: 'rollback',
   nodeTimeout: 1000,
+  startTime: new Date('2030-01-01T12:00:00Z'),
   strict: 'latest',
   virtualTime: true,
 });

@@ -37,6 +37,8 @@ export interface SentinelPart<OtherNode = never> {
   readonly settings: { readonly announcePort: number };
   start(): void;
   stop(): void;
+  /** Stops its heartbeats, and keeps its connections. */
+  suspend(): void;
   shiftTime(byMs: number): void;
   /** Does to the nodes what its heartbeats would have done in skipped time. Comes before onSkipped(). */
   passHeartbeats(nodes: readonly OtherNode[], durationMs: number): void;
