@@ -4,7 +4,6 @@
  * A stream without a reader follows the clock, because retention by MINID compares its ids with the date.
  */
 
-import { realNowMs } from '../../../runtime/natives.js';
 import type { GeneratedStreamIds } from '../../../server/commands/context.js';
 import type { Session } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
@@ -35,9 +34,10 @@ export class StreamIds implements GeneratedStreamIds {
   beginTest(keepsRising: boolean, isInHook: boolean): void {
     const earlier = this.#ofEarlierTests;
     for (const [key, id] of this.#ofThisTest ?? []) if (this.#readKeys.has(key)) earlier.set(key, id);
-    if (!keepsRising) this.#readKeys.clear();
-    const presentMs = Math.floor(realNowMs());
-    for (const [key, id] of earlier) if (!keepsRising || millisecondsOf(id) < presentMs) earlier.delete(key);
+    if (!keepsRising) {
+      this.#readKeys.clear();
+      earlier.clear();
+    }
     if (isInHook || this.#ofThisTest !== null) this.#ofThisTest = new Map();
   }
 }
