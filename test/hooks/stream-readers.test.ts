@@ -1,8 +1,9 @@
 /** A stream reader that outlives the tests gets the entries of each one. */
 import { Redis } from 'ioredis';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { planOf } from '../../src/api/between-tests-plan.js';
 import { useServer } from '../../src/hooks/vitest.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { client, server as newServer, sleep } from '../virtual-time/helpers.js';
 
 /** Reads a stream until the client closes. @returns the ids that it has read so far. */
 function follow(redis: Redis, key: string, pauseMs = 0): string[] {
@@ -36,3 +37,85 @@ describe('on a clock that is behind the real date', () => {
     expect(ids.slice(length)).toEqual([id]);
   });
 });
+
+const startTime = Date.parse('2024-01-01');
+const EXACT = `${startTime}-0`;
+
+describe.shuffle.each([
+  { betweenTests: 'reset', version: '7.0' },
+  { betweenTests: 'rollback', version: '8.0' },
+] as const)('with startTime and %j', (options) => {
+  const server = useServer({ ...options, startTime, strict: 'latest', virtualTime: { roundTrip: 0 } });
+  const add = (key: string) => server.primary.command('XADD', key, '*', 'a', 1);
+  const connect = () => new Redis(server.url).on('error', () => undefined);
+
+  describe.each([
+    { reader: 'is blocked', pauseMs: 0, isCutOff: false },
+    { reader: 'is between two reads', pauseMs: 1000, isCutOff: false },
+    { reader: 'is reconnecting', pauseMs: 0, isCutOff: true },
+    { reader: 'reconnects between two reads', pauseMs: 1000, isCutOff: true },
+  ])('a reader that $reader when a test ends', ({ pauseMs, isCutOff }) => {
+    let ids: string[];
+    beforeAll(async () => {
+      const redis = connect();
+      ids = follow(redis, 'feed', pauseMs);
+      await server.waitFor(() => server.parts.clients.blockedClients.length > 0);
+      return () => redis.disconnect();
+    });
+
+    it("gets each test's entry, also after several resets in a row", { repeats: 2 }, async () => {
+      for (const _reset of [1, 2]) await server.betweenTests(planOf('reset', 1000, true));
+      const { length } = ids;
+      expect(await add('other')).toBe(EXACT);
+      const id = await add('feed');
+      await server.waitFor(() => ids.length > length);
+      expect(ids.slice(length)).toEqual([id]);
+      if (isCutOff) await server.primary.kill();
+    });
+  });
+
+  describe('a stream keeps its exact ids', () => {
+    let shared: Redis;
+    beforeAll(async () => {
+      shared = connect();
+      await shared.ping();
+      return () => shared.disconnect();
+    });
+
+    it('after single reads of a kept client', { repeats: 2 }, async () => {
+      expect(await add('feed')).toBe(EXACT);
+      await shared.xrange('feed', '-', '+');
+      await shared.xread('BLOCK', 10, 'STREAMS', 'feed', 0);
+      await shared.xread('BLOCK', 10, 'STREAMS', 'feed', EXACT);
+    });
+
+    it("after a test's own reader", { repeats: 2 }, async () => {
+      const ids = follow(client(server), 'feed');
+      await server.advance(0);
+      await add('feed');
+      await server.advance(0);
+      expect(ids).toEqual([EXACT]);
+    });
+  });
+});
+
+it.each([
+  { strict: 'latest', after: EXACT, next: `${startTime}-1` },
+  { strict: 'latest', after: '$', next: EXACT },
+  { strict: 'latest', after: `${startTime}000-0`, next: EXACT },
+  { strict: true, after: EXACT, next: EXACT },
+] as const)(
+  'with strict: $strict, an XREAD that a test has left behind $after leads to $next',
+  async ({ strict, after, next }) => {
+    const server = await newServer({ strict, startTime, clock: 'manual' });
+    const add = () => server.primary.command('XADD', 'feed', '*', 'a', 1);
+    await server.betweenTests(planOf('reset', 1000));
+    await add();
+    client(server)
+      .xread('BLOCK', 0, 'STREAMS', 'feed', after)
+      .catch(() => undefined);
+    await server.whenCommand('XREAD');
+    await server.betweenTests(planOf('reset', 1000));
+    expect(await add()).toBe(next);
+  },
+);

@@ -341,4 +341,6 @@ export interface GeneratedStreamIds {
   raise(key: ByteString, id: StreamId, nowMs: number): StreamId;
   /** A command reads the entries of this key, or waits for them. */
   onRead(key: ByteString, session: Session): void;
+  /** An XREAD with BLOCK has run. @param position the id after which its client goes on reading. */
+  onBlockingRead(key: ByteString, session: Session, position: StreamId, nowMs: number): void;
 }

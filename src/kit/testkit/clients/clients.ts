@@ -53,7 +53,7 @@ export class Clients {
   readonly faults: ClientFaults;
   readonly glide = new GlideRecovery();
   readonly returning: ReturningClients;
-  readonly streamIds = new StreamIds();
+  readonly streamIds: StreamIds;
   readonly #shared: Interception;
   readonly #interceptors = new Map<TestNode, Interceptor>();
   /** Every port that a node has had. */
@@ -65,6 +65,7 @@ export class Clients {
     this.#kit = kit;
     this.faults = new ClientFaults(kit);
     this.returning = new ReturningClients(kit);
+    this.streamIds = new StreamIds(kit);
     const ledger = new WriteLedger(kit.members, () => TOPOLOGIES[kit.topology.kind].staleMasterCause);
     kit.log.onEvent((entry) => ledger.onEvent(entry));
     this.#shared = {

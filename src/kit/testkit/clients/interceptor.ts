@@ -125,6 +125,7 @@ export class Interceptor implements ClientInterceptor {
   onClosed(session: Session): void {
     this.#shared.glide.onClosed(this.#node, session);
     this.#shared.returning.onClosed(session);
+    this.#shared.streamIds.readers.onClosed(session);
     this.counters.closed++;
   }
 

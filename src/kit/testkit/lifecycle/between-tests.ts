@@ -16,6 +16,7 @@ import {
   releaseClients,
   repairConnections,
 } from './kept-clients.js';
+import type { RisingStreams } from './stream-ids.js';
 
 export type Parts = Core & {
   readonly time: Time;
@@ -32,6 +33,7 @@ export async function runBetweenTests(kit: Parts, baseline: Baseline, plan: Betw
   const { returning, streamIds } = kit.clients;
   const { nodes } = plan;
   returning.endTest();
+  if (nodes === 'reset') streamIds.readers.endTest();
 
   // End the faults.
   if (nodes === 'reset') await resetNodes(kit, baseline, plan);
@@ -50,7 +52,7 @@ export async function runBetweenTests(kit: Parts, baseline: Baseline, plan: Betw
   if (nodes === 'reset') {
     const isUsed = (waits && hasData(plan)) || (plan.waitMs > 0 && returning.haveReturned);
     if (isUsed) await restoreBaseline(kit, baseline, plan);
-    streamIds.beginTest(outlivesTest(kit, plan), plan.application !== undefined);
+    streamIds.beginTest(risingStreams(kit, plan), plan.application !== undefined);
     kit.clearHistory(rewinds(kit, plan));
     // The TTLs count from the date at which the test begins.
     giveData(kit, plan);
@@ -66,7 +68,7 @@ function hasData({ data }: BetweenTestsPlan): boolean {
   return typeof data === 'function';
 }
 
-/** The clients have been held since restoreBaseline(), so none of them has seen the empty nodes. */
+/** Stores the plan's data and releases the clients, which restoreBaseline() has kept from seeing empty nodes. */
 function giveData(kit: Parts, { data }: BetweenTestsPlan): void {
   if (typeof data !== 'function') return;
   kit.pump.input(data);
@@ -74,7 +76,7 @@ function giveData(kit: Parts, { data }: BetweenTestsPlan): void {
 }
 
 async function resetNodes(kit: Parts, baseline: Baseline, plan: BetweenTestsPlan): Promise<void> {
-  // Their last steps may still change the nodes.
+  // Cancelled calls may still change the nodes while they unwind.
   const unwinding = kit.calls.unwinding();
   if (unwinding !== null) await unwinding;
   kit.faults.disposeAll();
@@ -104,7 +106,8 @@ async function restoreBaseline(
 ): Promise<void> {
   // An open connection prevents the rewind, and the nodes may not have seen its close yet.
   if (plan.rewinds && !rewinds(kit, plan)) await kit.time.settle();
-  // Before the nodes load their files, whose keys may have expired by the later date. Starting can take time, so again after it.
+  // Rewind before the nodes load their files, whose keys may have expired by the later date.
+  // Starting can take time, so clearHistory() rewinds again.
   if (rewinds(kit, plan)) kit.time.rewind();
   if (hasData(plan)) await holdClients(kit);
   await baseline.restore();
@@ -114,12 +117,19 @@ async function restoreBaseline(
   await kit.time.settle();
 }
 
-/** With `startTime`, each test has asked for the same date and the same stream ids. */
+/** Whether time must not run backwards for a kept client. With `startTime`, the user has asked that it does. */
 function outlivesTest({ foundation, clients }: Parts, { application }: BetweenTestsPlan): boolean {
   return application !== undefined && foundation.startTimeMs == null && clients.returning.mayLiveOn;
 }
 
-/** In virtual time the application reads the nodes' clock, so a rewind would set its Date back. */
+/** With `startTime`, tests can expect exact ids, so ids rise only where a reader would miss an entry. */
+function risingStreams(kit: Parts, plan: BetweenTestsPlan): RisingStreams {
+  if (outlivesTest(kit, plan)) return 'read';
+  const hasKeptClients = plan.application !== undefined && kit.clients.returning.mayLiveOn;
+  return hasKeptClients && kit.foundation.strict === 'latest' ? 'followed' : 'none';
+}
+
+/** Whether the reset sets the date. In virtual time, that would also set a kept application's Date back. */
 function rewinds(kit: Parts, plan: BetweenTestsPlan): boolean {
   const sharesClock = plan.application === 'virtual-time' && outlivesTest(kit, plan);
   if (!plan.rewinds || !sharesClock) return plan.rewinds;

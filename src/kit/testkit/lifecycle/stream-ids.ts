@@ -1,6 +1,6 @@
 /**
- * A reader that outlives a test asks for the entries after the last id that it has seen. After a rewind, XADD would generate lower ids
- * than that. So a stream continues from the last id that was generated under its name, as one that was trimmed does.
+ * Keeps the ids that XADD generates rising across resets. A reader that outlives a test asks for the entries
+ * after the last id that it has seen, and an emptied stream could generate that id again, or a lower one.
  * A stream without a reader follows the clock, because retention by MINID compares its ids with the date.
  */
 
@@ -8,12 +8,23 @@ import type { GeneratedStreamIds } from '../../../server/commands/context.js';
 import type { Session } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { millisecondsOf, type StreamId } from '../../../server/structures/stream-id.js';
+import type { Core } from '../core.js';
+import { StreamReaders } from './stream-readers.js';
+
+/** Which streams keep rising ids: all that a client has read, only those that a kept XREAD follows, or none. */
+export type RisingStreams = 'read' | 'followed' | 'none';
 
 export class StreamIds implements GeneratedStreamIds {
+  readonly readers: StreamReaders;
+  /** By key, the id that new ids must exceed. */
   readonly #ofEarlierTests = new Map<ByteString, StreamId>();
-  /** Null for nodes that no hook resets, where it would only grow. */
+  /** By key, the last generated id. Null until a hook resets the nodes, because it would only grow. */
   #ofThisTest: Map<ByteString, StreamId> | null = null;
   readonly #readKeys = new Set<ByteString>();
+
+  constructor(kit: Core) {
+    this.readers = new StreamReaders(kit);
+  }
 
   onRead(key: ByteString, session: Session): void {
     // node.command() is how a test inspects a stream, and its connection ends with the test.
@@ -21,23 +32,29 @@ export class StreamIds implements GeneratedStreamIds {
     if (isOfClient && this.#ofThisTest !== null) this.#readKeys.add(key);
   }
 
+  onBlockingRead(key: ByteString, session: Session, position: StreamId, nowMs: number): void {
+    if (session.isIntercepted) this.readers.onRead(key, session, position, nowMs);
+  }
+
   raise(key: ByteString, id: StreamId, nowMs: number): StreamId {
     const earlier = this.#ofEarlierTests.get(key);
     const raised = earlier === undefined || id > earlier ? id : earlier + 1n;
-    // An id that follows an explicit one from the future does not come from the clock, so a rewind is not what takes it back.
+    // An id that follows an explicit id from the future is not carried over, because the clock did not produce it.
     const latestMs = Math.max(nowMs, Number(millisecondsOf(earlier ?? 0n)));
     if (millisecondsOf(raised) <= latestMs) this.#ofThisTest?.set(key, raised);
     return raised;
   }
 
-  /** @param keepsRising some client has outlived the last test. */
-  beginTest(keepsRising: boolean, isInHook: boolean): void {
+  /** Call it at the end of a reset. @param isInHook false for a direct reset(). */
+  beginTest(rising: RisingStreams, isInHook: boolean): void {
     const earlier = this.#ofEarlierTests;
     for (const [key, id] of this.#ofThisTest ?? []) if (this.#readKeys.has(key)) earlier.set(key, id);
-    if (!keepsRising) {
+    if (rising !== 'read') {
       this.#readKeys.clear();
       earlier.clear();
     }
+    for (const { key, position } of this.readers.beginTest())
+      if (rising !== 'none' && position > (earlier.get(key) ?? 0n)) earlier.set(key, position);
     if (isInHook || this.#ofThisTest !== null) this.#ofThisTest = new Map();
   }
 }

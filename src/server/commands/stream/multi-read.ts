@@ -58,14 +58,19 @@ function runRead(context: CommandContext, argv: readonly ByteString[]): Reply {
   const isServed = servedCommands.has(argv);
   const replies: Reply[] = [];
   let { minIdleMs } = options;
-  for (const read of reads) {
-    context.node.interceptor?.streamIds?.onRead(read.key, context.session);
+  const streamIds = context.node.interceptor?.streamIds;
+  for (const [index, read] of reads.entries()) {
+    streamIds?.onRead(read.key, context.session);
     // A read of the history switches CLAIM off, for the streams after it too.
     if (read.after !== null) minIdleMs = null;
     const consumers = read.group?.consumers.size;
     const entries = readOne(context, read, { ...options, minIdleMs }, isServed);
     if (read.group?.consumers.size !== consumers)
       propagateConsumer(context, read, options, entries?.length ?? 0);
+    if (streamIds !== undefined && read.group === null && options.blockUntilMs !== null) {
+      const sentId = (sentCommands.get(argv) ?? argv)[options.firstKey + options.keyCount + index]!;
+      streamIds.onBlockingRead(read.key, context.session, positionAfter(sentId, entries), context.nowMs);
+    }
     if (entries === null) continue;
     if (context.session.protocol === 2) replies.push([read.key, entries]);
     else replies.push(read.key, entries);
@@ -73,6 +78,12 @@ function runRead(context: CommandContext, argv: readonly ByteString[]): Reply {
   if (replies.length > 0) return context.session.protocol === 2 ? replies : new MapReply(replies);
   if (options.blockUntilMs === null || !context.mayBlock) return NULL_ARRAY;
   return wait(context, argv, options, options.blockUntilMs, reads);
+}
+
+/** The last id that an XREAD has returned, or else the id that it has named. `$` and `+` name none. */
+function positionAfter(sentId: ByteString, entries: readonly Reply[] | null): StreamId {
+  const last = entries?.at(-1) as [id: ByteString, fields: Reply] | undefined;
+  return parseStreamId(last?.[0] ?? sentId) ?? MIN_STREAM_ID;
 }
 
 /** Before, a consumer that got no entry was replicated only with NOACK. */

@@ -1,0 +1,97 @@
+/**
+ * Tracks the position of each client that reads a stream with XREAD BLOCK. A reader counts as kept once it has
+ * read or waited outside a test, because a single XREAD of a test also leaves its shared connection open.
+ */
+import type { Session } from '../../../server/commands/session.js';
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import { MIN_STREAM_ID, millisecondsOf, type StreamId } from '../../../server/structures/stream-id.js';
+import type { Core } from '../core.js';
+
+/** Bounds the memory for a client that reads ever new streams. The least recent reader is dropped. */
+const MAX_READERS = 1000;
+
+interface Reader {
+  readonly key: ByteString;
+  /** Null after a node has closed the connection. The next new reader of the stream takes this one's place. */
+  connection: string | null;
+  /** The reader gets only the entries after this id. */
+  position: StreamId;
+  isKept: boolean;
+}
+
+export class StreamReaders {
+  readonly #kit: Core;
+  /** By connection and key, the least recent first. */
+  readonly #readers = new Map<string, Reader>();
+  #phase: 'start' | 'reset' | 'test' = 'start';
+  /** The latest date of any read, which a rewind does not lower. */
+  #latestMs = 0;
+
+  constructor(kit: Core) {
+    this.#kit = kit;
+  }
+
+  onRead(key: ByteString, session: Session, position: StreamId, nowMs: number): void {
+    const connection = connectionOf(session);
+    const name = `${connection} ${key}`;
+    const earlier = this.#readers.get(name) ?? this.#takeDisconnected(key);
+    this.#latestMs = Math.max(this.#latestMs, nowMs);
+    this.#readers.delete(name);
+    this.#readers.set(name, {
+      key,
+      connection,
+      // A reader that waits behind an id from the future misses entries on a real server too.
+      position: millisecondsOf(position) <= this.#latestMs ? position : MIN_STREAM_ID,
+      isKept: earlier?.isKept === true || !this.#isInTest,
+    });
+    const [oldest = name] = this.#readers.keys();
+    if (this.#readers.size > MAX_READERS) this.#readers.delete(oldest);
+  }
+
+  onClosed(session: Session): void {
+    const connection = connectionOf(session);
+    for (const [name, reader] of this.#readers) {
+      if (reader.connection !== connection) continue;
+      if (reader.isKept && !session.isClosedByClient) reader.connection = null;
+      else this.#readers.delete(name);
+    }
+  }
+
+  /** Marks the readers that are still blocked as kept. */
+  endTest(): void {
+    this.#phase = 'reset';
+    if (this.#readers.size === 0) return;
+    const running = this.#kit.members.filter(({ isRunning }) => isRunning);
+    for (const { session, wait } of running.flatMap(({ instance }) => instance.node.blockedOnKeys.waiters))
+      for (const key of wait.keys) {
+        const reader = this.#readers.get(`${connectionOf(session)} ${key}`);
+        if (reader !== undefined) reader.isKept = true;
+      }
+  }
+
+  /** @returns the kept readers. */
+  beginTest(): Pick<Reader, 'key' | 'position'>[] {
+    this.#phase = 'test';
+    return [...this.#readers.values()].filter(({ isKept }) => isKept);
+  }
+
+  get #isInTest(): boolean {
+    const { owners, endedTests } = this.#kit.calls;
+    // With a runner that does not report its tests, a test lasts from one reset to the next.
+    return owners.size > 0 ? this.#phase !== 'reset' : this.#phase === 'test' && endedTests === 0;
+  }
+
+  #takeDisconnected(key: ByteString): Reader | undefined {
+    for (const [name, reader] of this.#readers) {
+      if (reader.key !== key || reader.connection !== null) continue;
+      this.#readers.delete(name);
+      return reader;
+    }
+    return undefined;
+  }
+}
+
+/** Names a connection. A reset can give it a new session object. */
+function connectionOf({ address, localAddress }: Session): string {
+  return `${address}>${localAddress}`;
+}
