@@ -132,7 +132,9 @@ export class FixtureTime {
 
   async #step<Result>(run: () => Promise<Result>): Promise<Result> {
     this.#standStill().unwatch();
-    this.#runningSteps++;
+    // A concurrent test may still be using its sockets.
+    if (this.#runningSteps++ === 0 && this.#kit.foundation.strict === 'latest')
+      applicationOf(this.#kit).sockets.beginStep();
     try {
       return await run();
     } catch (error) {

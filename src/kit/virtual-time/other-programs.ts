@@ -17,10 +17,13 @@ export class OtherPrograms {
     this.#application = application;
   }
 
-  /** The application's real work and its peers outside, without those that advance() has waited for long enough. */
+  /** The application's real work and its peers outside, except dormant ones and those that advance() has waited out. */
   inspect({ maxHoldMs, hasChosenPeers, isExploration }: DriverOptions): SocketWork {
-    const found = this.#application.sockets.inspect();
-    found.work.push(...this.#application.work.pending);
+    const sockets = this.#application.sockets.inspect();
+    const found: SocketWork = {
+      work: [...sockets.work, ...this.#application.work.pending],
+      peers: sockets.peers.filter(({ isDormant }) => hasChosenPeers || isDormant !== true),
+    };
     // An exploration calls advance() by itself.
     if (found.work.length + found.peers.length === 0 || isExploration) return found;
     // A child that a timer starts during the call gets its own time.

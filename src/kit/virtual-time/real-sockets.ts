@@ -19,6 +19,7 @@ import {
   openEnd,
   type SocketEnd,
 } from '../waiting/socket-end.js';
+import { DormantSockets } from './dormant-sockets.js';
 import { RecentContacts } from './recent-contacts.js';
 import { RemoteClients } from './remote-clients.js';
 import { REMOTE_CLIENT, type SlowCause, type SlowKind } from './speed/causes.js';
@@ -48,6 +49,8 @@ interface Tracked {
 interface Peer extends SlowCause {
   /** It owes nothing, and has no clock that the test is known to depend on. */
   readonly isIdle?: boolean;
+  /** It has answered a fixture's set-up, and nothing has used it since. */
+  readonly isDormant?: boolean;
 }
 
 export interface SocketWork {
@@ -90,6 +93,8 @@ export class RealSockets {
   readonly #unixSockets = new UnixSockets();
   readonly remoteClients = new RemoteClients();
   #testNumber: number | null = null;
+  /** Null except for a fixture with `strict: 'latest'`. */
+  #dormant: DormantSockets | null = null;
 
   constructor(application: SocketUser) {
     this.#application = application;
@@ -102,6 +107,20 @@ export class RealSockets {
     this.#testNumber = testNumber;
     for (const [socket, { isOfFile, isAccepted, isPaired }] of this.#sockets)
       if (!isOfFile && !isAccepted && !isPaired) this.#sockets.delete(socket);
+  }
+
+  /** Call it before each step of a fixture. The peers outside that have answered the earlier steps become dormant. */
+  beginStep(): void {
+    this.#dormant ??= new DormantSockets();
+    for (const ends of this.#connections([])) {
+      const isBusy = ({ socket, tracked }: End): boolean =>
+        tracked.isAccepted || hasHttpRequest(socket) || this.#databases.whyActive(socket) != null;
+      if (ends.some(isBusy)) continue;
+      this.#dormant.addIfAnswered(ends.map(({ socket }) => socket));
+      // A Unix socket also counts as real work.
+      for (const { socket } of ends)
+        if (this.#dormant.has(socket)) this.#application.work.forgetPipeOf(socket);
+    }
   }
 
   /** Call it before the socket connects. @param path a string for a Unix socket. */
@@ -127,6 +146,7 @@ export class RealSockets {
     tracked.isAccepted ||= isAccepted;
     tracked.isOfFile ||= this.#testNumber === null;
     this.#sockets.set(socket, tracked);
+    this.#dormant?.wake(socket);
     return tracked;
   }
 
@@ -159,6 +179,7 @@ export class RealSockets {
 
   /** A driver sends a queued request from the handler of a reply, which runs outside if the socket was opened there. */
   onWriteAnywhere(socket: Socket, write: readonly unknown[]): void {
+    this.#dormant?.onWrite(socket, write);
     if (!this.#speaksRedis.has(socket))
       this.#speaksRedis.set(socket, bytesOfWrite(write).some(beginsCommand));
     if (this.rule === 'replies-only' && this.#sockets.get(socket)?.readAtLastWrite != null)
@@ -237,6 +258,7 @@ export class RealSockets {
           kind,
           what: `an open connection to ${cause.what}`,
           isIdle: !isOwed && !ends.some((end) => this.#needsRealTime(end.socket)),
+          isDormant: ends.every((end) => this.#dormant?.has(end.socket)),
         });
     }
     if (

@@ -1,0 +1,91 @@
+/** Whether the clock jumps in a test whose set-up has talked to another program, with `strict: 'latest'`. */
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { afterAll, beforeAll, describe, expect } from 'vitest';
+import { type Server, serverTest } from '../../src/hooks/vitest.js';
+import { applicationOf } from '../../src/kit/virtual-time/scope.js';
+import { ask } from '../virtual-time/databases/fake-database.js';
+import { POSTGRES_STARTUP, postgres } from '../virtual-time/databases/messages.js';
+import { sleep, timed } from '../virtual-time/helpers.js';
+
+const HOUR = 3_600_000;
+const database = createServer((socket) =>
+  socket
+    .on('error', () => undefined)
+    .on('data', (request) => request.includes('pg_sleep') || socket.write(postgres('Z'))),
+);
+await once(database.listen(0, '127.0.0.1'), 'listening');
+afterAll(() => void database.close());
+
+const query = (db: Socket, text = 'truncate users') => ask(db, postgres('Q', text));
+
+async function open(): Promise<Socket> {
+  const db = connect((database.address() as AddressInfo).port, '127.0.0.1');
+  await ask(db, POSTGRES_STARTUP);
+  return db;
+}
+
+/** The part of a short sleep that the clock has skipped. */
+async function skippedMs({ parts }: Server): Promise<number> {
+  const { clock } = applicationOf(parts);
+  const beforeMs = clock.skippedMs;
+  await sleep(20);
+  return clock.skippedMs - beforeMs;
+}
+
+describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened in %s', (hook) => {
+  const base = serverTest({ virtualTime: true, strict: 'latest' });
+  let db: Socket;
+  const prepare = (setUp: () => unknown, test = base): void => {
+    (hook === 'beforeAll' ? beforeAll : test.beforeEach)(async () => {
+      db = await open();
+      return () => void db.destroy();
+    });
+    test.beforeEach(async () => void (await setUp()));
+  };
+
+  describe('and has answered the set-up', () => {
+    prepare(() => query(db, "insert into words values ('listen')"));
+
+    base('lets the clock jump', { repeats: 1 }, async ({ server }) => {
+      expect(await timed(() => sleep(HOUR))).toBe(HOUR);
+      expect(await skippedMs(server)).toBeGreaterThan(0);
+    });
+
+    base.for([
+      ['queries it', () => query(db)],
+      ['listens to it', () => db.once('data', () => undefined)],
+    ] as const)('means real speed once the test %s', async ([, use], { server }) => {
+      await use();
+      expect(await skippedMs(server)).toBe(0);
+    });
+  });
+
+  describe.each([
+    ['a pending reply', () => db.write(postgres('Q', 'select pg_sleep(60)'))],
+    ['LISTEN', () => query(db, 'LISTEN jobs').then(() => query(db))],
+    ['SUBSCRIBE', () => ask(db, Buffer.from('*2\r\n$9\r\nsubscribe\r\n$4\r\njobs\r\n'))],
+  ])('with %s', (_, setUp) => {
+    prepare(setUp);
+    base('means real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
+  });
+
+  describe('with an explicit outsidePeers', () => {
+    const test = serverTest({ virtualTime: { outsidePeers: 'real-time' }, strict: 'latest' });
+    prepare(() => query(db), test);
+    test('means real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
+  });
+});
+
+const test = serverTest({ virtualTime: true, strict: 'latest' }).extend<{ db: Socket }>({
+  db: async ({ server: _ }, use) => {
+    const db = await open();
+    await query(db);
+    await use(db);
+    db.destroy();
+  },
+});
+
+test('the clock jumps after a query in a fixture', async ({ db: _ }) => {
+  expect(await timed(() => sleep(HOUR))).toBe(HOUR);
+});
