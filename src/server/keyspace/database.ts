@@ -256,6 +256,23 @@ export class Database implements WatchedData {
   }
 
   /** Removes the TTL. @returns false if the key had none. */
+  /** Moves the expiry of each key and hash field, so that the TTLs survive a change of date. It signals nothing. */
+  shiftExpiries(byMs: number): void {
+    if (this.#expiry.size + this.#fieldExpiry.size === 0) return;
+    for (const [key, entry] of this.#keys.all()) {
+      // A bigint is too far off to matter, and could overflow.
+      const atMs = this.exactExpiry(key);
+      if (typeof atMs === 'number') this.#expiry.set(key, atMs + byMs);
+      if (this.#fieldExpiry.get(key) === undefined) continue;
+      const hash = entry.value as HashValue;
+      for (const field of hash.fields()) {
+        const fieldAtMs = hash.expiryOf(field);
+        if (typeof fieldAtMs === 'number') hash.loadExpiry(field, fieldAtMs + byMs);
+      }
+      this.#measure(key, entry);
+    }
+  }
+
   removeExpiry(key: ByteString): boolean {
     return this.#expiry.delete(key);
   }

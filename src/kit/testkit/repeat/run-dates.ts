@@ -130,16 +130,10 @@ export class RunDates {
   }
 }
 
-/** The red run had no change of date, so the keys keep their TTLs, and no client hears of it. */
+/** Lets keys and hash fields keep their TTLs when the date moves. No client hears of it. */
 function shiftExpiries({ members }: Core, byMs: number): void {
   const databases = members.flatMap(({ instance: { builtIn } }) =>
     builtIn?.isRunning ? builtIn.node.keyspace.databases : [],
   );
-  for (const database of databases) {
-    if (database.expiringCount === 0) continue;
-    for (const [name] of database.entries()) {
-      const atMs = database.expiresAtMs(name);
-      if (atMs !== null) database.setExpiry(name, atMs + byMs);
-    }
-  }
+  for (const database of databases) database.shiftExpiries(byMs);
 }
