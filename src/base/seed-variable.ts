@@ -11,6 +11,8 @@ export interface TestDates {
   readonly test: number;
   /** How long after `anchorMs` the test began. */
   readonly leadMs: number;
+  /** How long after `anchorMs` the imports ended. Only if the date caught up with the real date then. */
+  readonly importsMs?: number | undefined;
 }
 
 export interface Replay {
@@ -18,25 +20,26 @@ export interface Replay {
   readonly dates: TestDates | null;
 }
 
-const FORM = /^(\d{1,15})(?:-([1-9]\d{8,14})-([\da-f]{8})-(\d{1,15}))?$/;
+const FORM = /^(\d{1,15})(?:-([1-9]\d{8,14})-([\da-f]{8})-(\d{1,15})(?:-(\d{1,15}))?)?$/;
 
 /** @returns null if the variable is unset or empty. @throws RedisTestClusterError INVALID_ARGUMENT */
 export function readReplay(): Replay | null {
   const text = process.env[SEED_VARIABLE]?.trim() ?? '';
   if (text === '') return null;
-  const [, seed, anchor, test = '', lead] =
+  const [, seed, anchor, test = '', lead, imports] =
     FORM.exec(text) ??
     invalid(
       SEED_VARIABLE,
       `must be a whole number of up to 15 digits, or the complete value that a failed test has printed, got ${show(text)}`,
     );
-  const dates = { anchorMs: Number(anchor), test: Number.parseInt(test, 16), leadMs: Number(lead) };
+  const dates = { anchorMs: Number(anchor), test: Number.parseInt(test, 16), leadMs: Number(lead), importsMs: imports === undefined ? undefined : Number(imports) };
   return { seed: Number(seed), dates: anchor === undefined ? null : dates };
 }
 
 /** One shell word, which sets the variable. */
 export function assignmentOf({ seed, dates }: Replay): string {
   const rest = dates === null ? [] : [dates.anchorMs, dates.test.toString(16).padStart(8, '0'), dates.leadMs];
+  if (dates?.importsMs !== undefined) rest.push(dates.importsMs);
   return `${SEED_VARIABLE}=${[seed, ...rest].join('-')}`;
 }
 

@@ -28,9 +28,16 @@ export interface FileTimeOptions {
   readonly outsidePeers?: OutsidePeers;
 }
 
+/** What the time of a file needs to know of the setup entry. @internal */
+interface SetupEntry {
+  /** The entry resets or rolls back the nodes between tests. */
+  readonly resets: boolean;
+}
+
 /** @internal */
 export class FileTime {
   readonly #options: FileTimeOptions;
+  readonly #entry: SetupEntry | undefined;
   #scope: FileScope | null = null;
   #notes: TimeoutNotes | undefined;
 
@@ -40,24 +47,32 @@ export class FileTime {
     return given === false ? null : new FileTime(given === true ? {} : given);
   }
 
-  constructor(options: FileTimeOptions) {
+  /** @param entry undefined for a hook. */
+  constructor(options: FileTimeOptions, entry?: SetupEntry) {
+    this.#entry = entry;
     this.#options = options;
   }
 
-  /** Null while it is not open. */
+  /** The file's scope, or null before open() and after close(). */
   get scope(): FileScope | null {
     return this.#scope;
   }
 
-  /** @param handles of this process. @param coming in place of them, a deployment that will join() later. */
+  /**
+   * Puts this thread on the clock of the nodes.
+   * @param handles the deployments, which run in this process.
+   * @param coming without handles, the clock and the seed of a deployment that will join() later.
+   */
   async open(handles: readonly WithCalls[], coming?: ComingNodes): Promise<void> {
     const { FileScope } = await import('../kit/virtual-time/file-scope.js');
     const { timeouts, roundTrip, timeout, maxHold, outsidePeers } = this.#options;
-    const given = Object.entries({ timeouts, roundTrip, timeout, maxHold, outsidePeers });
+    const includesImports = this.#entry !== undefined;
+    const given = Object.entries({ timeouts, roundTrip, timeout, maxHold, outsidePeers, includesImports });
     const kits = handles.map(({ parts }) => parts) as [Kit, ...Kit[]];
     const options = Object.fromEntries(given.filter(([, value]) => value !== undefined));
     this.#scope =
       coming === undefined ? await FileScope.open(kits, options) : FileScope.openAhead(coming, options);
+    if (this.#entry?.resets) this.#scope.run.recommendRewind();
     this.#notes = new TimeoutNotes(this.#scope, timeouts === undefined);
   }
 
@@ -65,12 +80,12 @@ export class FileTime {
     this.#scope?.join(parts as Kit);
   }
 
-  /** Call it from a hook of the runner, before any `await`. */
+  /** Lets the clock jump. Call it from a hook of the runner, before any `await`. */
   beginTests(): void {
     this.#scope?.beginTests();
   }
 
-  /** Await it after beginTests(). */
+  /** Lets the clients from the imports finish their handshakes. Await it after beginTests(). */
   async finishImports(): Promise<void> {
     await this.#scope?.finishImports();
   }
@@ -84,7 +99,7 @@ export class FileTime {
     if (scope !== null) noteRun(test, scope.run);
   }
 
-  /** Call it after beginTest(). @param isPrepared a reset or a flush has come in between. */
+  /** Fixes the test's date and random values. @param isPrepared a reset or a flush has run since beginTest(). */
   async handOver(test: RunningTest, isPrepared: boolean): Promise<void> {
     await this.#scope?.handOver(test.name, isPrepared);
   }

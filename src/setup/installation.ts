@@ -51,7 +51,7 @@ export class Installation {
     suiteOptions.strict = options.strict;
     this.boundary = guardFile(globalThis);
     this.boundary.book.data.isStrict = isStrict();
-    this.#time = new FileTime(options);
+    this.#time = new FileTime(options, { resets: this.#resets });
     this.#deployments = new Deployments(this.boundary, options);
     this.#lender = new AddressLender(this.#deployments, this.#time);
     this.#redirectNotes = new RedirectNotes(this.boundary.book);

@@ -209,6 +209,58 @@ describe('the printed line', { timeout: 240_000 }, () => {
     expect(run(folder, args, red.printed[0]).replies).toBe(red.replies);
   });
 
+  it.each([{ server: { version: '8.0' } }, { cluster: { version: '8.0', nodeTimeout: 200 } }])(
+    'repeats a date that has caught up after slow imports, in which timers and TTLs stood still, with %j',
+    (nodes) => {
+      const folder = folderWith({
+        'slow.test.mjs': `${RECORD}
+          import { execFileSync } from 'node:child_process';
+          import { currentDeployment } from 'redis-test-cluster';
+          const nodes = currentDeployment();
+          const node = nodes.nodeForKey?.('a') ?? nodes.primary;
+          await node.command('HSETEX', 'a', 'PX', 400, 'FIELDS', 1, 'field', 1);
+          await node.command('PEXPIRE', 'a', 500);
+          const timer = new Promise((resolve) => setTimeout(resolve, 60_000));
+          const seen = { importMs: Date.now() };
+          const slowly = 'setTimeout(() => console.log(String(Date.now())), 600)';
+          const realMs = Number(execFileSync(process.execPath, ['-e', slowly]));
+          before(() => void (seen.hookMs = Date.now()));
+          it('fails', async () => {
+            console.log('behind: ' + (seen.hookMs < realMs));
+            seen.ttls = [await node.command('PTTL', 'a'), ...(await node.command('HPTTL', 'a', 'FIELDS', 1, 'field'))];
+            await timer;
+            record(JSON.stringify({ ...seen, timerMs: Date.now() - seen.hookMs, hasFailure: /fail|suspect/i.test(nodes.timeline()) }));
+            throw new Error('red');
+          });`,
+        'package.json': JSON.stringify({ redisTestCluster: { strict: 'latest', ...nodes } }),
+      });
+      const args = [...MOCHA_WITH_ENTRY, 'slow.test.mjs'];
+      const red = run(folder, args, SEED);
+      expect(red.output).toContain('behind: false');
+      expect(JSON.parse(red.replies)).toMatchObject({ ttls: [500, 400], timerMs: 60_000, hasFailure: false });
+      expect(run(folder, args, red.printed[0])).toMatchObject({ replies: red.replies, printed: red.printed });
+      // The runs that printed a value of four parts did not catch up.
+      const earlier = run(folder, args, `${SEED}-${1e12}-00000000-0`);
+      expect(JSON.parse(earlier.replies)).toMatchObject({ importMs: 1e12, hookMs: 1e12 });
+    },
+  );
+
+  it.each([
+    ['reset', true],
+    ['rollback', true],
+    ['flush', false],
+  ])("after skipped time with betweenTests: '%s' names rewind: %s", (betweenTests, namesRewind) => {
+    const folder = folderWith({
+      'skip.js': `
+        it('skips', () => require('redis-test-cluster').currentDeployment().advance('1h'));
+        it('fails', () => Promise.reject(new Error('red')));`,
+      'package.json': JSON.stringify({ redisTestCluster: { betweenTests } }),
+    });
+    const { output } = run(folder, [...MOCHA_WITH_ENTRY, 'skip.js'], SEED);
+    expect(output).toContain('With the option startTime');
+    expect(output.includes('rewind: true')).toBe(namesRewind);
+  });
+
   it('has no date with startTime, at which the first test begins however slow the imports are', () => {
     const folder = folderWith({
       'slow.js': `${RECORD}

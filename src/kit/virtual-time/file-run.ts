@@ -1,6 +1,7 @@
 /** The random values and the dates with which the tests of a file in virtual time begin. */
 import { seedOfText } from '../../base/seed-variable.js';
 import type { Strict } from '../../base/strict.js';
+import { realNowMs } from '../../runtime/natives.js';
 import type { Kit } from '../testkit/kit.js';
 import type { SeededRun } from '../testkit/repeat/repeat-hint.js';
 import { RunDates } from '../testkit/repeat/run-dates.js';
@@ -42,7 +43,19 @@ export class FileRun implements SeededRun {
     this.#exits = this.#allDates.map((dates) => dates.enter(this.#application.clock.keepsRealTime));
   }
 
-  /** Its random values depend only on its name and on the seed, so they repeat when it runs alone. */
+  /** Makes the hint about skipped time name the setup entry's option `rewind`. */
+  recommendRewind(): void {
+    for (const dates of this.#allDates) dates.needsRewindOption = true;
+  }
+
+  /** Lets the date make up for the imports, so that it agrees with that of other programs. */
+  endImports(): void {
+    if (this.dates.latest === null) return;
+    const realMs = Math.floor(realNowMs());
+    for (const dates of this.#allDates) dates.endImports(realMs, this.#application.clock.aheadMs);
+  }
+
+  /** A test's random values depend only on its name and on the seed, so they repeat when it runs alone. */
   beginTest(name: string): void {
     this.#attempts.set(name, (this.#attempts.get(name) ?? -1) + 1);
     this.#drawFrom(this.isExact ? `before ${this.#keyOf(name)}` : this.#keyOf(name));

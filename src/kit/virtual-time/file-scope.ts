@@ -54,6 +54,8 @@ const LATE_START =
 export interface FileScopeOptions extends Omit<VirtualTimeOptions, 'seed'> {
   /** `'both'`: the runner's timeouts also fire when that much virtual time has passed. */
   readonly timeouts?: 'real' | 'both';
+  /** The scope opens before the file is imported, as under the setup entry. */
+  readonly includesImports?: boolean;
 }
 
 /** The application of a file, which is on no clock until it enters a scope with these options, or until end(). */
@@ -75,11 +77,12 @@ export class FileScope implements FileClockPolicy {
   onHang: ((text: string) => void) | undefined;
   /** Empty from openAhead() until join(). */
   readonly #kits: Kit[];
-  /** Null unless the imports take no time. */
+  /** Set until the first tests begin, if the imports take no time. */
   #stillImports: StillImports | null = null;
   readonly #followers = new Followers();
   readonly #budgetMs: number | undefined;
   readonly #firesTimeouts: boolean;
+  readonly #includesImports: boolean;
   #scope: Scope | undefined;
   readonly #scopeOptions: ScopeOptions;
   #areTestsRunning = false;
@@ -143,6 +146,7 @@ export class FileScope implements FileClockPolicy {
     this.#watchesFakeTimers = options.roundTrip === undefined;
     this.#budgetMs = timeout === undefined ? undefined : toMilliseconds(timeout, 'timeout');
     this.#firesTimeouts = timeouts === 'both';
+    this.#includesImports = options.includesImports === true;
     // The nodes may have yet to follow the real time of a long import, which is no part of a test.
     this.#timeouts = new RunnerTimeouts(
       () => this.#passedMs + this.application.clock.aheadMs,
@@ -196,6 +200,8 @@ export class FileScope implements FileClockPolicy {
     this.#stillImports?.end();
     this.#timeouts.beginTests();
     this.application.clock.leaveRealTime();
+    if (this.#stillImports !== null && this.#includesImports) this.run.endImports();
+    this.#stillImports = null;
     this.application.work.forgetAddons();
     this.#restartBudget();
   }

@@ -10,16 +10,18 @@ const NOTABLE_SKIP_MS = 1000;
 const byClock = new WeakMap<VirtualClock, RunDates>();
 
 export class RunDates {
-  /** It has been in virtual time. */
+  /** Whether this clock has ever been in virtual time. */
   wasVirtual = false;
-  /** Of the latest test. Null until virtual time begins, and if no date has to be repeated. */
+  /** The setup entry resets these nodes, and returns to `startTime` only with its option `rewind`. */
+  needsRewindOption = false;
+  /** The dates of the latest test. Null until virtual time begins, and if no date has to be repeated. */
   latest: TestDates | null = null;
   /** What the tests before the latest one have skipped since the last rewind. */
   #skippedMs = 0;
   readonly #clock: VirtualClock;
   #kit: Core | undefined;
   #entries = 0;
-  /** The dates of the variable while they apply. */
+  /** The dates from REDIS_TEST_CLUSTER_SEED, while a replay is in virtual time. */
   #replayed: TestDates | null = null;
   /** How far a replay has moved the date. Outside virtual time that is undone, because the application reads the real date there. */
   #movedMs = 0;
@@ -75,6 +77,21 @@ export class RunDates {
     };
   }
 
+  /**
+   * Moves the date to the real one after imports that took no virtual time, or in a replay to that of the red
+   * run. Timers and TTLs keep their remaining time.
+   * @param aheadMs how far the application's clock is ahead of the nodes.
+   */
+  endImports(realMs: number, aheadMs: number): void {
+    if (this.latest === null) return;
+    const { anchorMs } = this.latest;
+    const replayed = this.#replayed;
+    if (replayed === null) this.#shift(Math.max(0, realMs - aheadMs - this.#clock.nowMs()));
+    else if (replayed.importsMs === undefined) return;
+    else this.#moveTo(anchorMs + replayed.importsMs - aheadMs);
+    this.latest = { ...this.latest, importsMs: this.#clock.nowMs() + aheadMs - anchorMs };
+  }
+
   onRewound(): void {
     this.latest = null;
     this.#skippedMs = 0;
@@ -93,7 +110,7 @@ export class RunDates {
     // Imports, and earlier tests that ran at real speed, take another time in each run.
     if (this.#replayed?.test === test) this.#moveTo(anchorMs + this.#replayed.leadMs - application.aheadMs);
     this.latest = {
-      anchorMs,
+      ...this.latest,
       test,
       leadMs: Math.max(0, this.#clock.nowMs() + application.aheadMs - anchorMs),
     };
@@ -110,7 +127,8 @@ export class RunDates {
   /** @returns null if earlier tests have skipped less than `leastMs`. */
   noteOnSkips(leastMs = NOTABLE_SKIP_MS): string | null {
     if (this.#skippedMs < leastMs) return null;
-    return `Earlier tests have skipped ${this.#skippedMs} ms, and the date was not rewound. With the option startTime, the reset of a hook or fixture begins every test at the same date.`;
+    const ofEntry = this.needsRewindOption ? ' For that, the setup entry needs rewind: true as well as startTime.' : '';
+    return `Earlier tests have skipped ${this.#skippedMs} ms, and the date was not rewound. With the option startTime, the reset of a hook or fixture begins every test at the same date.${ofEntry}`;
   }
 
   #anchor(): void {
