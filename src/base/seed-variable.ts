@@ -32,7 +32,12 @@ export function readReplay(): Replay | null {
       SEED_VARIABLE,
       `must be a whole number of up to 15 digits, or the complete value that a failed test has printed, got ${show(text)}`,
     );
-  const dates = { anchorMs: Number(anchor), test: Number.parseInt(test, 16), leadMs: Number(lead), importsMs: imports === undefined ? undefined : Number(imports) };
+  const dates = {
+    anchorMs: Number(anchor),
+    test: Number.parseInt(test, 16),
+    leadMs: Number(lead),
+    importsMs: imports === undefined ? undefined : Number(imports),
+  };
   return { seed: Number(seed), dates: anchor === undefined ? null : dates };
 }
 

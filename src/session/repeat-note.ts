@@ -10,9 +10,11 @@ const SHARED_SEED = 'REDIS_TEST_CLUSTER_SHARED_SEED';
 
 const runsByTest = new WeakMap<RunningTest, SeededRun[]>();
 
+/** Includes a run in the test's hint. Call it before the test uses the nodes. */
 export function noteRun(test: RunningTest, run: SeededRun): void {
   const runs = runsByTest.get(test) ?? [];
   runsByTest.set(test, runs);
+  if (run.time !== undefined) run.time.hasStoppedHalfway = false;
   if (runs.push(run) === 1) test.noteOnFailure(() => hintForRuns(runs));
 }
 
@@ -21,7 +23,7 @@ export function noteRunOf(test: RunningTest, { parts }: WithCalls): void {
   else test.noteOnFailure(hintForSharedNodes);
 }
 
-/** Call it in a global setup. */
+/** Passes the seed of shared nodes on to the test files. Call it in a global setup. */
 export function publishSeedOf({ parts }: Deployment): void {
   const { seed, strict, isSeedGiven } = parts.foundation;
   if (strict && isSeedGiven !== true) process.env[SHARED_SEED] = String(rootOf(seed));

@@ -35,6 +35,10 @@ export class Completion implements CommandCompletion {
     return this.#driver.options.isLatest;
   }
 
+  get hasCommandsUnderWay(): boolean {
+    return this.#connections.hasBytesInTransit;
+  }
+
   /** Whether bytes take no time in this round. */
   get isActive(): boolean {
     return this.#lastRound !== null || (this.#otherWaits > 0 && this.#driver.rounds < COMPLETING_ROUNDS);

@@ -134,6 +134,11 @@ export class Connections {
     return this.#ready.size > 0;
   }
 
+  /** Unlike `hasPending`, it leaves out closes, and includes bytes that reach their socket in the next turn. */
+  get hasBytesInTransit(): boolean {
+    return [...this.#ready.keys(), ...this.#exchanged].some((end) => end.expectsBytes);
+  }
+
   get hasSetAside(): boolean {
     return this.#setAside.length > 0;
   }
@@ -355,6 +360,13 @@ class End implements SocketDriver, ClientSocket {
   /** The peer sends nothing more, although some of its bytes may be unread. */
   get hasEnded(): boolean {
     return this.#hasEnded;
+  }
+
+  /** Data, or a step of the handshake, is on its way to this end. */
+  get expectsBytes(): boolean {
+    return (
+      !this.#isClosed && (this.#queuedBytes > 0 || this.#arriving.length > 0 || this.beforeData !== null)
+    );
   }
 
   get isConnectedClient(): boolean {

@@ -8,14 +8,19 @@ import { RunDates } from './run-dates.js';
 
 const OPENING =
   'To repeat all of this run without an edit, run the whole file (kept clients carry state) with';
+const STOPPED_HALFWAY =
+  'The latest advance() ended while commands were under way, so use waitFor() if the test needs their result.';
+
+type Parts = Core & { readonly time: { hasStoppedHalfway: boolean } };
 
 /** What a test's outcome can depend on in one deployment. */
 export interface SeededRun extends Pick<Foundation, 'seed' | 'isSeedGiven' | 'strict'> {
   readonly dates: RunDates;
+  readonly time?: Parts['time'];
 }
 
-export function runOf(kit: Core): SeededRun {
-  return { ...kit.foundation, dates: RunDates.of(kit) };
+export function runOf(kit: Parts): SeededRun {
+  return { ...kit.foundation, dates: RunDates.of(kit), time: kit.time };
 }
 
 export function hintFor(replay: Replay): string {
@@ -28,16 +33,17 @@ export function hintForRuns(all: readonly SeededRun[]): string {
   const drawn = runs.findLast(({ isSeedGiven }) => isSeedGiven !== true);
   const dated = runs.findLast(({ dates }) => dates.latest !== null);
   const lines = runs.flatMap(({ dates }) => dates.noteOnSkips() ?? []).slice(-1);
+  if (runs.some(({ time }) => time?.hasStoppedHalfway)) lines.unshift(STOPPED_HALFWAY);
   const run = drawn ?? dated;
   if (run !== undefined) lines.push(hintFor({ seed: rootOf(run.seed), dates: dated?.dates.latest ?? null }));
   return lines.join('\n');
 }
 
 /** The deployments that were running during the present test, each with its file in vitest. */
-const recent = new Map<Core, string | undefined>();
+const recent = new Map<Parts, string | undefined>();
 
 /** The tests that fail while these nodes run get the hint, also if no hook or fixture knows of them. */
-export function hintInFailedTests(kit: Core): void {
+export function hintInFailedTests(kit: Parts): void {
   // A test that starts nodes in a loop must not keep them all in memory.
   forgetStopped();
   if (!recent.has(kit) && watchTestEndings(onTestEnded)) recent.set(kit, vitestWorker()?.filepath);
@@ -52,5 +58,7 @@ function onTestEnded(printed: string | null): string {
   // Our hooks and fixtures add the hint themselves.
   const bare = [...recent.keys()].filter(({ calls }) => calls.endedTests + calls.owners.size === 0);
   forgetStopped();
-  return printed === null || printed.includes(OPENING) ? '' : hintForRuns(bare.map(runOf));
+  const hint = printed === null || printed.includes(OPENING) ? '' : hintForRuns(bare.map(runOf));
+  for (const { time } of bare) time.hasStoppedHalfway = false;
+  return hint;
 }

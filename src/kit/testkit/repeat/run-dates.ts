@@ -127,7 +127,9 @@ export class RunDates {
   /** @returns null if earlier tests have skipped less than `leastMs`. */
   noteOnSkips(leastMs = NOTABLE_SKIP_MS): string | null {
     if (this.#skippedMs < leastMs) return null;
-    const ofEntry = this.needsRewindOption ? ' For that, the setup entry needs rewind: true as well as startTime.' : '';
+    const ofEntry = this.needsRewindOption
+      ? ' For that, the setup entry needs rewind: true as well as startTime.'
+      : '';
     return `Earlier tests have skipped ${this.#skippedMs} ms, and the date was not rewound. With the option startTime, the reset of a hook or fixture begins every test at the same date.${ofEntry}`;
   }
 

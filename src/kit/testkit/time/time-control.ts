@@ -52,6 +52,8 @@ export interface ClockOwner {
 export interface CommandCompletion {
   /** Only advance(0) and a timer at the end of an advance complete any. */
   readonly isExact: boolean;
+  /** Commands or replies are in transit. A blocked command is not. */
+  readonly hasCommandsUnderWay: boolean;
   /** At the start of advance(0), when clients may have yet to write their commands. */
   flush(): Promise<void> | null;
   afterAdvance(): Promise<void> | null;

@@ -39,6 +39,8 @@ export class Time {
   clientTimers: { readonly msToNext: number } | null = null;
   /** Null outside virtual time. */
   completion: CommandCompletion | null = null;
+  /** With `strict: 'latest'`: the present test's latest advance() has ended with commands under way. */
+  hasStoppedHalfway = false;
   readonly #kit: Parts;
   readonly #virtual: TimeControl;
   /** The same, unless the nodes have a clock of their own. */
@@ -92,9 +94,12 @@ export class Time {
     const flushing = durationMs === 0 ? this.completion?.flush() : null;
     if (flushing != null) await flushing;
     // Beside a client that never rests, a wait for the sockets to settle would move the clock.
-    if (flushing != null && this.completion?.isExact) return this.#kit.assertRunning();
-    await this.#advanceBy(durationMs, options);
-    await this.completion?.afterAdvance();
+    if (flushing != null && this.completion?.isExact) this.#kit.assertRunning();
+    else {
+      await this.#advanceBy(durationMs, options);
+      await this.completion?.afterAdvance();
+    }
+    this.#noteEndOfAdvance();
   }
 
   async advanceTo(time: number | Date, options: AdvanceOptions = {}): Promise<void> {
@@ -113,6 +118,11 @@ export class Time {
     if (targetMs === nowMs && this.completion?.isExact) return await this.advanceAndComplete(0, options);
     await this.#advanceBy(targetMs - nowMs, options);
     await this.completion?.afterAdvance();
+    this.#noteEndOfAdvance();
+  }
+
+  #noteEndOfAdvance(): void {
+    this.hasStoppedHalfway = this.completion?.isExact === true && this.completion.hasCommandsUnderWay;
   }
 
   async #advanceBy(durationMs: number, options: AdvanceOptions): Promise<void> {
