@@ -32,12 +32,14 @@ const knowsListpacks = since('7.2');
 export function valueLimitsOf(node: LimitedNode): ValueLimits {
   const { config, version } = node;
   const { values } = config;
+  // The limits can outlive the node, so they must not refer to it.
+  const modules = node.commands?.modules ?? [];
   return {
     hash: hashLimitsOf(config, version),
     zset: sortedSetLimitsOf(config, version),
     set: setLimitsOf(config, version),
     list: listLimitsOf(node),
-    moduleTypeOf: (name) => moduleTypeIn(node.commands?.modules ?? [], name),
+    moduleTypeOf: (name) => moduleTypeIn(modules, name),
     arraySliceSize: hasArrays(version) ? values['array-slice-size'] : undefined,
   };
 }

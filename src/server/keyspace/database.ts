@@ -18,8 +18,9 @@ import type { HiddenSlots } from './hidden-slots.js';
 import type { KeyspaceHost, KeyspaceObserver } from './host.js';
 import { KeySizes, NO_BIN, sizeBinOf } from './key-sizes.js';
 import { KeyEntry, KeyTable } from './key-table.js';
-import { EXPIRY_BYTES, piecesOf, storedBytes } from './memory-size.js';
+import { EXPIRY_BYTES, keyBytes, piecesOf, storedBytes } from './memory-size.js';
 import type { OwnExpiries } from './own-expiries.js';
+import { fieldExpiryOf, PackedValue } from './packed-value.js';
 import { SampledExpiryTable } from './sampled-expiry-table.js';
 import type { KeyOrder, SlotPlace, SlotScan } from './slot-index.js';
 import type { HashValue } from './values/hash-value.js';
@@ -166,6 +167,11 @@ export class Database implements WatchedData {
     return this.#keys.get(key)?.value;
   }
 
+  /** The packed value of a key that nothing has used since `restore`; otherwise null. */
+  peekPacked(key: ByteString): PackedValue | null {
+    return this.#keys.get(key)?.packed ?? null;
+  }
+
   isStored(key: ByteString): boolean {
     return this.#keys.get(key) !== undefined;
   }
@@ -196,9 +202,7 @@ export class Database implements WatchedData {
     const host = this.#owner.host;
     if (entry === undefined) {
       this.#add(key, value);
-      this.#owner.added++;
-      host.onKeyAdded?.(this.index, key);
-      host.notify('n', 'new', key, this.index);
+      this.#onAdded(key);
       return;
     }
     const hasOtherType = typeOfValue(entry.value) !== typeOfValue(value);
@@ -222,6 +226,16 @@ export class Database implements WatchedData {
     if (expiresAtMs !== null) this.#expiry.set(key, expiresAtMs);
     else this.#expiry.delete(key);
     this.#owner.observer?.onKeyChanged(this.index, key);
+  }
+
+  /** Stores a key of a snapshot, and signals the change. */
+  restore(key: ByteString, value: StoredValue | PackedValue, expiresAtMs: bigint | number | null): void {
+    if (!(value instanceof PackedValue)) this.set(key, value);
+    // A client that an earlier key has woken can have created this one, as BLMOVE does.
+    else if (this.isStored(key)) this.set(key, value.unpack());
+    else this.#addPacked(key, value);
+    if (expiresAtMs !== null) this.#expiry.set(key, expiresAtMs);
+    this.signalModified(key);
   }
 
   /** Removes a key with its expiry. The caller signals the change. @returns false when there was none. */
@@ -333,7 +347,7 @@ export class Database implements WatchedData {
     owner.dirty += changes;
     // A bare string was measured when it was stored; other values change in place.
     const entry = this.#keys.get(key);
-    if (entry !== undefined && typeof entry.value !== 'string') this.#measure(key, entry);
+    if (entry?.packed === null && typeof entry.value !== 'string') this.#measure(key, entry);
     if (entry !== undefined && owner.accessPolicy.onlyChanges) this.#use(entry, true);
     if (!owner.watches.isEmpty) owner.watches.touch(this.index, key, this);
     owner.host.onKeyModified?.(this.index, key, byNode);
@@ -490,11 +504,29 @@ export class Database implements WatchedData {
   }
 
   #add(key: ByteString, value: StoredValue): void {
+    this.#measure(key, this.#addEntry(key, value));
+  }
+
+  #addPacked(key: ByteString, value: PackedValue): void {
+    const entry = this.#addEntry(key, '');
+    entry.packed = value;
+    this.#account(key, entry, keyBytes(key) + value.bytes, value.sizeBin, value.fieldExpiryAtMs);
+    this.#onAdded(key);
+  }
+
+  #addEntry(key: ByteString, value: StoredValue): KeyEntry {
     const { accessPolicy, host } = this.#owner;
     if (accessPolicy.kind !== this.#accessKind) this.#changeAccessKind(accessPolicy.kind);
     const entry = new KeyEntry(value, initialAccess(accessPolicy.kind, host.nowMs()));
     this.#keys.add(key, entry);
-    this.#measure(key, entry);
+    return entry;
+  }
+
+  #onAdded(key: ByteString): void {
+    const { host } = this.#owner;
+    this.#owner.added++;
+    host.onKeyAdded?.(this.index, key);
+    host.notify('n', 'new', key, this.index);
   }
 
   #replace(key: ByteString, entry: KeyEntry, value: StoredValue): void {
@@ -503,13 +535,16 @@ export class Database implements WatchedData {
   }
 
   #measure(key: ByteString, entry: KeyEntry): void {
-    const bytes = storedBytes(key, entry.value);
+    const { value } = entry;
+    this.#account(key, entry, storedBytes(key, value), sizeBinOf(value), fieldExpiryOf(value));
+  }
+
+  /** Enters a key's measures into the totals. @param dueAtMs when its first hash field expires. */
+  #account(key: ByteString, entry: KeyEntry, bytes: number, sizeBin: number, dueAtMs: number | null): void {
     this.#entryBytes += bytes - entry.bytes;
     entry.bytes = bytes;
-    const sizeBin = sizeBinOf(entry.value);
     this.keySizes.move(entry.sizeBin, sizeBin);
     entry.sizeBin = sizeBin;
-    const dueAtMs = isHash(entry.value) ? entry.value.nextExpiryAtMs : null;
     if (dueAtMs === null) {
       if (this.#fieldExpiry.size !== 0) this.#fieldExpiry.delete(key);
     } else if (this.#fieldExpiry.get(key) !== dueAtMs) {

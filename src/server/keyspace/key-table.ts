@@ -7,6 +7,7 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { Random } from '../time/random.js';
 import type { HiddenSlots } from './hidden-slots.js';
 import { NO_BIN } from './key-sizes.js';
+import type { PackedValue } from './packed-value.js';
 import { type KeyOrder, SlotIndex, type SlotPlace, type SlotScan } from './slot-index.js';
 import type { StoredValue } from './values/stored-value.js';
 
@@ -15,7 +16,9 @@ const FREE_OUTDATED = 64;
 
 /** What a database holds under a key. */
 export class KeyEntry {
-  value: StoredValue;
+  #value: StoredValue;
+  /** Stands in for the value until that is first read or replaced. */
+  packed: PackedValue | null = null;
   /** The last access time or the LFU counter: see access-times.ts. */
   access: number;
   /** Estimated memory of key and value: see memory-size.ts. */
@@ -24,8 +27,18 @@ export class KeyEntry {
   sizeBin = NO_BIN;
 
   constructor(value: StoredValue, access: number) {
-    this.value = value;
+    this.#value = value;
     this.access = access;
+  }
+
+  get value(): StoredValue {
+    if (this.packed !== null) this.value = this.packed.unpack();
+    return this.#value;
+  }
+
+  set value(value: StoredValue) {
+    this.#value = value;
+    this.packed = null;
   }
 }
 
@@ -53,7 +66,8 @@ export class KeyTable {
 
   /** The key must not exist yet. */
   add(key: ByteString, entry: KeyEntry): void {
-    this.#lastEntry = undefined;
+    this.#lastKey = key;
+    this.#lastEntry = entry;
     this.#entries ??= new Map();
     this.#entries.set(key, entry);
     if (this.#slots !== null) this.#slots.add(key);

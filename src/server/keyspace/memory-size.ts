@@ -40,7 +40,11 @@ const PENDING_BYTES = 24 + 2 * 40;
 export const EXPIRY_BYTES = 24;
 
 export function storedBytes(key: ByteString, value: StoredValue): number {
-  return textBytes(key.length) + KEY_ENTRY_BYTES + valueBytes(value);
+  return keyBytes(key) + valueBytes(value);
+}
+
+export function keyBytes(key: ByteString): number {
+  return textBytes(key.length) + KEY_ENTRY_BYTES;
 }
 
 /** Values with more allocations than this are freed in the background (LAZYFREE_THRESHOLD). */
@@ -66,7 +70,7 @@ export function piecesOf(value: StoredValue): number {
   }
 }
 
-function valueBytes(value: StoredValue): number {
+export function valueBytes(value: StoredValue): number {
   if (typeof value === 'string') return stringBytes(naturalEncodingOf(value), value.length);
   switch (value.type) {
     case 'string':

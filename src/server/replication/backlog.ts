@@ -18,6 +18,14 @@ interface Block {
   readonly size: number;
 }
 
+/** A range of the stream whose bytes are produced only if a replica asks for them. */
+interface Reservation {
+  readonly offset: number;
+  /** The offset after its last byte. */
+  readonly end: number;
+  readonly produce: () => Uint8Array;
+}
+
 /**
  * Like Redis, it trims whole blocks and so holds slightly more than repl-backlog-size. A partial resync therefore succeeds
  * exactly when it would on a real master.
@@ -26,6 +34,7 @@ export class ReplicationBacklog {
   readonly #sizeLimit: () => number;
   readonly #neededFrom: () => number;
   readonly #blocks: Block[] = [];
+  readonly #reservations: Reservation[] = [];
   #firstOffset: number;
   #length = 0;
 
@@ -55,16 +64,28 @@ export class ReplicationBacklog {
   }
 
   append(bytes: ByteString | Uint8Array): void {
+    this.#extend(bytes.length, bytes);
+  }
+
+  /** Equivalent to appending pieces of these lengths. @param produce returns all their bytes. */
+  reserve(lengths: readonly number[], produce: () => Uint8Array): void {
+    const offset = this.#firstOffset + this.#length;
+    for (const length of lengths) this.#extend(length, null);
+    this.#reservations.push({ offset, end: this.#firstOffset + this.#length, produce });
+  }
+
+  #extend(length: number, bytes: ByteString | Uint8Array | null): void {
     let from = 0;
-    while (from < bytes.length) {
+    while (from < length) {
       let tail = this.#blocks.at(-1);
       const isNew = tail === undefined || tail.used === tail.size;
       if (tail === undefined || isNew) {
-        tail = this.#newBlock(bytes.length - from);
+        tail = this.#newBlock(length - from);
         this.#blocks.push(tail);
       }
-      const count = Math.min(bytes.length - from, tail.size - tail.used);
-      write(tail, bytes, from, count);
+      const count = Math.min(length - from, tail.size - tail.used);
+      if (bytes === null) tail.used += count;
+      else write(tail, bytes, from, count);
       this.#length += count;
       from += count;
       if (isNew) this.#trim();
@@ -120,6 +141,8 @@ export class ReplicationBacklog {
 
   /** The bytes from that offset to the end, in pieces. The offset has to be covered. */
   readFrom(offset: number): ByteString[] {
+    const reservations = this.#reservations;
+    while ((reservations.at(-1)?.end ?? 0) > offset) this.#fillIn(reservations.pop() as Reservation);
     const pieces: ByteString[] = [];
     let skip = offset - this.#firstOffset;
     for (const block of this.#blocks) {
@@ -127,6 +150,20 @@ export class ReplicationBacklog {
       skip = Math.max(0, skip - block.used);
     }
     return pieces;
+  }
+
+  /** Writes the part of a reservation that has not been trimmed. */
+  #fillIn({ offset, end, produce }: Reservation): void {
+    const bytes = produce();
+    let start = this.#firstOffset;
+    for (const block of this.#blocks) {
+      const [from, to] = [Math.max(offset, start), Math.min(end, start + block.used)];
+      if (from < to) {
+        grow(block, block.used);
+        block.bytes.set(bytes.subarray(from - offset, to - offset), from - start);
+      }
+      start += block.used;
+    }
   }
 
   #newBlock(wanted: number): Block {
@@ -166,13 +203,16 @@ function repeatedBytes(text: ByteString, from: number, length: number): Buffer {
   return bytes.subarray(from, from + length);
 }
 
+function grow(block: Block, needed: number): void {
+  if (needed <= block.bytes.length) return;
+  const grown = Buffer.allocUnsafe(Math.min(block.size, Math.max(needed, block.bytes.length * 2)));
+  block.bytes.copy(grown);
+  block.bytes = grown;
+}
+
 function write(block: Block, bytes: ByteString | Uint8Array, from: number, count: number): void {
   const needed = block.used + count;
-  if (needed > block.bytes.length) {
-    const grown = Buffer.allocUnsafe(Math.min(block.size, Math.max(needed, block.bytes.length * 2)));
-    block.bytes.copy(grown, 0, 0, block.used);
-    block.bytes = grown;
-  }
+  grow(block, needed);
   if (typeof bytes === 'string') {
     const piece = from === 0 && count === bytes.length ? bytes : bytes.slice(from, from + count);
     block.bytes.write(piece, block.used, 'latin1');

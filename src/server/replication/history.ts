@@ -96,6 +96,16 @@ export class ReplicationHistory {
     this.offset += bytes.length;
   }
 
+  /** Appends writes of these lengths, whose bytes are produced when they are needed. @returns their size. */
+  reserve(lengths: readonly number[], produce: () => Uint8Array): number {
+    if (this.backlog === null) return 0;
+    const bytes = lengths.reduce((sum, length) => sum + length, 0);
+    this.backlog.reserve(lengths, produce);
+    this.offset += bytes;
+    this.lastWriteOffset = this.offset;
+    return bytes;
+  }
+
   /** Appends the same text several times, for skipped heartbeats. */
   appendRepeated(text: ByteString, times: number): void {
     if (this.backlog === null) return;

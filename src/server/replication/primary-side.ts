@@ -3,6 +3,7 @@
 import { DEFAULT_VERSION } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
+import { piecesToBytes } from '../resp/pieces.js';
 import { encodeRequest, requestPieces } from '../resp/request-encoder.js';
 import { secondsSince, shifted } from '../time/seconds.js';
 import type { ReplicationHistory } from './history.js';
@@ -132,14 +133,26 @@ export class PrimarySide {
       if (this.#host.config.appendonly) this.#countWithoutReplicas();
       return;
     }
-    if (dbIndex >= 0 && this.#selectedDb !== dbIndex) {
-      this.feed(encodeRequest(['SELECT', String(dbIndex)]));
-      this.#selectedDb = dbIndex;
-    }
+    if (dbIndex >= 0) this.select(dbIndex);
     const isHello = argv[1] === HELLO_CHANNEL && argv[0] === 'PUBLISH';
     this.#hellosFrom = isHello ? (this.#hellosFrom ?? this.#history.offset) : null;
     for (const piece of requestPieces(argv)) this.feed(piece);
     if (!isHello) this.#history.lastWriteOffset = this.#history.offset;
+  }
+
+  /** Adds SELECT to the stream, unless that database is selected already. */
+  select(dbIndex: number): void {
+    if (this.#selectedDb === dbIndex || this.#history.backlog === null) return;
+    this.feed(encodeRequest(['SELECT', String(dbIndex)]));
+    this.#selectedDb = dbIndex;
+  }
+
+  /** See Replication.skipWrites(). @returns their size in bytes. */
+  skipWrites(lengths: readonly number[], commands: () => ByteString[][]): number {
+    this.#hellosFrom = null;
+    return this.#history.reserve(lengths, () =>
+      piecesToBytes(commands().flatMap((argv) => requestPieces(argv))),
+    );
   }
 
   /** The next command that concerns a database is preceded by SELECT. */

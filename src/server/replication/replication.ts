@@ -288,6 +288,20 @@ export class Replication {
     if (!this.isReplica) this.#primary.propagate(dbIndex, argv);
   }
 
+  /** Selects a database in a master's stream, for skipWrites(). */
+  select(dbIndex: number): void {
+    this.#primary.select(dbIndex);
+  }
+
+  /**
+   * Adds writes to the stream without sending them. Call it on a master and on all its replicas, at one offset.
+   * @param lengths the size of each command in bytes.
+   * @param commands is called only if a partial resync needs them.
+   */
+  skipWrites(lengths: readonly number[], commands: () => ByteString[][]): void {
+    this.#link.skipHeartbeats(0, this.#primary.skipWrites(lengths, commands));
+  }
+
   /** DEBUG CHANGE-REPL-ID: a new id, and no second one. */
   changeReplicationId(): void {
     this.#history.restart();

@@ -30,7 +30,7 @@ export class Contents {
   get ids(): KeyId[] {
     if (this.#kept !== null) return [...this.#kept.keys()];
     return this.node.keyspace.databases
-      .flatMap((database) => [...database.entries()].map(([key]) => idOf(database.index, key)))
+      .flatMap((database) => [...database.keys()].map((key) => idOf(database.index, key)))
       .filter((id) => this.has(id));
   }
 

@@ -39,10 +39,11 @@ function keysAliveAt({ keyspace }: Node, atMs: number): VolatileKey[] {
   const keys: VolatileKey[] = [];
   for (const database of keyspace.databases) {
     if (database.expiringCount === 0) continue;
-    for (const [name, value] of database.entries()) {
+    for (const name of database.keys()) {
       const expiresAtMs = database.expiresAtMs(name);
-      if (expiresAtMs !== null && expiresAtMs > atMs)
-        keys.push({ db: database.index, name, value, expiresAtMs });
+      if (expiresAtMs === null || expiresAtMs <= atMs) continue;
+      const value = database.peekStored(name) as StoredValue;
+      keys.push({ db: database.index, name, value, expiresAtMs });
     }
   }
   return keys;

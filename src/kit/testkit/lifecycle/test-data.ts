@@ -3,7 +3,7 @@ import type { TestData } from '../../../api/between-tests-plan.js';
 import type { ClusterSnapshot } from '../../../api/types/snapshot.js';
 import { saveSettings } from '../../../server/node/lifecycle/saved-settings.js';
 import type { Core } from '../core.js';
-import { putBackBuiltIn, restoreBuiltIn, snapshotBuiltIn } from '../data/snapshot/built-in-data.js';
+import { restoreBuiltIn, saveBuiltIn } from '../data/snapshot/built-in-data.js';
 import { checkSnapshot } from '../data/snapshot/format.js';
 import { Masters } from '../data/snapshot/masters.js';
 import type { DisturbedParts } from './disturbances.js';
@@ -12,13 +12,13 @@ const ROLLBACK = "betweenTests: 'rollback'";
 
 export function dataOfSnapshot({ nodes, pump }: Core, saved: ClusterSnapshot): TestData {
   checkSnapshot(saved);
-  return () => restoreBuiltIn(new Masters('restore()', nodes), saved, pump);
+  return () => restoreBuiltIn(new Masters('restore()', nodes), saved, pump, true);
 }
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT if a master is down. */
 export function savePresentData({ nodes, members, pump, life }: DisturbedParts): TestData {
   pump.sync();
-  const saved = snapshotBuiltIn(new Masters(ROLLBACK, nodes));
+  const putBack = saveBuiltIn(new Masters(ROLLBACK, nodes), pump);
   for (const member of members.filter(({ isRunning }) => isRunning)) {
     const restore = saveSettings(member.process.node);
     life.savedSettings.set(member, () =>
@@ -31,7 +31,7 @@ export function savePresentData({ nodes, members, pump, life }: DisturbedParts):
       // To a subscriber, these keys have been there all along.
       member.process.node.keyspaceEvents.configure('');
     }
-    putBackBuiltIn(new Masters(ROLLBACK, nodes), saved, pump);
+    putBack(new Masters(ROLLBACK, nodes));
     for (const { keyspaceEvents, config } of members.map(({ process }) => process.node))
       keyspaceEvents.configure(config.values['notify-keyspace-events']);
   };

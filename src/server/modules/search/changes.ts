@@ -41,7 +41,7 @@ function createIndex(node: NodeContext, argv: Argv, isStored = true): SearchInde
   const { byName } = Indexes.of(node);
   if (byName.has(argv[1]!)) fail('SEARCH_INDEX_EXISTS Index already exists');
   const index = new SearchIndex(argv[1]!, schemaFor(node, argv, isStored), node.clock.nowMs());
-  index.definitions.push(['FT.CREATE', ...argv.slice(1)]);
+  index.addDefinition(['FT.CREATE', ...argv.slice(1)]);
   byName.set(index.name, index);
   return index;
 }
@@ -55,7 +55,7 @@ function addFields(index: SearchIndex, argv: Argv, isStored = true): boolean {
   const added = parseFields(args, index.schema);
   if (!isStored) checkNewFields(added, index.schema);
   for (const field of added) index.schema.fields.set(field.name, field);
-  index.definitions.push(['FT.ALTER', index.name, ...argv.slice(2)]);
+  index.addDefinition(['FT.ALTER', index.name, ...argv.slice(2)]);
   return !skipsScan;
 }
 

@@ -40,7 +40,7 @@ export class Highlight {
    */
   apply(document: Document, name: ByteString, text: ByteString, positions: ReadonlySet<number>): ByteString {
     const field = this.#fieldOf(name);
-    let position = field && document.values.get(field)?.wordsBefore;
+    let position = field && document.values.get(field.name)?.wordsBefore;
     if (position === undefined) return text;
     let [marked, copied] = ['', 0];
     for (const { word, start, end } of wordSpansOf(text)) {

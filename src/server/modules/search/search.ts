@@ -170,7 +170,9 @@ export class Search implements ShardedRead<Part> {
       return index.cellOf(document, source, name, listsMatches);
     }
     const value =
-      field === undefined ? new Map(found.distancesOf(match)).get(name) : document.values.get(field)?.sortKey;
+      field === undefined
+        ? new Map(found.distancesOf(match)).get(name)
+        : document.values.get(field.name)?.sortKey;
     return value === undefined ? undefined : [value];
   }
 

@@ -318,6 +318,17 @@ export class Executor {
     this.#countersOf(command.fullName).failed++;
   }
 
+  /** Counts calls of a command whose effect a replica has been given directly. */
+  countSkipped(name: string, calls: number): void {
+    const { stats, config } = this.#host.context;
+    const counters = this.#countersOf(name);
+    counters.calls += calls;
+    stats.totalCommandsProcessed += calls;
+    if (!config.values['latency-tracking']) return;
+    counters.histogram ??= new LatencyHistogram();
+    for (let call = 0; call < calls; call++) counters.histogram.record(0);
+  }
+
   #countersOf(command: string): CommandStats {
     const { commands } = this.#host.context.stats;
     let counters = commands.get(command);

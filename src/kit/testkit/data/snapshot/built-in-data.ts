@@ -6,60 +6,95 @@ import { counted } from '../../../../base/words.js';
 import type { KnownCommand } from '../../../../server/commands/known-command.js';
 import { valueLimitsOf } from '../../../../server/commands/value-limits.js';
 import type { RealTimePump } from '../../../../server/io/real-time-pump.js';
-import { EXPIRY_BYTES, storedBytes } from '../../../../server/keyspace/memory-size.js';
+import { EXPIRY_BYTES } from '../../../../server/keyspace/memory-size.js';
 import type { StoredValue } from '../../../../server/keyspace/values/stored-value.js';
 import { ClientSession } from '../../../../server/node/clients/client-session.js';
 import type { Node } from '../../../../server/node/node.js';
 import { createDumpPayload } from '../../../../server/rdb/dump-payload.js';
-import { isReadable, RDB_VERSION_72 } from '../../../../server/rdb/rdb-file.js';
 import { releaseOf } from '../../../../server/releases/releases.js';
 import { asBuffer, type ByteString, bytesToByteString } from '../../../../server/resp/byte-string.js';
 import { CLUSTER_DOWN, LOADING, NO_REPLICAS } from '../../../../server/resp/errors/index.js';
-import { argvOf, bytesToBulk } from '../../../../server/resp/long-bytes.js';
 import { LONGEST_STRING } from '../../../../server/resp/longest-string.js';
 import { dictTableBytes } from '../../../../server/structures/allocation-size.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { assemble, type DumpedKey, libraryPayload, type MasterDump } from './assemble.js';
 import { refuseRestore } from './format.js';
 import type { Masters } from './masters.js';
-import { type Plan, type PlannedKey, planRestore, type Target } from './plan.js';
-import { addTime, holdsTimes } from './values.js';
+import { type Plan, planRestore, type Target } from './plan.js';
+import { SavedValue } from './saved-value.js';
+import { plannedBytes, storeKeys } from './store-keys.js';
+import { decoderIdOf, holdsTimes } from './values.js';
 
-/** After this much, replicas read their stream, so that it does not overflow their output buffers. */
-const BATCH_BYTES = 50_000;
 const BUSY = 'BUSY it is running a script or sleeping';
 
 export function snapshotBuiltIn(masters: Masters): ClusterSnapshot {
-  return assemble(masters, masters.nodes.map(dump));
+  return assemble(
+    masters,
+    masters.nodes.map((master) => dump(master)),
+  );
 }
 
-function dump(master: TestNode): MasterDump {
-  const { keyspace, functions, modules, version, clock, isInScript } = master.process.node;
+/**
+ * Saves the data for a rollback.
+ * @returns a function that puts it back within an input of the pump, even if the nodes refuse a client's writes.
+ */
+export function saveBuiltIn(masters: Masters, pump: RealTimePump): (masters: Masters) => void {
+  const untouched = new Map<ByteString, SavedValue>();
+  const saved = assemble(
+    masters,
+    masters.nodes.map((master) => dump(master, untouched)),
+  );
+  return (present) =>
+    fill(planRestore(saved, present, present.nodes.map(targetBetweenTests), untouched), pump);
+}
+
+/** @param untouched collects the values that are still packed. They keep their payloads, and are not decoded. */
+function dump(master: TestNode, untouched?: Map<ByteString, SavedValue>): MasterDump {
+  const { keyspace, functions, modules, clock, isInScript } = master.process.node;
   if (isInScript) fail('snapshot()', master, BUSY);
   const nowMs = clock.nowMs();
   const keys: DumpedKey[] = [];
   for (const database of keyspace.databases) {
-    for (const [name, value] of database.entries()) {
+    for (const name of database.keys()) {
       if (database.isExpired(name) || keyspace.hidden.hides(name)) continue;
-      const payload = asBuffer(createDumpPayload(value, releaseOf(version).rdbVersion));
-      if (payload.length > 0.75 * LONGEST_STRING)
-        fail('snapshot()', master, 'a value is larger than 384 MB, the most that fits a string in base64');
+      const packed = database.peekPacked(name);
+      const isUntouched = untouched !== undefined && packed instanceof SavedValue;
+      if (isUntouched) untouched.set(name, packed);
+      const { value, atMs } = isUntouched
+        ? { value: packed.origin.saved, atMs: packed.shiftMs === null ? null : nowMs - packed.shiftMs }
+        : dumpValue(master, database.peekStored(name) as StoredValue, nowMs);
       const expiresAtMs = database.expiresAtMs(name);
       keys.push({
         db: database.index,
         name,
-        value: payload.toString('base64'),
+        value,
         ttlMs: expiresAtMs === null ? null : expiresAtMs - nowMs,
-        atMs: holdsTimes(value) ? nowMs : null,
+        atMs,
       });
     }
   }
   return { node: master, keys, libraries: functions?.codes ?? [], definitions: modules.definitions };
 }
 
-/** Call it within an input of the pump. */
-export function restoreBuiltIn(masters: Masters, saved: ClusterSnapshot, pump: RealTimePump): void {
-  const plans = planRestore(saved, masters, masters.nodes.map(targetOf));
+function dumpValue(master: TestNode, value: StoredValue, nowMs: number): Pick<DumpedKey, 'value' | 'atMs'> {
+  const payload = asBuffer(createDumpPayload(value, releaseOf(master.process.node.version).rdbVersion));
+  if (payload.length > 0.75 * LONGEST_STRING)
+    fail('snapshot()', master, 'a value is larger than 384 MB, the most that fits a string in base64');
+  return { value: payload.toString('base64'), atMs: holdsTimes(value) ? nowMs : null };
+}
+
+/** Call it within an input of the pump. @param isBetweenTests the nodes have just been reset, so no fault is active. */
+export function restoreBuiltIn(
+  masters: Masters,
+  saved: ClusterSnapshot,
+  pump: RealTimePump,
+  isBetweenTests = false,
+): void {
+  const plans = planRestore(
+    saved,
+    masters,
+    masters.nodes.map(isBetweenTests ? targetBetweenTests : targetOf),
+  );
   for (const plan of plans) {
     checkDatabases(plan);
     checkDefinitions(plan);
@@ -72,27 +107,19 @@ export function restoreBuiltIn(masters: Masters, saved: ClusterSnapshot, pump: R
   fill(plans, pump);
 }
 
-/** The same for data that these nodes have held. It also comes back if they would now refuse a client's writes. */
-export function putBackBuiltIn(masters: Masters, saved: ClusterSnapshot, pump: RealTimePump): void {
-  fill(planRestore(saved, masters, masters.nodes.map(targetOf)), pump);
-}
-
 function fill(plans: readonly Plan[], pump: RealTimePump): void {
   for (const plan of plans) plan.node.process.deliver(() => empty(plan.node.process.node, plan));
-  for (const plan of plans) {
-    for (const [db, keys] of plan.databases) {
-      for (const batch of batchesOf(keys)) {
-        plan.node.process.deliver(() => store(plan, db, batch));
-        pump.clock.runDue();
-      }
-    }
-  }
+  for (const plan of plans) storeKeys(plan, pump);
 }
 
 function targetOf(node: TestNode): Target {
   const running = node.process.node;
   const { rdbVersion } = releaseOf(node.version);
   return { node, rdbVersion, nowMs: running.nowMs(), limits: valueLimitsOf(running), takesPayloads: false };
+}
+
+function targetBetweenTests(node: TestNode): Target {
+  return { ...targetOf(node), decoderId: decoderIdOf(node.process.node) };
 }
 
 function checkDatabases({ node, databases }: Plan): void {
@@ -138,8 +165,7 @@ function memoryProblem({ node, databases }: Plan): string | null {
   let bytes = memory.usedBytes - memory.uncountedBytes - keyspace.memoryBytes;
   for (const keys of databases.values()) {
     bytes += dictTableBytes(keys.length);
-    for (const { name, value, ttlMs } of keys)
-      bytes += storedBytes(name, value as StoredValue) + (ttlMs === null ? 0 : EXPIRY_BYTES);
+    for (const key of keys) bytes += plannedBytes(key) + (key.ttlMs === null ? 0 : EXPIRY_BYTES);
   }
   return bytes > maxmemory ? `OOM it would use ${bytes} bytes, and maxmemory is ${maxmemory}` : null;
 }
@@ -160,48 +186,4 @@ function empty(node: Node, { libraries, definitions }: Plan): void {
   for (const argv of node.modules.restoreCommands(definitions)) run(...argv);
   if (libraries.length > 0) run('FUNCTION', 'RESTORE', bytesToByteString(libraryPayload(libraries)), 'FLUSH');
   else if (node.functions?.libraryCount && node.commands.original.get('function')) run('FUNCTION', 'FLUSH');
-}
-
-function batchesOf(keys: readonly PlannedKey[]): PlannedKey[][] {
-  const batches: PlannedKey[][] = [];
-  let [first, bytes] = [0, 0];
-  for (let index = 0; index < keys.length; index++) {
-    const { name, value } = keys[index] as PlannedKey;
-    bytes += storedBytes(name, value as StoredValue);
-    if (bytes < BATCH_BYTES && index < keys.length - 1) continue;
-    batches.push(keys.slice(first, index + 1));
-    [first, bytes] = [index + 1, 0];
-  }
-  return batches;
-}
-
-/** Does what RESTORE does for each key, and passes the keys on to replicas and the AOF in the cheapest form. */
-function store({ node: master, versions, nowMs }: Plan, db: number, keys: readonly PlannedKey[]): void {
-  const { node } = master.process;
-  const database = node.keyspace.database(db);
-  const inShard = versions.map((version) => releaseOf(version).rdbVersion);
-  const rdbVersion =
-    inShard.find((candidate) => inShard.every((own) => isReadable(candidate, own))) ?? RDB_VERSION_72;
-  // After rename-command, SET may mean another command.
-  const usesSet = node.commands === node.commands.original;
-  // An MSET across slots must not reach a real server, as a replica or through an AOF.
-  const usesMset =
-    !node.config.values.appendonly &&
-    ![...node.sessions.values()].some(({ isReplica, isIntercepted }) => isReplica && isIntercepted);
-  const mset = ['MSET'];
-  for (const { name, value: planned, ttlMs } of keys) {
-    const value = planned as StoredValue;
-    const atMs = ttlMs === null ? 0 : addTime(nowMs, ttlMs);
-    database.set(name, value);
-    if (atMs !== 0) database.setExpiry(name, atMs);
-    database.signalModified(name);
-    node.notify('g', 'restore', name, db);
-    if (typeof value !== 'string' || !usesSet) {
-      const payload = bytesToBulk(createDumpPayload(value, rdbVersion, false));
-      node.propagation.add(db, argvOf(['RESTORE', name, String(atMs), payload, 'ABSTTL', 'REPLACE']));
-    } else if (atMs !== 0) node.propagation.add(db, ['SET', name, value, 'PXAT', String(atMs)]);
-    else if (usesMset) mset.push(name, value);
-    else node.propagation.add(db, ['SET', name, value]);
-  }
-  if (mset.length > 1) node.propagation.add(db, mset);
 }

@@ -7,15 +7,16 @@ import type { Definition } from '../../../../server/commands/modules-port.js';
 import type { StoredValue } from '../../../../server/keyspace/values/stored-value.js';
 import { versionOfPayload } from '../../../../server/rdb/dump-payload.js';
 import { readFunctionPayload } from '../../../../server/rdb/function-payload.js';
-import { isReadable } from '../../../../server/rdb/rdb-file.js';
+import { isReadable, RDB_VERSION_72 } from '../../../../server/rdb/rdb-file.js';
 import { RdbFormatError } from '../../../../server/rdb/rdb-format-error.js';
 import { RDB_TYPE, type ValueLimits } from '../../../../server/rdb/value-codec.js';
-import type { RedisVersion } from '../../../../server/releases/releases.js';
+import { type RedisVersion, releaseOf } from '../../../../server/releases/releases.js';
 import { asBuffer, type ByteString, fromByteString } from '../../../../server/resp/byte-string.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { refuseRestore, type SavedKey } from './format.js';
 import { type Masters, slotsOf } from './masters.js';
-import { converted, decode, incompatibility, isIntact, shiftTimes } from './values.js';
+import { adapted, SavedValue, type ValueFormat } from './saved-value.js';
+import { decode, incompatibility, isIntact } from './values.js';
 
 /** A master that is going to be filled. */
 export interface Target {
@@ -25,6 +26,8 @@ export interface Target {
   readonly limits: ValueLimits;
   /** A real server: it takes payloads rather than values, including those of modules, which we cannot decode. */
   readonly takesPayloads: boolean;
+  /** The result of decoderIdOf(), for a built-in node between tests. Such a node takes packed values. */
+  readonly decoderId?: string;
 }
 
 export interface PlannedKey {
@@ -33,24 +36,33 @@ export interface PlannedKey {
   readonly savedValue: string;
   readonly name: ByteString;
   /** A payload only where the target takes payloads and this one needs no conversion. */
-  readonly value: StoredValue | Buffer;
+  readonly value: StoredValue | SavedValue | Buffer;
   readonly ttlMs: number | null;
 }
 
 export interface Plan extends Target {
   /** Of the master and its replicas. */
   readonly versions: readonly RedisVersion[];
+  readonly format: ValueFormat;
   readonly databases: Map<number, PlannedKey[]>;
   readonly libraries: readonly ByteString[];
   /** Every master gets all of them. */
   readonly definitions: readonly Definition[];
 }
 
-/** A suite restores the same snapshot before every test. Strings are immutable and alike in all releases, so they are decoded once. */
+/** A suite restores the same snapshot before every test. Strings and packed values are immutable, so they are kept. */
 const lastDecoded = new WeakMap<ClusterSnapshot, readonly (PlannedKey | null)[]>();
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT, NO_SUCH_NODE */
-export function planRestore(saved: ClusterSnapshot, masters: Masters, targets: readonly Target[]): Plan[] {
+/**
+ * @param untouched values that were still packed when the snapshot was taken, by the name of their key.
+ * @throws RedisTestClusterError INVALID_ARGUMENT, NO_SUCH_NODE
+ */
+export function planRestore(
+  saved: ClusterSnapshot,
+  masters: Masters,
+  targets: readonly Target[],
+  untouched?: ReadonlyMap<ByteString, SavedValue>,
+): Plan[] {
   const plans = new Map<TestNode, Plan>();
   const definitions = (saved.definitions ?? []).map((argv) =>
     argv.map((argument) => Buffer.from(argument, 'base64').toString('latin1')),
@@ -61,6 +73,7 @@ export function planRestore(saved: ClusterSnapshot, masters: Masters, targets: r
     plans.set(node, {
       ...target,
       versions,
+      format: formatOf(target, versions),
       definitions,
       databases: new Map(),
       libraries: librariesFor(node, saved, masters),
@@ -77,16 +90,41 @@ export function planRestore(saved: ClusterSnapshot, masters: Masters, targets: r
     hasNewNames ||= !isSame || entry.length > 3;
     const name = isSame ? last.name : nameOf(savedName);
     const plan = plans.get(masters.homeOf(name)) as Plan;
-    const key = isSame ? last : { savedName, savedValue, name, ttlMs, value: valueFor(plan, name, entry) };
+    const value =
+      reused(isSame ? last.value : untouched?.get(name), plan, entry) ?? valueFor(plan, name, entry);
+    const key = isSame && value === last.value ? last : { savedName, savedValue, name, ttlMs, value };
     const db = entry[3]?.db ?? 0;
     const keys = plan.databases.get(db);
     if (keys === undefined) plan.databases.set(db, [key]);
     else keys.push(key);
-    return typeof key.value === 'string' ? key : null;
+    return typeof value === 'string' || value instanceof SavedValue ? key : null;
   });
   if (hasNewNames) for (const { databases } of plans.values()) databases.forEach(checkUnique);
   lastDecoded.set(saved, decoded);
   return [...plans.values()];
+}
+
+function formatOf({ decoderId, limits, rdbVersion }: Target, versions: readonly RedisVersion[]): ValueFormat {
+  const inShard = versions.map((version) => releaseOf(version).rdbVersion);
+  const streamRdbVersion =
+    inShard.find((candidate) => inShard.every((own) => isReadable(candidate, own))) ?? RDB_VERSION_72;
+  return { id: [decoderId, ...versions].join(' '), limits, rdbVersion, streamRdbVersion };
+}
+
+/** The value of an earlier restore, if it also fits this one. Strings are alike in all releases. */
+function reused(
+  value: PlannedKey['value'] | undefined,
+  plan: Plan,
+  entry: SavedKey,
+): ByteString | SavedValue | null {
+  if (value instanceof SavedValue) return value.reusedFor(entry[1], plan.format, shiftOf(plan, entry));
+  return typeof value === 'string' ? value : null;
+}
+
+/** The time since the key was saved; null if its value holds no times. */
+function shiftOf({ nowMs }: Plan, entry: SavedKey): number | null {
+  const atMs = entry[3]?.atMs;
+  return atMs === undefined ? null : nowMs - atMs;
 }
 
 function checkUnique(keys: readonly PlannedKey[]): void {
@@ -105,7 +143,7 @@ function nameOf(base64: string): ByteString {
   return scratch.latin1Slice(0, scratch.write(base64, 'base64'));
 }
 
-function valueFor(plan: Plan, name: ByteString, entry: SavedKey): StoredValue | Buffer {
+function valueFor(plan: Plan, name: ByteString, entry: SavedKey): PlannedKey['value'] {
   const payload = Buffer.from(entry[1], 'base64');
   if (!isIntact(payload)) refuseKey(name, 'is damaged: its checksum is wrong');
   const rdbVersion = versionOfPayload(payload);
@@ -118,14 +156,15 @@ function valueFor(plan: Plan, name: ByteString, entry: SavedKey): StoredValue | 
           name,
           `is damaged, or has a type that release ${plan.node.version} cannot load (RDB version ${rdbVersion}, type ${payload[0]})${payload[0] === RDB_TYPE.module2 ? '. Keys of modules need the option modules' : ''}`,
         );
-  const atMs = entry[3]?.atMs;
-  if (fitsAsItIs && atMs === undefined) return payload;
+  const shiftMs = shiftOf(plan, entry);
+  if (fitsAsItIs && shiftMs === null) return payload;
   for (const version of plan.versions) {
     const problem = incompatibility(value, version);
     if (problem !== null) refuseKey(name, problem);
   }
-  if (atMs !== undefined) shiftTimes(value, plan.nowMs - atMs);
-  return rdbVersion === plan.rdbVersion ? value : converted(value, plan.rdbVersion, plan.limits);
+  const ready = adapted(value, rdbVersion, plan.format, shiftMs);
+  if (plan.decoderId === undefined || typeof ready === 'string') return ready;
+  return SavedValue.of(ready, entry[1], plan.format, shiftMs);
 }
 
 function refuseKey(name: ByteString, problem: string): never {

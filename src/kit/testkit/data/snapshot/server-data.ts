@@ -6,6 +6,7 @@ import { RedisTestClusterError } from '../../../../base/error.js';
 import { valueLimitsOf } from '../../../../server/commands/value-limits.js';
 import { Config } from '../../../../server/config/config.js';
 import type { RealTimePump } from '../../../../server/io/real-time-pump.js';
+import type { StoredValue } from '../../../../server/keyspace/values/stored-value.js';
 import { modulesOf } from '../../../../server/modules/index.js';
 import { createDumpPayload, versionOfPayload } from '../../../../server/rdb/dump-payload.js';
 import { readFunctionPayload } from '../../../../server/rdb/function-payload.js';
@@ -134,7 +135,9 @@ export class ServerData {
       for (const [db, keys] of [...plan.databases].sort(([one], [other]) => one - other)) {
         if (db !== 0) commands.push(['SELECT', db]);
         for (const { name, value, ttlMs } of keys) {
-          const payload = Buffer.isBuffer(value) ? value : createDumpPayload(value, plan.rdbVersion);
+          const payload = Buffer.isBuffer(value)
+            ? value
+            : createDumpPayload(value as StoredValue, plan.rdbVersion);
           commands.push(...this.#onKey(node, 'RESTORE', name, BigInt(ttlMs ?? 0), payload, 'REPLACE'));
           if (commands.length < BATCH) continue;
           await client.runAll(commands);

@@ -1,5 +1,6 @@
 /** Carries a dumped value to another time and another release. */
 import { moduleTypeIn } from '../../../../server/commands/known-module.js';
+import { valueLimitsOf } from '../../../../server/commands/value-limits.js';
 import { NEVER_ACTIVE } from '../../../../server/keyspace/values/consumer-group.js';
 import {
   type StoredValue,
@@ -8,6 +9,7 @@ import {
   type ValueType,
 } from '../../../../server/keyspace/values/stored-value.js';
 import { vectorSetModule } from '../../../../server/modules/vector-set/module.js';
+import type { Node } from '../../../../server/node/node.js';
 import {
   createDumpPayload,
   FOOTER_LENGTH,
@@ -37,6 +39,11 @@ const HAS_TYPE: Readonly<Record<ValueType, ReleaseTrait>> = {
   // Decoding has already found the optional modules of the node.
   module: since({ redis: '7.2.0' }),
 };
+
+/** A text that is equal for nodes that decode every payload to the same value. */
+export function decoderIdOf(node: Node): string {
+  return JSON.stringify([node.version, valueLimitsOf(node), node.commands.modules.map(({ name }) => name)]);
+}
 
 /** The checksum is right, whichever release wrote the payload. */
 export function isIntact(payload: Uint8Array): boolean {

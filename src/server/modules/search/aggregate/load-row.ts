@@ -24,8 +24,7 @@ export function loadRow(
   const cellOf = (name: ByteString, path: ByteString | null): Cell | undefined => {
     if (path === '__key') return [document.key];
     if (path !== null && !given.has(path)) return index.cellOf(document, source, path, listsMatches);
-    const value =
-      path === null ? document.values.get(index.schema.fields.get(name)!)?.sortKey : given.get(path);
+    const value = path === null ? document.values.get(name)?.sortKey : given.get(path);
     return value === undefined ? undefined : [value];
   };
   for (const [name, path] of columns) {

@@ -14,7 +14,8 @@ import { lowerCase, stemOf, wordsOf } from './words.js';
 export interface Occurrences {
   /** Weighted, over all fields. */
   frequency: number;
-  readonly fields: Field[];
+  /** The names of the fields that have the term. */
+  readonly fields: ByteString[];
   readonly positions: number[];
 }
 
@@ -29,6 +30,7 @@ export interface FieldValues {
   readonly wordsBefore: number | undefined;
 }
 
+/** Only `id` and `key` change after it has been read, so indexes with the same definition can share the rest. */
 export interface Document {
   /** Grows with each write to the index, and breaks ties. */
   id: number;
@@ -39,8 +41,8 @@ export interface Document {
   readonly words: Map<ByteString, Occurrences>;
   /** Only of words that differ from their stem. */
   readonly stems: Map<ByteString, Occurrences>;
-  /** Lacks the fields that the key lacks. */
-  readonly values: Map<Field, FieldValues>;
+  /** By the name of the field. Lacks the fields that the key lacks. */
+  readonly values: Map<ByteString, FieldValues>;
 }
 
 const MIN_STEMMED_BYTES = 4;
@@ -107,7 +109,7 @@ function addField(
       );
   }
   const items = isIndexed ? itemsOf(field, inputs) : [];
-  document.values.set(field, {
+  document.values.set(field.name, {
     items,
     sortKey: field.flags.has('SORTABLE') ? sortKeyOf(field, inputs[0]) : undefined,
     stored: field.flags.has('UNF') ? loadValue(source, field.path, field.type === 'NUMERIC') : undefined,
@@ -223,12 +225,12 @@ function addText(
   const add = (terms: Map<ByteString, Occurrences>, term: ByteString, frequency: number): void => {
     const known = terms.get(term);
     if (known === undefined) {
-      terms.set(term, { frequency, fields: [field], positions: [position] });
+      terms.set(term, { frequency, fields: [field.name], positions: [position] });
       return;
     }
     known.frequency += frequency;
     known.positions.push(position);
-    if (known.fields.at(-1) !== field) known.fields.push(field);
+    if (known.fields.at(-1) !== field.name) known.fields.push(field.name);
   };
   for (const word of text === '' && field.flags.has('INDEXEMPTY') ? [''] : wordsOf(text)) {
     if (stopWords.has(word)) continue;

@@ -67,7 +67,8 @@ export class Indexes implements ModulePart, KeyspaceObserver {
     for (const index of this.byName.values()) {
       if (!index.covers(key)) continue;
       index.cleanUp(this.#node.clock.nowMs());
-      index.update(key, this.#node.keyspace.database(0).peekStored(key));
+      const database = this.#node.keyspace.database(0);
+      index.update(key, database.peekPacked(key) ?? database.peekStored(key));
     }
   }
 

@@ -1,5 +1,6 @@
 /** One index on one node: its documents, and the tables that find them. */
 import type { Definition } from '../../../commands/modules-port.js';
+import { PackedValue } from '../../../keyspace/packed-value.js';
 import type { StoredValue } from '../../../keyspace/values/stored-value.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import { type RankedEntry, RankedTree } from '../../../structures/ranked-tree.js';
@@ -42,6 +43,8 @@ export class SearchIndex {
   readonly failures = new Map<ByteString | null, Failures>();
   uses = 0;
   pendingScans = 0;
+  /** Equal for indexes that read every key alike. */
+  #definitionsText = '';
   #removals = 0;
   #cleanedAtMs: number;
 
@@ -49,6 +52,11 @@ export class SearchIndex {
     this.name = name;
     this.schema = schema;
     this.#cleanedAtMs = nowMs;
+  }
+
+  addDefinition(definition: Definition): void {
+    this.definitions.push(definition);
+    this.#definitionsText = JSON.stringify(this.definitions);
   }
 
   tagsOf(field: Field): TermTable {
@@ -91,7 +99,7 @@ export class SearchIndex {
   ): Cell | undefined {
     const field = this.schema.fields.get(name);
     let value: Value | undefined;
-    if (field?.flags.has('UNF')) value = document.values.get(field)?.stored;
+    if (field?.flags.has('UNF')) value = document.values.get(field.name)?.stored;
     else if (source === null) return undefined;
     else if (listsMatches && source.type !== 'hash') return loadMatches(source, field?.path ?? name);
     else value = this.load(source, name);
@@ -99,13 +107,12 @@ export class SearchIndex {
   }
 
   /** @param value undefined: the key is gone. */
-  update(key: ByteString, value: StoredValue | undefined): void {
+  update(key: ByteString, value: StoredValue | PackedValue | undefined): void {
     const old = this.#byKey.get(key);
     if (old !== undefined) this.#remove(old);
-    const source = this.#accepted(key, value);
-    if (source === null) return;
     try {
-      this.#add(readDocument(this.schema, key, source));
+      const document = value instanceof PackedValue ? this.#readPacked(key, value) : this.#read(key, value);
+      if (document !== null) this.#add(document);
     } catch (error) {
       if (!(error instanceof SearchError)) throw error;
       for (const name of error instanceof UnfitValue ? [null, error.field.name] : [null])
@@ -137,6 +144,17 @@ export class SearchIndex {
     if (this.#removals < CLEAN_UP_THRESHOLD) return;
     this.#removals = 0;
     for (const table of [this.words, this.stems, ...this.#tags.values()]) table.cleanUp();
+  }
+
+  #read(key: ByteString, value: StoredValue | undefined): Document | null {
+    const source = this.#accepted(key, value);
+    return source && readDocument(this.schema, key, source);
+  }
+
+  /** Reads a packed value once for all nodes and tests. Such a value always has the same key. */
+  #readPacked(key: ByteString, packed: PackedValue): Document | null {
+    const shared = packed.derive(this.#definitionsText, (value) => this.#read(key, value));
+    return shared && { ...shared };
   }
 
   #accepted(key: ByteString, value: StoredValue | undefined): Source | null {
@@ -172,7 +190,7 @@ export class SearchIndex {
     for (const word of document.words.keys()) this.words.add(word, document);
     for (const stem of document.stems.keys()) this.stems.add(stem, document);
     for (const field of this.schema.fields.values()) {
-      const values = document.values.get(field);
+      const values = document.values.get(field.name);
       if (values === undefined && field.flags.has('INDEXMISSING')) this.lacking(field).add(document);
       for (const item of values?.items ?? []) {
         if (typeof item === 'string') this.tagsOf(field).add(item, document);
@@ -192,7 +210,8 @@ export class SearchIndex {
     for (const word of document.words.keys()) this.words.remove(word, document);
     for (const stem of document.stems.keys()) this.stems.remove(stem, document);
     for (const lacking of this.#missing.values()) lacking.delete(document);
-    for (const [field, { items }] of document.values) {
+    for (const [name, { items }] of document.values) {
+      const field = this.schema.fields.get(name) as Field;
       for (const item of items) {
         if (typeof item === 'string') this.tagsOf(field).remove(item, document);
         else if (typeof item === 'number') this.numbersOf(field).remove(item, String(document.id));

@@ -45,7 +45,7 @@ export function distancesTo(
   const owners: number[] = [];
   const vectors: Vector[] = [];
   documents.forEach(({ values }, owner) => {
-    for (const item of values.get(field)?.items ?? []) {
+    for (const item of values.get(field.name)?.items ?? []) {
       owners.push(owner);
       vectors.push(item as Vector);
     }
@@ -157,7 +157,7 @@ export class Compiler {
     if (term === undefined || scope?.length === 0) return EMPTY;
     const idf = this.#idf(term);
     const isInScope = ({ fields }: Occurrences): boolean =>
-      scope === null || fields.some((field) => scope.includes(field));
+      scope === null || scope.some(({ name }) => fields.includes(name));
     return {
       ...among(term.documents, (document) => {
         const found = document[kind].get(text);
@@ -268,7 +268,7 @@ export class Compiler {
           ),
         ),
       score: (document) =>
-        document.values.get(field)?.items.some((item) => fits(item as number)) ? 0 : NO_MATCH,
+        document.values.get(field.name)?.items.some((item) => fits(item as number)) ? 0 : NO_MATCH,
     };
   }
 

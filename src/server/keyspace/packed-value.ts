@@ -1,0 +1,47 @@
+/**
+ * A stored value that is decoded when it is first used. Many databases can hold the same packed value,
+ * because each decodes a copy of its own.
+ */
+import { sizeBinOf } from './key-sizes.js';
+import { valueBytes } from './memory-size.js';
+import type { StoredValue } from './values/stored-value.js';
+
+/** What a database has to know about a value in order to store it. */
+export interface ValueMeasures {
+  /** The estimated memory, without the key. */
+  readonly bytes: number;
+  readonly sizeBin: number;
+  /** When the first field of a hash expires; null if none does. */
+  readonly fieldExpiryAtMs: number | null;
+}
+
+export abstract class PackedValue implements ValueMeasures {
+  readonly bytes: number;
+  readonly sizeBin: number;
+  readonly fieldExpiryAtMs: number | null;
+  #derived: Map<string, unknown> | null = null;
+
+  constructor({ bytes, sizeBin, fieldExpiryAtMs }: ValueMeasures) {
+    this.bytes = bytes;
+    this.sizeBin = sizeBin;
+    this.fieldExpiryAtMs = fieldExpiryAtMs;
+  }
+
+  /** Decodes a new value, which shares no object with any other. */
+  abstract unpack(): StoredValue;
+
+  /** Computes a result from the value, once for each `id`. All callers share it, so none may change it. */
+  derive<Result>(id: string, compute: (value: StoredValue) => Result): Result {
+    this.#derived ??= new Map();
+    if (!this.#derived.has(id)) this.#derived.set(id, compute(this.unpack()));
+    return this.#derived.get(id) as Result;
+  }
+}
+
+export function measuresOf(value: StoredValue): ValueMeasures {
+  return { bytes: valueBytes(value), sizeBin: sizeBinOf(value), fieldExpiryAtMs: fieldExpiryOf(value) };
+}
+
+export function fieldExpiryOf(value: StoredValue): number | null {
+  return typeof value !== 'string' && value.type === 'hash' ? value.nextExpiryAtMs : null;
+}
