@@ -1,6 +1,7 @@
 /** The Lua interpreter of this process: one WebAssembly instance with many Lua states. */
 
 import type { SliceableBuffer } from '../resp/byte-string.js';
+import { CompiledChunks } from './compiled-chunks.js';
 import type { Interpreter } from './interpreter.js';
 import type { LuaExports } from './lua-api.js';
 import type { HostFunction } from './state.js';
@@ -59,6 +60,7 @@ export class LuaEngine implements Interpreter<LuaState> {
   isBroken = false;
   /** Where bytes are put for the time of one call. */
   readonly scratch: number;
+  readonly chunks = new CompiledChunks(() => this.newState());
   /** By the pointer to their shared part. */
   readonly #states = new Map<number, LuaState>();
   readonly #names = new Map<string, number>();

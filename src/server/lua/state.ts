@@ -306,12 +306,16 @@ export class LuaState {
    * interpreter, and Redis reads what looks like one as text too. @param name as errors show it, e.g. `@user_script`.
    */
   load(source: ByteString, name: ByteString): number {
+    return this.loadTrusted(source.startsWith(COMPILED_MARK) ? ` ${source}` : source, name);
+  }
+
+  /** As `load`, but also takes bytecode. That must come from this interpreter, and never from a client. */
+  loadTrusted(chunk: ByteString, name: ByteString): number {
     const { thread } = this;
-    const text = source.startsWith(COMPILED_MARK) ? ` ${source}` : source;
     const namePointer = this.#api.malloc(name.length + 1);
     this.engine.buffer.write(`${name}\0`, namePointer, name.length + 1, 'latin1');
     try {
-      return this.engine.withBytes(text, (pointer, length) =>
+      return this.engine.withBytes(chunk, (pointer, length) =>
         this.#api.luaL_loadbuffer(thread, pointer, length, namePointer),
       );
     } finally {

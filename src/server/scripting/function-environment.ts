@@ -11,8 +11,11 @@ import type { LogLevel } from './script-run.js';
 
 /** Instructions between timeout checks. */
 const INTERRUPT_INTERVAL = 100_000;
+const CHUNK_NAME = '@user_function';
 
 export interface LibraryLoad {
+  /** The library comes from a dump, which other nodes and later tests restore too, so its bytecode is cached. */
+  readonly isRestored: boolean;
   /** Asked from time to time. @returns true: the library takes too long. */
   isTimedOut(): boolean;
   log(level: LogLevel, text: ByteString): void;
@@ -20,11 +23,13 @@ export interface LibraryLoad {
 
 export class FunctionEnvironment extends ScriptEnvironment {
   readonly #shown: FunctionGlobals;
+  readonly #chunks: LuaEngine['chunks'];
   #load: LibraryLoad | null = null;
   #refusedAtEnd: LibraryError | null = null;
 
   constructor(engine: LuaEngine, options: EnvironmentOptions) {
     super(engine, { ...options, forFunctions: true });
+    this.#chunks = engine.chunks;
     pushLibraryApi(this.lua, options.version);
     this.#shown = new FunctionGlobals(this.lua, this.globals);
   }
@@ -47,7 +52,10 @@ export class FunctionEnvironment extends ScriptEnvironment {
     this.#load = load;
     this.#refusedAtEnd = null;
     try {
-      if (lua.load(source, '@user_function') !== LuaStatus.ok) {
+      const compiled = load.isRestored
+        ? this.#chunks.load(lua, source, CHUNK_NAME)
+        : lua.load(source, CHUNK_NAME);
+      if (compiled !== LuaStatus.ok) {
         throw new LibraryError(`Error compiling function: ${this.#popError('')}`);
       }
       lua.setHook(HookMask.count, INTERRUPT_INTERVAL);

@@ -216,7 +216,9 @@ export class Functions implements FunctionsPort<CommandContext> {
     if (toLowerAscii(engine) !== 'lua') throw new LibraryError(`Engine '${engine}' not found`);
     const old = libraries.get(name);
     if (old !== undefined && !replaces) throw new LibraryError(`Library '${name}' already exists`);
-    const functions = this.#run(environment, source, timeoutMs);
+    // Only the libraries of a dump are collected apart from the node's own.
+    const isRestored = libraries !== this.libraries;
+    const functions = this.#run(environment, source, timeoutMs, isRestored);
     const library: FunctionLibrary = { name, code, functions };
     try {
       if (old === undefined) libraries.add(library);
@@ -233,11 +235,13 @@ export class Functions implements FunctionsPort<CommandContext> {
     environment: FunctionEnvironment,
     source: ByteString,
     timeoutMs: number | null,
+    isRestored: boolean,
   ): FunctionLibrary['functions'] {
     const { context } = this.#host;
     const startedAtMs = this.#lua.realNowMs();
     try {
       return environment.loadLibrary(source, {
+        isRestored,
         isTimedOut: () => timeoutMs !== null && this.#lua.realNowMs() - startedAtMs > timeoutMs,
         log: (level, text) => {
           const least = LOG_LEVELS.indexOf(context.config.values.loglevel as LogLevel);
