@@ -16,6 +16,25 @@ describe('the backlog', () => {
     expect([101, 103, 104].map((offset) => readAll(backlog, offset))).toEqual(['abc', 'c', '']);
   });
 
+  it('treats reserved bytes like appended ones', () => {
+    const random = new Random(7);
+    const reserving = new ReplicationBacklog(() => 40_000, 1);
+    const appending = new ReplicationBacklog(() => 40_000, 1);
+    for (let round = 1; round <= 200; round++) {
+      const pieces = [20, 500, 3000].map((most) => random.hex(8).repeat(random.below(most)));
+      for (const piece of pieces) appending.append(piece);
+      if (random.below(3) === 0) for (const piece of pieces) reserving.append(piece);
+      else
+        reserving.reserve(
+          pieces.map(({ length }) => length),
+          () => Buffer.from(pieces.join('')),
+        );
+      expect([reserving.firstOffset, reserving.length]).toEqual([appending.firstOffset, appending.length]);
+      const offset = appending.firstOffset + random.below(appending.length);
+      if (round % 5 === 0) expect(readAll(reserving, offset)).toBe(readAll(appending, offset));
+    }
+  });
+
   it('gives the end of the stream from any offset it covers', () => {
     const random = new Random(5);
     const backlog = new ReplicationBacklog(() => 40_000, 1);

@@ -19,7 +19,6 @@ export abstract class PackedValue implements ValueMeasures {
   readonly bytes: number;
   readonly sizeBin: number;
   readonly fieldExpiryAtMs: number | null;
-  #derived: Map<string, unknown> | null = null;
 
   constructor({ bytes, sizeBin, fieldExpiryAtMs }: ValueMeasures) {
     this.bytes = bytes;
@@ -30,12 +29,11 @@ export abstract class PackedValue implements ValueMeasures {
   /** Decodes a new value, which shares no object with any other. */
   abstract unpack(): StoredValue;
 
-  /** Computes a result from the value, once for each `id`. All callers share it, so none may change it. */
-  derive<Result>(id: string, compute: (value: StoredValue) => Result): Result {
-    this.#derived ??= new Map();
-    if (!this.#derived.has(id)) this.#derived.set(id, compute(this.unpack()));
-    return this.#derived.get(id) as Result;
-  }
+  /**
+   * Computes a result from the value, once for each `id`. All callers share it, so none may change it.
+   * It must not depend on the times within the value, which differ from test to test.
+   */
+  abstract derive<Result>(id: string, compute: (value: StoredValue) => Result): Result;
 }
 
 export function measuresOf(value: StoredValue): ValueMeasures {

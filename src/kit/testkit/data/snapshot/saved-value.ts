@@ -27,6 +27,8 @@ interface Origin {
   readonly shiftMs: number | null;
   /** The payload for replicas and the AOF. Another shift changes its times, but not its length. */
   readonly payload: Bulk;
+  /** The results of derive(), by their ids. */
+  derived?: Map<string, unknown>;
 }
 
 export class SavedValue extends PackedValue {
@@ -57,6 +59,13 @@ export class SavedValue extends PackedValue {
     const payload = Buffer.from(saved, 'base64');
     const value = decode(payload, format.limits) as StoredValue;
     return adapted(value, versionOfPayload(payload), format, this.shiftMs);
+  }
+
+  derive<Result>(id: string, compute: (value: StoredValue) => Result): Result {
+    this.origin.derived ??= new Map();
+    const { derived } = this.origin;
+    if (!derived.has(id)) derived.set(id, compute(this.unpack()));
+    return derived.get(id) as Result;
   }
 
   /** @returns this value for another restore, or null if the payload has to be measured again. */

@@ -34,7 +34,7 @@ export function storeKeys(plan: Plan, { clock }: RealTimePump): void {
     ({ isReplica, isIntercepted }) => isReplica && isIntercepted,
   );
   // An MSET across slots must not reach a real server, as a replica or through an AOF.
-  const usesMset = !node.config.values.appendonly && !hasOutsideReplica;
+  const usesMset = usesSet && !node.config.values.appendonly && !hasOutsideReplica;
   const isDirect = plan.decoderId !== undefined && usesSet && !hasOutsideReplica && canBypassStream(plan);
   for (const [db, all] of plan.databases) {
     if (isDirect) {
@@ -114,11 +114,17 @@ function storeOnShard(batch: Batch): void {
     lengths.push(requestLength(argv));
     calls.set(name, (calls.get(name) ?? 0) + 1);
   }
+  // A replica gets the keys of the MSET last, and KEYS shows that order.
+  const { keys } = batch;
+  const asReplicated = {
+    ...batch,
+    keys: keys.filter((key) => !isInMset(batch, key)).concat(keys.filter((key) => isInMset(batch, key))),
+  };
   // The master comes last, because it serves its blocked clients at once and replicates what they do.
   for (const { process } of [...master.replicas, master]) {
     const { node } = process;
     process.deliver(() => {
-      store(node, batch);
+      store(node, node.isReplica ? asReplicated : batch);
       node.replication.skipWrites(lengths, () => commandsOf(batch));
       if (node.isReplica)
         for (const [name, count] of calls) node.executor.countSkipped(name.toLowerCase(), count);
@@ -139,6 +145,10 @@ function store(node: Node, { plan, db, keys }: Batch): void {
     );
     node.notify('g', 'restore', name, db);
   }
+}
+
+function isInMset({ usesMset }: Batch, { value, ttlMs }: PlannedKey): boolean {
+  return usesMset && ttlMs === null && typeof value === 'string';
 }
 
 /** The cheapest commands that pass the keys on to replicas and the AOF. */
