@@ -10,6 +10,7 @@ const ROLES = {
   failover: async () => (await import('./children/failover.js')).failOver,
   'idle-heap': async () => (await import('./children/idle-heap.js')).idleHeap,
   'long-advance': async () => (await import('./children/long-advance.js')).advanceLong,
+  rollback: async () => (await import('./children/rollback.js')).rollBack,
   scale: async () => (await import('./children/scale.js')).scale,
   server: async () => (await import('./children/server.js')).serve,
   'virtual-time': async () => (await import('./children/virtual-time.js')).runInVirtualTime,

@@ -14,12 +14,14 @@ import { benchFaults } from './parts/faults.js';
 import { benchFirstJobs } from './parts/first-jobs.js';
 import { benchFirstTest } from './parts/first-test.js';
 import { benchJson } from './parts/json.js';
+import { benchLeftClusters } from './parts/left-clusters.js';
 import { benchLongAdvance } from './parts/long-advance.js';
 import { benchMemory } from './parts/memory.js';
 import { benchProcess } from './parts/process.js';
 import { benchProfile } from './parts/profile.js';
 import { benchQueue } from './parts/queue.js';
 import { benchRelay } from './parts/relay.js';
+import { benchRollback } from './parts/rollback.js';
 import { benchRun } from './parts/run.js';
 import { benchRunOverhead } from './parts/run-overhead.js';
 import { benchScale } from './parts/scale.js';
@@ -50,6 +52,8 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   failover: benchFailover,
   memory: benchMemory,
   snapshots: benchSnapshots,
+  rollback: benchRollback,
+  'left-clusters': benchLeftClusters,
   explore: benchExplore,
   'virtual-time': benchVirtualTime,
   scale: benchScale,

@@ -13,6 +13,8 @@ export const PARTS = [
   'failover',
   'memory',
   'snapshots',
+  'rollback',
+  'left-clusters',
   'explore',
   'virtual-time',
   'scale',
