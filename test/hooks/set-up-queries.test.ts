@@ -65,6 +65,10 @@ describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened
     ['a pending reply', () => db.write(postgres('Q', 'select pg_sleep(60)'))],
     ['LISTEN', () => query(db, 'LISTEN jobs').then(() => query(db))],
     ['SUBSCRIBE', () => ask(db, Buffer.from('*2\r\n$9\r\nsubscribe\r\n$4\r\njobs\r\n'))],
+    ['a WebSocket', () => ask(db, Buffer.from('GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n'))],
+    ['AMQP', () => ask(db, Buffer.from('AMQP\0\0\x09\x01'))],
+    ['MQTT', () => ask(db, Buffer.from('\x10\x0c\0\x04MQTT\x04\x02\0\x3c\0\0'))],
+    ['NATS', () => ask(db, Buffer.from('CONNECT {}\r\n'))],
   ])('with %s', (_, setUp) => {
     prepare(setUp);
     base('means real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));

@@ -11,6 +11,8 @@ const SEARCHED_BYTES = 4096;
 /** The text in PostgreSQL's Query or Parse message. */
 const STATEMENT = /^(?:Q\0.{3}|P\0.{3}[^\0]*\0)([^\0]*)/s;
 const REDIS_SUBSCRIPTION = /\*\d+\r\n\$\d+\r\n(?:[ps]?subscribe|monitor)\r\n/i;
+/** The first request of WebSocket, AMQP, MQTT and NATS, whose servers send messages unasked. */
+const PUSH_PROTOCOL = /\r\nupgrade: *websocket\r\n|^AMQP\0|^.{2,5}\0.MQTT|^CONNECT \{/is;
 
 interface Requests {
   /** bytesRead at the latest request. */
@@ -57,8 +59,9 @@ function trafficOf(socket: Socket): number {
   return state === null ? 0 : state.bytesRead + state.bytesWritten;
 }
 
-/** Recognises LISTEN and SUBSCRIBE. `Databases` cannot, on a connection that was opened outside virtual time. */
+/** Recognises LISTEN and other subscriptions. `Databases` cannot, on a connection that was opened outside virtual time. */
 function subscribes(bytes: Buffer): boolean {
   const text = bytes.toString('latin1', 0, SEARCHED_BYTES);
-  return REDIS_SUBSCRIPTION.test(text) || invitationIn(STATEMENT.exec(text)?.[1] ?? '') !== null;
+  if (REDIS_SUBSCRIPTION.test(text) || PUSH_PROTOCOL.test(text)) return true;
+  return invitationIn(STATEMENT.exec(text)?.[1] ?? '') !== null;
 }

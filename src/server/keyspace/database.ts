@@ -269,7 +269,6 @@ export class Database implements WatchedData {
       ownExpiries.add(this.index, key);
   }
 
-  /** Removes the TTL. @returns false if the key had none. */
   /** Moves the expiry of each key and hash field, so that the TTLs survive a change of date. It signals nothing. */
   shiftExpiries(byMs: number): void {
     if (this.#expiry.size + this.#fieldExpiry.size === 0) return;
@@ -287,6 +286,7 @@ export class Database implements WatchedData {
     }
   }
 
+  /** Removes the TTL. @returns false if the key had none. */
   removeExpiry(key: ByteString): boolean {
     return this.#expiry.delete(key);
   }
