@@ -92,7 +92,9 @@ class TypeWriter {
     const hasObjects =
       isObject || (type.isUnion() && type.types.some(({ flags }) => flags & ts.TypeFlags.Object));
     const names = isDefinition || !hasObjects ? [] : this.#namesOf(path, type, outer.includes(type));
-    if (names.length > 0) for (const name of names) add(name);
+    const parts = this.#extendedBy(type);
+    if (parts.length > 0) for (const part of parts) this.write(path, part, inner);
+    else if (names.length > 0) for (const name of names) add(name);
     else if (type.isUnion())
       for (const member of type.types) this.write(path + this.#variant(member), member, inner);
     else if (type.flags & ts.TypeFlags.TypeParameter) {
@@ -135,6 +137,16 @@ class TypeWriter {
       .filter(([named, name]) => isRecorded(name) && holds(named))
       .map(([, name]) => name);
     return kept.length > 0 || own === undefined || this.writtenOut.has(`type ${path}`) ? kept : [own];
+  }
+
+  /** The foreign functions that an alias such as `Additions & TestAPI` extends. @param {ts.Type} type */
+  #extendedBy({ aliasSymbol }) {
+    const node = isForeign(aliasSymbol)
+      ? undefined
+      : aliasSymbol?.declarations?.find(ts.isTypeAliasDeclaration);
+    if (node === undefined || !ts.isIntersectionTypeNode(node.type)) return [];
+    const parts = node.type.types.map((part) => this.checker.getTypeFromTypeNode(part));
+    return parts.filter((part) => isForeign(part.aliasSymbol) && part.getCallSignatures().length > 0);
   }
 
   /** `...args: [A, B]` is the same as two parameters. @param {string} path @param {ts.Signature} signature */

@@ -15,8 +15,14 @@ type Extended<Nodes, Added, Of extends Scope> = TestAPI<
   Nodes & Added & { readonly $__worker?: Nodes } & { readonly [Field in `$__${Of}`]?: Added }
 >;
 
-/** The builder form of `test.extend()`, in which a fixture of any scope can depend on the nodes. @hidden */
-export interface ScopedBuilders<Nodes> {
+/**
+ * vitest's `test`, whose fixtures of any scope can depend on the nodes.
+ * @since 0.8.0
+ */
+export type TestWithNodes<Nodes> = ScopedBuilders<Nodes> & TestAPI<Nodes>;
+
+/** The builder form of `test.extend()`. @hidden */
+interface ScopedBuilders<Nodes> {
   /** Adds a fixture with options. It needs vitest 4.1. */
   extend<Name extends string, Value, Of extends Scope = 'test'>(
     name: Name,

@@ -6,7 +6,7 @@ import type { Deployment, VirtualTimeOptions } from '../index.js';
 import { withSource } from '../runners/fixture-definitions.js';
 import { withFixtureTime } from '../session/test-setup.js';
 import type { DeploymentPool } from './deployment-pool.js';
-import type { ScopedBuilders } from './vitest-builder-types.js';
+import type { TestWithNodes } from './vitest-builder-types.js';
 import { Lender } from './vitest-lender.js';
 import { allowScopedDependents } from './vitest-scoped-fixtures.js';
 import { inVirtualTimeOf } from './vitest-virtual-time.js';
@@ -32,7 +32,7 @@ export function withDeployment<
   name: Name,
   start: (options: Omit<Options, 'scope' | 'betweenTests' | 'virtualTime'>) => Promise<Handle>,
   given: Options,
-): ScopedBuilders<Fixtures & Record<Name, Handle>> & TestAPI<Fixtures & { readonly [Key in Name]: Handle }> {
+): TestWithNodes<Fixtures & { readonly [Key in Name]: Handle }> {
   const { scope = 'file', betweenTests = 'reset', virtualTime = false, ...options } = given;
   const startWithTime = async () => await withFixtureTime(await start(options), virtualTime);
   const lender = new Lender(startWithTime, scope, { isVirtual: virtualTime !== false, betweenTests });

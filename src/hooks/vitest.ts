@@ -1,6 +1,6 @@
 /** `redis-test-cluster/vitest`: clusters and servers that stop automatically, fixtures, and matchers. https://vitest.dev/guide/test-context */
 
-import { test as base, expect, inject, type TestAPI } from 'vitest';
+import { test as base, expect, inject } from 'vitest';
 import type { VirtualTimeOptions } from '../api/types/time.js';
 import {
   type Cluster,
@@ -40,7 +40,7 @@ import {
   useSentinel as useSentinelWith,
   useServer as useServerWith,
 } from './use-server.js';
-import type { ScopedBuilders } from './vitest-builder-types.js';
+import type { TestWithNodes } from './vitest-builder-types.js';
 import { withDeployment } from './vitest-fixture.js';
 import { hooks } from './vitest-internals.js';
 import { startOwned } from './vitest-lifetime.js';
@@ -50,6 +50,7 @@ export { type ClusterMatchers, type ClusterSafeOptions, clusterMatchers } from '
 export type { UseSharedClusterOptions } from './shared-cluster.js';
 export type { UseClusterOptions } from './use-cluster.js';
 export type { UseSentinelOptions, UseServerOptions } from './use-server.js';
+export type { TestWithNodes } from './vitest-builder-types.js';
 
 declare module 'vitest' {
   // The type parameters differ between releases of vitest, and only a declaration without any merges with all of them.
@@ -177,9 +178,7 @@ export interface ClusterTestOptions extends ClusterOptions {
  * const test = clusterTest({ masters: 3, replicas: 2 });
  * test('...', async ({ cluster }) => { ... });
  */
-export function clusterTest(
-  options: ClusterTestOptions = {},
-): ScopedBuilders<ClusterFixtures> & TestAPI<ClusterFixtures> {
+export function clusterTest(options: ClusterTestOptions = {}): TestWithNodes<ClusterFixtures> {
   return withDeployment(base, 'cluster', (own) => start(own), options);
 }
 
@@ -198,9 +197,7 @@ export interface ServerTestOptions
  * const test = serverTest({ hazards: true });
  * test('...', async ({ server }) => { ... });
  */
-export function serverTest(
-  options: ServerTestOptions = {},
-): ScopedBuilders<ServerFixtures> & TestAPI<ServerFixtures> {
+export function serverTest(options: ServerTestOptions = {}): TestWithNodes<ServerFixtures> {
   return withDeployment(base, 'server', startUnmanagedServer, options);
 }
 
@@ -219,9 +216,7 @@ export interface SentinelTestOptions
  * const test = sentinelTest({ downAfter: '5s' });
  * test('...', async ({ group }) => { ... });
  */
-export function sentinelTest(
-  options: SentinelTestOptions = {},
-): ScopedBuilders<SentinelFixtures> & TestAPI<SentinelFixtures> {
+export function sentinelTest(options: SentinelTestOptions = {}): TestWithNodes<SentinelFixtures> {
   return withDeployment(base, 'group', startUnmanagedSentinel, options);
 }
 
@@ -229,8 +224,7 @@ export function sentinelTest(
  * `test` with the fixtures `cluster` (3 masters, 1 replica each), `server` and `group`. For other options see clusterTest(),
  * serverTest() and sentinelTest().
  */
-export const test: ScopedBuilders<ClusterFixtures & ServerFixtures & SentinelFixtures> &
-  TestAPI<ClusterFixtures & ServerFixtures & SentinelFixtures> = withDeployment(
+export const test: TestWithNodes<ClusterFixtures & ServerFixtures & SentinelFixtures> = withDeployment(
   withDeployment(clusterTest(), 'server', startUnmanagedServer, {}),
   'group',
   startUnmanagedSentinel,

@@ -1,5 +1,5 @@
 /** Which scoped fixtures a rollback starts, and when. These tests pass in any order. */
-import { aroundEach, describe, expect, expectTypeOf } from 'vitest';
+import { aroundEach, describe, expect, expectTypeOf, type TestAPI } from 'vitest';
 import { type Server, type ServerFixtures, serverTest } from '../../src/hooks/vitest.js';
 
 const count =
@@ -74,6 +74,8 @@ describe('the types of scoped fixtures', () => {
   inObjectForm.beforeAll(({ port }) => void expectTypeOf(port).toEqualTypeOf<number>());
   typed('follow from their definitions', ({ label, port, server }) => {
     expectTypeOf({ label, port }).toEqualTypeOf<{ label: string; port: number }>();
+    type FixturesOf<Test> = Test extends TestAPI<infer Fixtures> ? Fixtures : never;
+    expectTypeOf<FixturesOf<ReturnType<typeof serverTest>>>().toEqualTypeOf<ServerFixtures>();
     expect(port).toBe(server.port);
   });
 });
