@@ -19,7 +19,7 @@ const PROJECT = {
     transform: {},
     testTimeout: 60_000,
     setupFilesAfterEnv: ['redis-test-cluster/setup/jest'],
-    reporters: ['default', './idle.js'],
+    reporters: ['./idle.js'],
   },
 };
 
