@@ -11,9 +11,15 @@ type Builder<Context, Value> =
   | ((context: Context, helpers: { onCleanup(cleanup: () => unknown): void }) => Value | Promise<Value>)
   | (Value extends (...args: never) => unknown ? never : Value);
 
-type Extended<Nodes, Added, Of extends Scope> = TestAPI<
-  Nodes & Added & { readonly $__worker?: Nodes } & { readonly [Field in `$__${Of}`]?: Added }
->;
+/** TypeScript compares overloads with `any` as Name. The first branch keeps every `test` assignable to ours. */
+type Extended<Nodes, Name extends string, Value, Of extends Scope> = unknown extends Name
+  ? Name
+  : TestAPI<
+      Nodes &
+        Record<Name, Value> & { readonly $__worker?: Nodes } & {
+          readonly [Field in `$__${Of}`]?: Record<Name, Value>;
+        }
+    >;
 
 /**
  * vitest's `test`, whose fixtures of any scope can depend on the nodes.
@@ -21,17 +27,17 @@ type Extended<Nodes, Added, Of extends Scope> = TestAPI<
  */
 export type TestWithNodes<Nodes> = ScopedBuilders<Nodes> & TestAPI<Nodes>;
 
-/** The builder form of `test.extend()`. @hidden */
+/** The builder form of `test.extend()`. */
 interface ScopedBuilders<Nodes> {
   /** Adds a fixture with options. It needs vitest 4.1. */
   extend<Name extends string, Value, Of extends Scope = 'test'>(
     name: Name,
     options: { readonly scope?: Of; readonly auto?: boolean; readonly injected?: boolean },
     fixture: Builder<Of extends 'test' ? Nodes & TestContext : Nodes, Value>,
-  ): Extended<Nodes, Record<Name, Value>, Of>;
+  ): Extended<Nodes, Name, Value, Of>;
   /** Adds a test-scoped fixture. It needs vitest 4.1. */
   extend<Name extends string, Value>(
     name: Name,
     fixture: Builder<Nodes & TestContext, Value>,
-  ): Extended<Nodes, Record<Name, Value>, 'test'>;
+  ): Extended<Nodes, Name, Value, 'test'>;
 }

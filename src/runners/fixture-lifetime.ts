@@ -2,6 +2,7 @@
 import { currentCaller, runAs, trackCallers } from '../api/calls/caller.js';
 import type { FileCaller } from '../api/calls/pending-call.js';
 import { mapFixtures, withSource } from './fixture-definitions.js';
+import { noteSuiteHooksOf } from './vitest-fixture-uses.js';
 import { ensureTeardown } from './vitest-suites.js';
 import { vitestWorker } from './vitest-worker.js';
 
@@ -68,7 +69,9 @@ export function watchScopedFixtures(test: object): void {
     if (define === undefined || 'isWatched' in define) continue;
     const watched = function (this: unknown, ...args: unknown[]): unknown {
       const result = define.apply(this, withLifetimes(args));
-      if (typeof result === 'function') watchScopedFixtures(result);
+      if (typeof result !== 'function') return result;
+      watchScopedFixtures(result);
+      if (name === 'extend') noteSuiteHooksOf(result);
       return result;
     };
     Reflect.set(test, name, Object.assign(watched, { isWatched: true }));

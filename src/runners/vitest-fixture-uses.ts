@@ -5,6 +5,7 @@
 import { symbolOf } from '../runtime/internals/symbols.js';
 import { withSource } from './fixture-definitions.js';
 import type { TaskInFile, VitestHooks, VitestSuite } from './vitest-suites.js';
+import { vitestWorker } from './vitest-worker.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
@@ -40,6 +41,22 @@ interface Registry {
 
 /** The names of the functions in which vitest wraps a test or a hook. Any other function would really run. */
 const RESOLVES_FIXTURES = /^(runWithTimeout|runWithCancel|wrapper)$/;
+
+/** By file, the functions that were passed to test.beforeAll() and test.afterAll(). */
+const suiteHooks = new WeakMap<object, Callable[]>();
+
+/** Remembers the suite hooks of an extended `test`. Later they look like plain hooks, which a call would really run. */
+export function noteSuiteHooksOf(test: object): void {
+  for (const name of ['beforeAll', 'afterAll']) {
+    const define = Reflect.get(test, name) as Callable | undefined;
+    if (define === undefined) continue;
+    Reflect.set(test, name, function (this: unknown, hook: Callable, ...rest: unknown[]): unknown {
+      const file: object = Object(vitestWorker()?.current).file ?? {};
+      suiteHooks.set(file, [...(suiteHooks.get(file) ?? []), hook]);
+      return define.call(this, hook, ...rest);
+    });
+  }
+}
 
 export class FixtureUses {
   readonly #vitest: VitestIndex;
@@ -84,6 +101,8 @@ export class FixtureUses {
     add(task, used);
     // A test of an extended `test` would not get the value that was set up for this one.
     for (const user of users) if (waiting.size > 0 && !own.has(user)) add(user, await this.#usedBy(user));
+    for (const hook of usedBy === 'file' ? (suiteHooks.get(task.file) ?? []) : [])
+      add(task, await this.#usedBy(task, [[this.#asHook(hook, 0), task.context, task.file]]));
     if (setUps.length === 0) return undefined;
     return async () => {
       for (const [user, fixtures] of setUps) await this.#setUp(user, fixtures, timeoutMs);
@@ -106,7 +125,7 @@ export class FixtureUses {
   }
 
   /** The fixtures that a test and its hooks name in their parameters, with their dependencies and the automatic ones. */
-  async #usedBy(task: TaskInFile): Promise<Set<Fixture>> {
+  async #usedBy(task: TaskInFile, calls = this.#callsOf(task)): Promise<Set<Fixture>> {
     const used = new Set<Fixture>();
     // vitest reads the value of each fixture that a function uses, in order, before it runs anything. The last one ends the call.
     const spy = (fixtures: Fixtures): Fixtures => {
@@ -119,7 +138,7 @@ export class FixtureUses {
       const spies = [...fixtures.values()].map((one) => spyOn(one.name, one.auto, () => add(one)));
       return new Map([...spies, spyOn('', true, endCall)]);
     };
-    for (const [wrapped, ...args] of this.#callsOf(task))
+    for (const [wrapped, ...args] of calls)
       if (wrapped !== undefined && RESOLVES_FIXTURES.test(wrapped.name))
         await Promise.allSettled([this.#withFixtures(spy, () => wrapped(...args))]);
     return used;
@@ -150,8 +169,14 @@ export class FixtureUses {
     await this.#withFixtures(manual, () => this.#runEmptyHook(task, wanted, timeoutMs));
   }
 
-  /** Runs a `beforeEach` hook that does nothing but ask for these fixtures, without adding it to a suite. */
+  /** Runs a `beforeEach` hook that does nothing but ask for these fixtures. */
   #runEmptyHook(task: TaskInFile, fixtures: readonly Fixture[], timeoutMs: number): unknown {
+    const empty = withSource(`({ ${fixtures.map(({ name }) => name)} }) => {}`, () => undefined);
+    return this.#asHook(empty, timeoutMs)?.(task.context, task.suite ?? task.file);
+  }
+
+  /** Lets vitest wrap a function as a `beforeEach` hook, without adding it to a suite. */
+  #asHook(run: Callable, timeoutMs: number): Callable | undefined {
     const collector = this.#vitest.TestRunner.getCurrentSuite();
     const { on } = collector;
     let hook: Callable | undefined;
@@ -159,15 +184,11 @@ export class FixtureUses {
       hook = wrapped;
     };
     try {
-      const source = `({ ${fixtures.map(({ name }) => name)} }) => {}`;
-      this.#vitest.beforeEach(
-        withSource(source, () => undefined),
-        timeoutMs,
-      );
+      this.#vitest.beforeEach(run, timeoutMs);
     } finally {
       collector.on = on;
     }
-    return hook?.(task.context, task.suite ?? task.file);
+    return hook;
   }
 
   /** Gives a test or a hook another list of fixtures. vitest reads the list once, before its first `await`. */

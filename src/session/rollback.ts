@@ -129,10 +129,16 @@ export class Rollback {
     if (handle === undefined || !this.#hasTestData || this.#isInTest) return undefined;
     // A cleanup may need the last test's data, as XGROUP DESTROY does, so its commands run on both states.
     if (hook === 'afterAll' && this.#keepsHooks)
-      return this.#isRecording ? undefined : async () => this.#setRecording(true);
+      return this.#isRecording ? undefined : () => betweenFixtureTests(handle, () => this.#recordCleanup());
     // The rollback ends the test's outage too.
     for (const one of this.#handles) beforeSuiteHook.cancel(one);
     return () => betweenFixtureTests(handle, () => this.undoTests(plan));
+  }
+
+  async #recordCleanup(): Promise<void> {
+    // A worker may be in the middle of a job of the last test, whose writes are not the hook's.
+    for (const { parts } of this.#running) await parts.time.settle();
+    this.#setRecording(true);
   }
 
   /** Keeps the data of a fixture that a suite hook asks for, also where the hook's own data is not kept. */

@@ -105,6 +105,27 @@ describe('the writes of a worker between the blocks', () => {
   });
 });
 
+describe.each([true, false])("with virtualTime: %s, the job of a block's last test", (virtualTime) => {
+  const server = useServer({ ...options, virtualTime });
+  beforeAll(async () => {
+    const redis = new Redis(server.url);
+    const work = async () => {
+      while (await redis.blpop('jobs', 0)) for (let step = 0; step < 5; step++) await redis.incr('steps');
+    };
+    work().catch(() => undefined);
+    await server.whenBlocked();
+    return () => redis.disconnect();
+  });
+
+  describe.for([1, 2, 3])('block %i', () => {
+    afterAll(() => server.primary.command('DEL', 'other'));
+    it('leaves no trace', async () => {
+      expect(await server.primary.command('GET', 'steps')).toBeNull();
+      await server.primary.command('RPUSH', 'jobs', 'mail');
+    });
+  });
+});
+
 describe.for([
   [true, null],
   ['latest', 'guest'],

@@ -19,6 +19,7 @@ for (const options of [{}, { virtualTime: true }, { strict: 'latest', virtualTim
     .extend('inherited', file, count('inherited'))
     .extend('worker', file, count('worker'));
   const built = test.extend('built', file, ({ server }) => count('built')({ server }));
+  const hooked = test.extend('late', file, count('late'));
   const listed = test.extend<{ listed: number }>({
     listed: [async ({ server }, use) => use(await count('listed')({ server })), file],
   });
@@ -30,7 +31,7 @@ for (const options of [{}, { virtualTime: true }, { strict: 'latest', virtualTim
     test('starts the fixtures that the file uses, and no other', async ({ server }) => {
       await server.primary.command('SET', 'job', JSON.stringify({ worker: 'mail' }));
       expect(await counts(server, 'commented', 'ofHook', 'ofAround', 'inherited')).toEqual([1, 1, 1, 1]);
-      expect(await counts(server, 'worker', 'each')).toEqual([0, 1]);
+      expect(await counts(server, 'worker', 'ofSuite', 'each')).toEqual([0, 1, 1]);
     });
 
     test('runs a test only once, although it reads its parameters', ({
@@ -54,10 +55,11 @@ for (const options of [{}, { virtualTime: true }, { strict: 'latest', virtualTim
 
     describe('with hooks that ask for fixtures', () => {
       test.beforeAll(({ ofSuite }) => void expect(ofSuite).toBe(1));
+      hooked.beforeAll(({ late }) => void expect(late).toBe(1));
       test.beforeEach(({ ofHook }) => void expect(ofHook).toBe(1));
       aroundEach<{ ofAround: number }>((run, { ofAround: _ }) => run());
       test.for([1, 2])('keeps their data, in test %i', async (_, { server }) => {
-        expect(await counts(server, 'ofSuite', 'ofHook', 'ofAround', 'each')).toEqual([1, 1, 1, 1]);
+        expect(await counts(server, 'late', 'ofHook', 'ofAround', 'each')).toEqual([1, 1, 1, 1]);
       });
     });
   });
@@ -76,6 +78,7 @@ describe('the types of scoped fixtures', () => {
     expectTypeOf({ label, port }).toEqualTypeOf<{ label: string; port: number }>();
     type FixturesOf<Test> = Test extends TestAPI<infer Fixtures> ? Fixtures : never;
     expectTypeOf<FixturesOf<ReturnType<typeof serverTest>>>().toEqualTypeOf<ServerFixtures>();
+    expectTypeOf(inObjectForm).toExtend<ReturnType<typeof serverTest>>();
     expect(port).toBe(server.port);
   });
 });

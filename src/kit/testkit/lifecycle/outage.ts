@@ -10,7 +10,7 @@ const MAX_RECOVERY = '40s';
 
 /** @param realEndMs the real time at which it stops waiting for the nodes to serve again. */
 export async function endOutage(kit: DisturbedParts, realEndMs: number): Promise<void> {
-  // A reset came before the test, so every disturbance is the test's.
+  // The next reset would end every disturbance, so none is kept.
   const disturbances = new Disturbances(kit, false);
   // Clients do not need the replicas to be in sync.
   const isOver = (): boolean => realNowMs() >= realEndMs || kit.topology.problem('ok', () => true) === null;
