@@ -52,7 +52,9 @@ function sleepsOf(
     return isQueriedInVirtualTime || isOpenedBefore ? 'skipped' : null;
   if (isIdleDatabase && outsidePeers === 'databases')
     return isQueriedInVirtualTime && isLazy ? 'skipped' : null;
-  return isQueriedInVirtualTime || use === 'also in the test' ? 'real' : null;
+  // Virtual time knows a socket from before it began only in a test that writes to it.
+  const isKnown = isQueriedInVirtualTime && (isLazy || queriedIn !== 'file fixture');
+  return isKnown || use === 'also in the test' ? 'real' : null;
 }
 
 export function drawNeighbourhood(seed: number): Neighbourhood {

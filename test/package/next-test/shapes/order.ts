@@ -20,8 +20,9 @@ export function checkOrder({ root, fixtures }: Shape, steps: readonly Step[]): s
   };
   const used = neededOf(fixtures, tests);
   const plainTests = tests.filter(({ style, isSkipped }) => style === 'plain' && !isSkipped);
-  // vitest starts a fixture once for each `test` function that has it.
-  const runningByLevel = new Map<number, string[]>();
+  const ran: Test[] = [];
+  /** The fixtures that have started before the first test, and those since the latest test. */
+  let early: string[] = [];
   let started: string[] = [];
 
   for (const [index, { kind, id }] of steps.entries()) {
@@ -32,24 +33,24 @@ export function checkOrder({ root, fixtures }: Shape, steps: readonly Step[]): s
     }
     const test = tests.find((one) => one.id === id);
     if (test === undefined) continue;
-    const isFirst = runningByLevel.size === 0;
+    const isFirst = ran.length === 0;
+    if (isFirst) early = started;
     const known = fixtures.slice(0, test.level);
-    const running = runningByLevel.get(test.level) ?? [];
     // Before the first test, those of its fixtures start that the file plainly uses. Its other used fixtures may.
-    const due = neededOf(known, isFirst ? [test, ...plainTests] : [test]).filter(
-      (name) => !running.includes(name),
-    );
-    const allowed = isFirst ? known.map((fixture) => fixture.id) : due;
+    const needed = neededOf(known, isFirst ? [test, ...plainTests] : [test]);
+    // vitest starts a fixture once for each `test` function that has it.
+    const siblings = ran.filter(({ level }) => level === test.level);
+    const due = without(needed, siblings.length > 0 ? neededOf(known, siblings) : []);
+    report('a fixture starts too late', without(due, [...early, ...started]));
     report(
-      'a fixture starts too late',
-      due.filter((name) => !started.includes(name)),
+      'a fixture starts too early or again',
+      without(started, isFirst ? known.map((one) => one.id) : due),
     );
-    report(
-      'a fixture starts too early or twice',
-      started.filter((name, at) => !allowed.includes(name) || started.indexOf(name) < at),
-    );
-    runningByLevel.set(test.level, [...running, ...started]);
+    ran.push(test);
     started = [];
   }
   return problems;
 }
+
+const without = (names: readonly string[], others: readonly string[]): string[] =>
+  names.filter((name) => !others.includes(name));
