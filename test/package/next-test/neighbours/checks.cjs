@@ -32,10 +32,16 @@ const failedChecks = new Set();
 let app;
 let lastId = '0-0';
 let entries = 0;
+const dates = [];
+
+async function noteDate(nodes) {
+  if (frame.options.virtualTime) dates.push(Date.now());
+  dates.push(await nodes.now());
+}
 
 async function checkDate(nodes) {
-  const { startTime, virtualTime } = frame.options;
-  const dates = [await nodes.now(), ...(virtualTime ? [Date.now()] : [])];
+  const { startTime } = frame.options;
+  await noteDate(nodes);
   if (startTime)
     return (
       dates.some((ms) => ms < startTime || ms > startTime + LONGEST_FILE_MS) &&
@@ -69,6 +75,8 @@ async function checkSleep() {
 
 module.exports = {
   database,
+  /** For the first hook. By the first test, a slow set-up can have hidden that the date was behind. */
+  noteFirstDate: noteDate,
   async startReader(nodes) {
     app = await startApp(nodes, { topology: frame.topology, library: reader.library, reads: 'XREAD' });
   },

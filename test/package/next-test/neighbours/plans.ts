@@ -52,8 +52,8 @@ function sleepsOf(
     return isQueriedInVirtualTime || isOpenedBefore ? 'skipped' : null;
   if (isIdleDatabase && outsidePeers === 'databases')
     return isQueriedInVirtualTime && isLazy ? 'skipped' : null;
-  // Virtual time knows a socket from before it began only in a test that writes to it.
-  const isKnown = isQueriedInVirtualTime && (isLazy || queriedIn !== 'file fixture');
+  // Virtual time forgets a socket that only earlier tests have used, such as that of a file's fixture.
+  const isKnown = isQueriedInVirtualTime && queriedIn !== 'file fixture';
   return isKnown || use === 'also in the test' ? 'real' : null;
 }
 

@@ -11,6 +11,7 @@ export function sourceOf({ frame, peer, reader, tests }: Neighbourhood): string 
   const addFixture = (name: string, scope: string, body: string) =>
     fixtures.set(name, `${name}: [async ({ ${ofNodes} }, use) => { ${body} }, { scope: '${scope}' }]`);
 
+  if (frame.way === 'entry') hooks.push('beforeAll(() => app.noteFirstDate(nodes));');
   if (peer) {
     const { queriedIn, isLazy } = peer;
     if (!isLazy) hooks.push('beforeAll(() => app.database.open());');
