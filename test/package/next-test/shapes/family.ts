@@ -45,6 +45,7 @@ async function runShape(seed: number, folder: string): Promise<Verdict> {
 export const shapes: Family = {
   name: 'shapes',
   needs: redisServer(),
-  seedsOfCi: `${SEED}-${SEED + 11}`,
+  // In the last two, tests follow an afterAll with MULTI, RPUSH, a DEL of a deleted key, or XGROUP DESTROY.
+  seedsOfCi: `${SEED}-${SEED + 11},23,41`,
   run: (seeds, folder) => mapSeeds(seeds, (seed) => runShape(seed, folder)),
 };
