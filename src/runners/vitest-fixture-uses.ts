@@ -88,24 +88,20 @@ export class FixtureUses {
     if (waiting.size === 0) return undefined;
     const users = usedBy === 'test' ? [task] : testsOf(task.file);
     const own = new Set(users.filter((user) => this.#waitingFor(user).registry === registry));
-    const used = new Set<Fixture>();
-    for (const user of own) {
-      for (const fixture of await this.#usedBy(user)) used.add(fixture);
-      if ([...waiting].every((fixture) => used.has(fixture))) break;
-    }
-    const setUps: [TaskInFile, Fixture[]][] = [];
-    const add = (user: TaskInFile, fixtures: Iterable<Fixture>): void => {
-      const found = [...fixtures].filter((fixture) => waiting.delete(fixture));
-      if (found.length > 0) setUps.push([user, found]);
+    const firstUsers = new Map<Fixture, TaskInFile>();
+    const add = (user: TaskInFile, fixtures: Set<Fixture>): void => {
+      for (const fixture of fixtures) if (!firstUsers.has(fixture)) firstUsers.set(fixture, user);
     };
-    add(task, used);
+    for (const user of own) add(task, await this.#usedBy(user));
     // A test of an extended `test` would not get the value that was set up for this one.
-    for (const user of users) if (waiting.size > 0 && !own.has(user)) add(user, await this.#usedBy(user));
+    for (const user of users) if (!own.has(user)) add(user, await this.#usedBy(user));
     for (const hook of usedBy === 'file' ? (suiteHooks.get(task.file) ?? []) : [])
       add(task, await this.#usedBy(task, [[this.#asHook(hook, 0), task.context, task.file]]));
-    if (setUps.length === 0) return undefined;
+    // They start in the order of their definition.
+    const wanted = [...waiting].filter((fixture) => firstUsers.has(fixture));
+    if (wanted.length === 0) return undefined;
     return async () => {
-      for (const [user, fixtures] of setUps) await this.#setUp(user, fixtures, timeoutMs);
+      for (const fixture of wanted) await this.#setUp(firstUsers.get(fixture) ?? task, fixture, timeoutMs);
     };
   }
 
@@ -158,15 +154,15 @@ export class FixtureUses {
     return calls;
   }
 
-  async #setUp(task: TaskInFile, wanted: readonly Fixture[], timeoutMs: number): Promise<void> {
+  async #setUp(task: TaskInFile, wanted: Fixture, timeoutMs: number): Promise<void> {
     // The hook would also set up automatic fixtures.
     const manual = (fixtures: Fixtures): Fixtures => ({
       ...fixtures,
-      size: wanted.length,
-      values: () => [...fixtures.values()].filter((fixture) => wanted.includes(fixture)).values(),
+      size: 1,
+      values: () => new Map([['', wanted]]).values(),
       get: (name) => fixtures.get(name),
     });
-    await this.#withFixtures(manual, () => this.#runEmptyHook(task, wanted, timeoutMs));
+    await this.#withFixtures(manual, () => this.#runEmptyHook(task, [wanted], timeoutMs));
   }
 
   /** Runs a `beforeEach` hook that does nothing but ask for these fixtures. */
