@@ -113,6 +113,12 @@ export function isInNodeTestHook(): boolean {
   return hookPrototype() !== undefined;
 }
 
+/** Makes later hooks tell `beforeSuiteHook`. Call it in a hook, before the first `await`. @returns false in other runners. */
+export function watchNodeTestHooks(): boolean {
+  ownFunctions();
+  return isInNodeTestHook();
+}
+
 /** Call it in a beforeEach hook, before the first `await`. */
 function nodeTestOf(context: NodeTestContext): RunningTest {
   const known = tests.get(context);

@@ -6,7 +6,9 @@ import type { Duration } from '../base/duration.js';
 import type { Kit } from '../kit/testkit/kit.js';
 import type { FileScope } from '../kit/virtual-time/file-scope.js';
 import type { ComingNodes } from '../kit/virtual-time/scope.js';
+import { watchNodeTestHooks } from '../runners/node-test.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import { beforeSuiteHook } from '../runners/suite-hooks.js';
 import { noteRun } from './repeat-note.js';
 import { TimeoutNotes } from './timeout-notes.js';
 
@@ -66,8 +68,7 @@ export class FileTime {
   async open(handles: readonly WithCalls[], coming?: ComingNodes): Promise<void> {
     const { FileScope } = await import('../kit/virtual-time/file-scope.js');
     const { timeouts, roundTrip, timeout, maxHold, outsidePeers } = this.#options;
-    const includesImports = this.#entry !== undefined;
-    const given = Object.entries({ timeouts, roundTrip, timeout, maxHold, outsidePeers, includesImports });
+    const given = Object.entries({ timeouts, roundTrip, timeout, maxHold, outsidePeers });
     const kits = handles.map(({ parts }) => parts) as [Kit, ...Kit[]];
     const options = Object.fromEntries(given.filter(([, value]) => value !== undefined));
     this.#scope =
@@ -82,7 +83,12 @@ export class FileTime {
 
   /** Lets the clock jump. Call it from a hook of the runner, before any `await`. */
   beginTests(): void {
-    this.#scope?.beginTests();
+    const scope = this.#scope;
+    scope?.beginTests();
+    if (scope === null || this.#entry === undefined) return;
+    // node:test runs the entry's hook before it imports the file, so the imports end at the next hook or test.
+    if (watchNodeTestHooks()) beforeSuiteHook.watchers.set(this, () => void scope.catchUpDate());
+    else scope.catchUpDate();
   }
 
   /** Lets the clients from the imports finish their handshakes. Await it after beginTests(). */
@@ -92,6 +98,7 @@ export class FileTime {
 
   beginTest(test: RunningTest): void {
     const scope = this.#scope;
+    if (beforeSuiteHook.watchers.delete(this)) scope?.catchUpDate();
     scope?.beginTest(test.name);
     test.onEnd(() => scope?.endTest());
     this.#notes?.beginTest(test);

@@ -54,8 +54,6 @@ const LATE_START =
 export interface FileScopeOptions extends Omit<VirtualTimeOptions, 'seed'> {
   /** `'both'`: the runner's timeouts also fire when that much virtual time has passed. */
   readonly timeouts?: 'real' | 'both';
-  /** The scope opens before the file is imported, as under the setup entry. */
-  readonly includesImports?: boolean;
 }
 
 /** The application of a file, which is on no clock until it enters a scope with these options, or until end(). */
@@ -77,12 +75,11 @@ export class FileScope implements FileClockPolicy {
   onHang: ((text: string) => void) | undefined;
   /** Empty from openAhead() until join(). */
   readonly #kits: Kit[];
-  /** Set until the first tests begin, if the imports take no time. */
+  /** Set until catchUpDate(), if the imports take no time. */
   #stillImports: StillImports | null = null;
   readonly #followers = new Followers();
   readonly #budgetMs: number | undefined;
   readonly #firesTimeouts: boolean;
-  readonly #includesImports: boolean;
   #scope: Scope | undefined;
   readonly #scopeOptions: ScopeOptions;
   #areTestsRunning = false;
@@ -146,7 +143,6 @@ export class FileScope implements FileClockPolicy {
     this.#watchesFakeTimers = options.roundTrip === undefined;
     this.#budgetMs = timeout === undefined ? undefined : toMilliseconds(timeout, 'timeout');
     this.#firesTimeouts = timeouts === 'both';
-    this.#includesImports = options.includesImports === true;
     // The nodes may have yet to follow the real time of a long import, which is no part of a test.
     this.#timeouts = new RunnerTimeouts(
       () => this.#passedMs + this.application.clock.aheadMs,
@@ -200,10 +196,14 @@ export class FileScope implements FileClockPolicy {
     this.#stillImports?.end();
     this.#timeouts.beginTests();
     this.application.clock.leaveRealTime();
-    if (this.#stillImports !== null && this.#includesImports) this.run.endImports();
-    this.#stillImports = null;
     this.application.work.forgetAddons();
     this.#restartBudget();
+  }
+
+  /** Under the setup entry, lets the date make up for imports that took no time. Only the first call counts. */
+  catchUpDate(): void {
+    if (this.#stillImports !== null) this.run.endImports();
+    this.#stillImports = null;
   }
 
   /** Await it after beginTests(). How far a client from the imports has got with its handshake depends on real time. */
