@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import type { TestAPI, TestContext } from 'vitest';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
 import { withSource } from '../runners/fixture-definitions.js';
-import { withFixtureTime } from '../session/test-setup.js';
+import { isLatest, withFixtureTime } from '../session/test-setup.js';
 import type { DeploymentPool } from './deployment-pool.js';
 import type { TestWithNodes } from './vitest-builder-types.js';
 import { Lender } from './vitest-lender.js';
@@ -16,6 +16,7 @@ type Use<Value> = (value: Value) => Promise<void>;
 interface FixtureOptions {
   readonly scope?: 'file' | 'worker';
   readonly betweenTests?: 'reset' | 'rollback';
+  readonly strict?: boolean | 'latest';
   readonly port?: number | undefined;
   readonly sentinelPort?: number | undefined;
   readonly virtualTime?: boolean | VirtualTimeOptions;
@@ -37,6 +38,7 @@ export function withDeployment<
   const startWithTime = async () => await withFixtureTime(await start(options), virtualTime);
   const lender = new Lender(startWithTime, scope, { isVirtual: virtualTime !== false, betweenTests });
   lender.isSingle = Boolean(given.port || given.sentinelPort);
+  lender.hasVirtualSetUp = virtualTime !== false && isLatest(given.strict);
   const ofWorker = lender.workerPool === undefined ? {} : fixtureThatOwns(lender.workerPool);
   const provide = async (context: TestContext, use: Use<Handle>): Promise<void> => {
     const loan = lender.loanOf(context);

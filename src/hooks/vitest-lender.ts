@@ -19,6 +19,8 @@ interface TestLoan<Handle> {
 export class Lender<Handle extends Deployment> {
   /** Concurrent tests take turns on one deployment: it has fixed ports, or an application is connected to it. */
   isSingle = false;
+  /** The `beforeEach` hooks and fixtures run in virtual time, as with `strict: 'latest'`. */
+  hasVirtualSetUp = false;
   /** Undefined if each file has its own. */
   readonly workerPool: DeploymentPool<Handle> | undefined;
   readonly #createPool: () => DeploymentPool<Handle>;

@@ -2,8 +2,8 @@
 import type { RunnerTestSuite } from 'vitest';
 import type { Deployment } from '../index.js';
 import { mapFixtures, withSource } from '../runners/fixture-definitions.js';
-import { setUpForVirtualTime } from '../session/test-setup.js';
-import { internals } from './vitest-internals.js';
+import { setUpForVirtualTime, watchSubscriptionsOf } from '../session/test-setup.js';
+import { currentTask, internals } from './vitest-internals.js';
 import type { Lender } from './vitest-lender.js';
 
 /** By task, for the tests that run in virtual time. */
@@ -31,6 +31,8 @@ export function adoptHooks<Result>(lender: Lender<Deployment>, define: () => Res
   const earlier = collector.tasks.length;
   const result = define();
   for (const task of collector.tasks.slice(earlier)) lenders.set(task, lender);
+  const file = currentTask()?.file;
+  if (file !== undefined && lender.hasVirtualSetUp) watchSubscriptionsOf(file);
   // Hooks can still be declared after the test.
   collector.on('beforeAll', wrapHooks);
   return result;

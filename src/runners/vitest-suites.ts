@@ -73,7 +73,7 @@ export function ensureTeardown(suite: object, teardown: () => Promise<void>): ()
   return run;
 }
 
-/** Call it when the suite has ended. It has failed if a teardown is left, so further errors are ignored. */
+/** Call it when the suite has ended. Errors are ignored, because vitest has its result by now. */
 export async function runSkippedTeardowns(suite: object): Promise<void> {
   for (const run of [...(teardowns.get(suite) ?? [])].reverse()) await run().catch(() => undefined);
 }

@@ -1,8 +1,11 @@
 /** Lets the entries for vitest, which are built apart, load this part of virtual time on first use. */
+import { resolveStrict, type Strict } from '../base/strict.js';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
 import type { FixtureTime, SetUp } from '../kit/virtual-time/fixture-time.js';
 import type { RunningTest } from '../runners/running-test.js';
+import { ensureTeardown } from '../runners/vitest-suites.js';
 
+const watchedFiles = new WeakSet<object>();
 const times = new WeakMap<Deployment, FixtureTime>();
 
 /** @param handle has just been started for a fixture. @param options its option `virtualTime`. */
@@ -15,6 +18,21 @@ export async function withFixtureTime<Handle extends Deployment>(
   const { FixtureTime } = await import('../kit/virtual-time/fixture-time.js');
   times.set(handle, new FixtureTime(handle.parts, options === true ? {} : options));
   return handle;
+}
+
+/** @param given a fixture's option `strict`, which the setup entry or the environment can also set. */
+export function isLatest(given: Strict | undefined): boolean {
+  return resolveStrict(given) === 'latest';
+}
+
+/** Notes subscriptions from now until the end of a vitest file, whose `beforeAll` hooks precede the fixture's start. */
+export function watchSubscriptionsOf(file: object): void {
+  if (watchedFiles.has(file)) return;
+  watchedFiles.add(file);
+  const watching = import('../kit/virtual-time/subscriptions.js').then(({ watchAllWrites }) =>
+    watchAllWrites(),
+  );
+  ensureTeardown(file, async () => (await watching)());
 }
 
 /** Runs a reset or another step of ours that waits for the kept clients of a fixture. */

@@ -33,6 +33,18 @@ async function skippedMs({ parts }: Server): Promise<number> {
   return clock.skippedMs - beforeMs;
 }
 
+describe('a connection that has sent LISTEN before the nodes started', () => {
+  const test = serverTest({ virtualTime: true, strict: 'latest' });
+  let db: Socket;
+  beforeAll(async () => {
+    db = await open();
+    await query(db, 'LISTEN jobs');
+    return () => void db.destroy();
+  });
+  test.beforeEach(async () => void (await query(db)));
+  test('means real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
+});
+
 describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened in %s', (hook) => {
   const base = serverTest({ virtualTime: true, strict: 'latest' });
   let db: Socket;
@@ -66,6 +78,8 @@ describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened
     ['LISTEN', () => query(db, 'LISTEN jobs').then(() => query(db))],
     ['SUBSCRIBE', () => ask(db, Buffer.from('*2\r\n$9\r\nsubscribe\r\n$4\r\njobs\r\n'))],
     ['a WebSocket', () => ask(db, Buffer.from('GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n'))],
+    ['an event stream', () => ask(db, Buffer.from('GET /events HTTP/1.1\r\n\r\n'))],
+    ["the database's clock", () => query(db, "insert into holds values (now() + interval '1 s')")],
     ['AMQP', () => ask(db, Buffer.from('AMQP\0\0\x09\x01'))],
     ['MQTT', () => ask(db, Buffer.from('\x10\x0c\0\x04MQTT\x04\x02\0\x3c\0\0'))],
     ['NATS', () => ask(db, Buffer.from('CONNECT {}\r\n'))],

@@ -3,34 +3,27 @@
  * connection after a query in `beforeEach`. Such a socket lets the clock jump until it is used again.
  */
 import type { Socket } from 'node:net';
-import { bytesOfWrite, wireStateOf } from '../../runtime/internals/sockets.js';
-import { invitationIn } from '../waiting/databases/statements.js';
-
-/** Only the start of each write is searched for a subscription. */
-const SEARCHED_BYTES = 4096;
-/** The text in PostgreSQL's Query or Parse message. */
-const STATEMENT = /^(?:Q\0.{3}|P\0.{3}[^\0]*\0)([^\0]*)/s;
-const REDIS_SUBSCRIPTION = /\*\d+\r\n\$\d+\r\n(?:[ps]?subscribe|monitor)\r\n/i;
-/** The first request of WebSocket, AMQP, MQTT and NATS, whose servers send messages unasked. */
-const PUSH_PROTOCOL = /\r\nupgrade: *websocket\r\n|^AMQP\0|^.{2,5}\0.MQTT|^CONNECT \{/is;
-
-interface Requests {
-  /** bytesRead at the latest request. */
-  readonly readBefore: number;
-  /** Some request has asked the peer to send at any time. */
-  readonly hasSubscribed: boolean;
-}
+import { wireStateOf } from '../../runtime/internals/sockets.js';
+import { useOfClock } from '../waiting/databases/statements.js';
+import { hasSubscribed, noteWrite } from './subscriptions.js';
 
 export class DormantSockets {
-  readonly #requests = new WeakMap<Socket, Requests>();
+  /** By socket, its bytesRead at the latest request. */
+  readonly #requests = new WeakMap<Socket, number>();
+  /** The sockets on which this test's set-up has calculated with a database's clock, which does not jump. */
+  #usingClock = new WeakSet<Socket>();
   /** The bytes that a socket had carried when it became dormant. */
   readonly #dormantAt = new WeakMap<Socket, number>();
 
   onWrite(socket: Socket, write: readonly unknown[]): void {
     const state = wireStateOf(socket);
     if (state === null) return;
-    const hasSubscribed = this.#requests.get(socket)?.hasSubscribed || bytesOfWrite(write).some(subscribes);
-    this.#requests.set(socket, { readBefore: state.bytesRead, hasSubscribed });
+    if (noteWrite(socket, write).some((text) => useOfClock(text) !== null)) this.#usingClock.add(socket);
+    this.#requests.set(socket, state.bytesRead);
+  }
+
+  beginTest(): void {
+    this.#usingClock = new WeakSet();
   }
 
   /** Makes a connection dormant if its last request was answered. @param layers a socket, and its TLS socket. */
@@ -49,19 +42,12 @@ export class DormantSockets {
   }
 
   #isAnswered(socket: Socket): boolean {
-    const { readBefore, hasSubscribed } = this.#requests.get(socket) as Requests;
-    return !hasSubscribed && readBefore !== wireStateOf(socket)?.bytesRead;
+    if (hasSubscribed(socket) || this.#usingClock.has(socket)) return false;
+    return this.#requests.get(socket) !== wireStateOf(socket)?.bytesRead;
   }
 }
 
 function trafficOf(socket: Socket): number {
   const state = wireStateOf(socket);
   return state === null ? 0 : state.bytesRead + state.bytesWritten;
-}
-
-/** Recognises LISTEN and other subscriptions. `Databases` cannot, on a connection that was opened outside virtual time. */
-function subscribes(bytes: Buffer): boolean {
-  const text = bytes.toString('latin1', 0, SEARCHED_BYTES);
-  if (REDIS_SUBSCRIPTION.test(text) || PUSH_PROTOCOL.test(text)) return true;
-  return invitationIn(STATEMENT.exec(text)?.[1] ?? '') !== null;
 }

@@ -49,7 +49,7 @@ interface Tracked {
 interface Peer extends SlowCause {
   /** It owes nothing, and has no clock that the test is known to depend on. */
   readonly isIdle?: boolean;
-  /** It has answered a fixture's set-up, and nothing has used it since. */
+  /** The peer has answered a fixture's set-up, and nothing has used it since. */
   readonly isDormant?: boolean;
 }
 
@@ -105,6 +105,7 @@ export class RealSockets {
   enterTest(testNumber: number | null): void {
     if (testNumber === this.#testNumber) return;
     this.#testNumber = testNumber;
+    this.#dormant?.beginTest();
     for (const [socket, { isOfFile, isAccepted, isPaired }] of this.#sockets)
       if (!isOfFile && !isAccepted && !isPaired) this.#sockets.delete(socket);
   }

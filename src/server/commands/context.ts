@@ -195,7 +195,7 @@ export interface NodeContext {
   readonly random: Random;
   /** Scrambles the order of hash tables. Null: they keep insertion order. */
   readonly hashSeed: number | null;
-  /** Its scans have an order of their own, so its cursors mean nothing to another node. */
+  /** The node's scans have an order of their own, so its cursors mean nothing to another node. */
   readonly hasOwnScanOrder: boolean;
   readonly config: Config;
   readonly commands: KnownCommands;

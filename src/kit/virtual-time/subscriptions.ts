@@ -1,0 +1,44 @@
+/**
+ * Remembers the sockets on which another program may send at any time, as after LISTEN. `Databases` knows that
+ * only for connections that were opened in virtual time.
+ */
+import type { Socket } from 'node:net';
+import { bytesOfWrite } from '../../runtime/internals/sockets.js';
+import { Patches } from '../../runtime/patches.js';
+import { invitationIn } from '../waiting/databases/statements.js';
+
+/** Only the start of each write is searched. */
+const SEARCHED_BYTES = 4096;
+/** The text in PostgreSQL's Query or Parse message. */
+const STATEMENT = /^(?:Q\0.{3}|P\0.{3}[^\0]*\0)([^\0]*)/s;
+const REDIS_SUBSCRIPTION = /\*\d+\r\n\$\d+\r\n(?:[ps]?subscribe|monitor)\r\n/i;
+/** The first request of AMQP, MQTT, NATS or HTTP. An HTTP client unref()s its socket unless a response or a WebSocket is open. */
+const PUSH_PROTOCOL = /^(?:AMQP\0|.{2,5}\0.MQTT|CONNECT \{|[A-Z]+ \S+ HTTP\/1\.)/s;
+
+const subscribed = new WeakSet<Socket>();
+
+export function hasSubscribed(socket: Socket): boolean {
+  return subscribed.has(socket);
+}
+
+/** @returns the start of each chunk of the write, as text. */
+export function noteWrite(socket: Socket, write: readonly unknown[]): string[] {
+  const texts = bytesOfWrite(write).map((bytes) => bytes.toString('latin1', 0, SEARCHED_BYTES));
+  if (texts.some(subscribes)) subscribed.add(socket);
+  return texts;
+}
+
+/** Also notes the writes outside virtual time, such as those of a `beforeAll`. @returns a function that ends this. */
+export function watchAllWrites(): () => void {
+  const patches = new Patches();
+  patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
+    noteWrite(self as Socket, args);
+    return real.apply(self, args);
+  });
+  return () => patches.undo();
+}
+
+function subscribes(text: string): boolean {
+  if (REDIS_SUBSCRIPTION.test(text) || PUSH_PROTOCOL.test(text)) return true;
+  return invitationIn(STATEMENT.exec(text)?.[1] ?? '')?.reach === 'own';
+}
