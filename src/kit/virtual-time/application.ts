@@ -135,6 +135,11 @@ export class Application implements ApplicationParts {
     return this.#lingers && !this.isActive;
   }
 
+  /** The application lingers, or keep() holds its clock until the next scope. */
+  get isBetweenScopes(): boolean {
+    return this.#lingers && this.#host === null;
+  }
+
   /** Until this is disposed, its clock and timers stand still between scopes instead of returning to real time. */
   keep(): Disposable {
     this.#keepers++;

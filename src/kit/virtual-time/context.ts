@@ -21,6 +21,7 @@ export interface ApplicationParts {
   readonly isActive: boolean;
   readonly policy: Policy;
   readonly isLingering: boolean;
+  readonly isBetweenScopes: boolean;
   activity: number;
   messages: number;
   shortBlocksMs: number;

@@ -122,7 +122,8 @@ function targetOf({ host, port, path, localPort }: ConnectOptions): Target | nul
 function keepersOf(port: number): ApplicationParts[] {
   if (!hasNoContext()) return [];
   return [...present].filter(
-    ({ isLingering, connections }) => isLingering && connections.count > 0 && !connections.leadsTo(port),
+    ({ isBetweenScopes, connections }) =>
+      isBetweenScopes && connections.count > 0 && !connections.leadsTo(port),
   );
 }
 
