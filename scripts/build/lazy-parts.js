@@ -47,6 +47,7 @@ export const LAZY_PARTS = {
   'maintenance-notices': ['kit/testkit/clients/maintenance-notices'],
   remedies: ['kit/testkit/time/remedies'],
   'outside-clients': ['kit/waiting/outside-clients'],
+  subscriptions: ['kit/virtual-time/subscriptions'],
   'retry-timers': ['kit/testkit/lifecycle/retry-timers'],
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
   'undone-writes': ['kit/testkit/data/undone-writes'],

@@ -2,6 +2,7 @@
 import { resolveStrict, type Strict } from '../base/strict.js';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
 import type { FixtureTime, SetUp } from '../kit/virtual-time/fixture-time.js';
+import { watchAllWrites } from '../kit/virtual-time/subscriptions.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { ensureTeardown } from '../runners/vitest-suites.js';
 
@@ -29,10 +30,8 @@ export function isLatest(given: Strict | undefined): boolean {
 export function watchSubscriptionsOf(file: object): void {
   if (watchedFiles.has(file)) return;
   watchedFiles.add(file);
-  const watching = import('../kit/virtual-time/subscriptions.js').then(({ watchAllWrites }) =>
-    watchAllWrites(),
-  );
-  ensureTeardown(file, async () => (await watching)());
+  const endWatch = watchAllWrites();
+  ensureTeardown(file, async () => endWatch());
 }
 
 /** Runs a reset or another step of ours that waits for the kept clients of a fixture. */
