@@ -33,6 +33,8 @@ function folderFor(tarball: string | undefined): string {
     const target = join(folder, 'node_modules/redis-test-cluster');
     mkdirSync(target, { recursive: true });
     execFileSync('tar', ['-xzf', tarball, '-C', target, '--strip-components=1']);
+    // Every file would fail on a broken tarball, which would make any comparison pass.
+    execFileSync(process.execPath, ['-e', 'require(process.argv[1])', target]);
   }
   return folder;
 }

@@ -36,7 +36,7 @@ async function runNeighbourhood(seed: number, folder: string): Promise<Verdict> 
 export const neighbours: Family = {
   name: 'neighbours',
   // Few seeds draw the last six, which query in a fixture's set-up. Two get their answer. The others also
-  // query in the test, wait for a reply, listen, or set outsidePeers. Seed 29 has slow imports in node:test.
-  seedsOfCi: `${SEED}-${SEED + 11},29,22,144,52,88,192,540`,
+  // query in the test, wait for a reply, listen, or set outsidePeers. Seeds 29 and 185 have slow imports in node:test.
+  seedsOfCi: `${SEED}-${SEED + 11},29,185,22,144,52,88,192,540`,
   run: (seeds, folder) => mapSeeds(seeds, (seed) => runNeighbourhood(seed, folder)),
 };

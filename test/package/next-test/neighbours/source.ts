@@ -11,7 +11,9 @@ export function sourceOf({ frame, peer, reader, tests }: Neighbourhood): string 
   const addFixture = (name: string, scope: string, body: string) =>
     fixtures.set(name, `${name}: [async ({ ${ofNodes} }, use) => { ${body} }, { scope: '${scope}' }]`);
 
-  if (frame.way === 'entry') hooks.push('beforeAll(() => app.noteFirstDate(nodes));');
+  // A file that needs no other beforeAll gets none, so that its imports end at its first test.
+  if (frame.way === 'entry' && (reader || !peer?.isLazy || peer.queriedIn === 'beforeAll'))
+    hooks.push('beforeAll(() => app.noteFirstDate(nodes));');
   if (peer) {
     const { queriedIn, isLazy } = peer;
     if (!isLazy) hooks.push('beforeAll(() => app.database.open());');

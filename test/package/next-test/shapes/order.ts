@@ -1,5 +1,5 @@
-/** Checks that each test has run, and whether and when each scoped fixture has started. */
-import { type Fixture, type Shape, type Step, type Test, testsOf } from './plans.js';
+/** Checks that each test and suite hook has run, and whether and when each scoped fixture has started. */
+import { type Block, type Fixture, type Shape, type Step, type Test, testsOf } from './plans.js';
 
 /** The names of those fixtures that are automatic or used, directly or through another one. */
 function neededOf(fixtures: readonly Fixture[], tests: readonly Test[]): string[] {
@@ -7,6 +7,12 @@ function neededOf(fixtures: readonly Fixture[], tests: readonly Test[]): string[
   for (const { id, isAuto, uses } of fixtures.toReversed())
     if (isAuto || names.has(id)) for (const name of [id, ...uses]) names.add(name);
   return fixtures.map(({ id }) => id).filter((id) => names.has(id));
+}
+
+/** The `beforeAll` and `afterAll` hooks of the blocks in which a test runs. */
+function suiteHooksOf(item: Block | Test): Step[] {
+  if (!('children' in item) || testsOf(item).every(({ isSkipped }) => isSkipped)) return [];
+  return [...item.hooks.filter(({ kind }) => kind.endsWith('All')), ...item.children.flatMap(suiteHooksOf)];
 }
 
 export function checkOrder({ root, fixtures }: Shape, steps: readonly Step[]): string[] {
@@ -18,6 +24,7 @@ export function checkOrder({ root, fixtures }: Shape, steps: readonly Step[]): s
   const report = (problem: string, names: readonly string[]): void => {
     if (names.length > 0) problems.push(`${problem}: ${names.join(', ')}`);
   };
+  for (const hook of suiteHooksOf(root)) if (countOf(hook) !== 1) report('wrong number of runs', [hook.id]);
   const used = neededOf(fixtures, tests);
   const plainTests = tests.filter(({ style, isSkipped }) => style === 'plain' && !isSkipped);
   const ran: Test[] = [];
