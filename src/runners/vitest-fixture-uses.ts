@@ -43,7 +43,7 @@ interface Registry {
 const RESOLVES_FIXTURES = /^(runWithTimeout|runWithCancel|wrapper)$/;
 
 /** By file, the functions that were passed to test.beforeAll() and test.afterAll(). */
-const suiteHooks = new WeakMap<object, Callable[]>();
+const suiteHooks = new WeakMap<object, { readonly test: object; readonly hook: Callable }[]>();
 
 /** Remembers the suite hooks of an extended `test`. Later they look like plain hooks, which a call would really run. */
 export function noteSuiteHooksOf(test: object): void {
@@ -52,7 +52,7 @@ export function noteSuiteHooksOf(test: object): void {
     if (define === undefined) continue;
     Reflect.set(test, name, function (this: unknown, hook: Callable, ...rest: unknown[]): unknown {
       const file: object = Object(vitestWorker()?.current).file ?? {};
-      suiteHooks.set(file, [...(suiteHooks.get(file) ?? []), hook]);
+      suiteHooks.set(file, [...(suiteHooks.get(file) ?? []), { test, hook }]);
       return define.call(this, hook, ...rest);
     });
   }
@@ -64,8 +64,7 @@ export class FixtureUses {
 
   /** @returns undefined if this release of vitest has other internals. */
   static of(vitest: VitestIndex): FixtureUses | undefined {
-    const chain = symbolOf(vitest.test, 'kChainableContext');
-    const registry = chain && Reflect.get(vitest.test, chain)?.getFixtures?.();
+    const registry = registryOf(vitest.test);
     if (typeof registry?.get !== 'function') return undefined;
     return new FixtureUses(vitest, Object.getPrototypeOf(registry));
   }
@@ -87,7 +86,8 @@ export class FixtureUses {
     const { registry, waiting } = this.#waitingFor(task);
     if (waiting.size === 0) return undefined;
     const users = usedBy === 'test' ? [task] : testsOf(task.file);
-    const own = new Set(users.filter((user) => this.#waitingFor(user).registry === registry));
+    const registries = users.map((user) => this.#waitingFor(user).registry);
+    const own = new Set(users.filter((_user, index) => registries[index] === registry));
     const firstUsers = new Map<Fixture, TaskInFile>();
     const add = (user: TaskInFile, fixtures: Set<Fixture>): void => {
       for (const fixture of fixtures) if (!firstUsers.has(fixture)) firstUsers.set(fixture, user);
@@ -95,8 +95,11 @@ export class FixtureUses {
     for (const user of own) add(task, await this.#usedBy(user));
     // A test of an extended `test` would not get the value that was set up for this one.
     for (const user of users) if (!own.has(user)) add(user, await this.#usedBy(user));
-    for (const hook of usedBy === 'file' ? (suiteHooks.get(task.file) ?? []) : [])
-      add(task, await this.#usedBy(task, [[this.#asHook(hook, 0), task.context, task.file]]));
+    for (const { test, hook } of usedBy === 'file' ? (suiteHooks.get(task.file) ?? []) : []) {
+      const user = users[registries.indexOf(registryOf(test))];
+      if (user !== undefined)
+        add(user, await this.#usedBy(user, [[this.#asHook(hook, 0), user.context, user.file]]));
+    }
     // They start in the order of their definition.
     const wanted = [...waiting].filter((fixture) => firstUsers.has(fixture));
     if (wanted.length === 0) return undefined;
@@ -201,6 +204,11 @@ export class FixtureUses {
       prototype.get = get;
     }
   }
+}
+
+function registryOf(test: object): Registry | undefined {
+  const chain = symbolOf(test, 'kChainableContext');
+  return chain && Reflect.get(test, chain)?.getFixtures?.();
 }
 
 /** Skipped tests count too, so that a filter by name does not change what a test finds. */

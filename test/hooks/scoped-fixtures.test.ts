@@ -1,4 +1,4 @@
-/** Which scoped fixtures a rollback starts, and when. These tests pass in any order. */
+/** Which scoped fixtures a rollback starts, and when. */
 import { aroundEach, describe, expect, expectTypeOf, type TestAPI } from 'vitest';
 import { type Server, type ServerFixtures, serverTest } from '../../src/hooks/vitest.js';
 
@@ -17,6 +17,7 @@ for (const options of [{}, { virtualTime: true }, { strict: 'latest', virtualTim
     .extend('ofAround', file, count('ofAround'))
     .extend('ofSuite', file, count('ofSuite'))
     .extend('inherited', file, count('inherited'))
+    .extend('ofOtherSuite', file, count('ofOtherSuite'))
     .extend('worker', file, count('worker'));
   const built = test.extend('built', file, ({ server }) => count('built')({ server }));
   const hooked = test.extend('late', file, count('late'));
@@ -55,7 +56,7 @@ for (const options of [{}, { virtualTime: true }, { strict: 'latest', virtualTim
 
     describe('with hooks that ask for fixtures', () => {
       test.beforeAll(({ ofSuite }) => void expect(ofSuite).toBe(1));
-      hooked.beforeAll(({ late }) => void expect(late).toBe(1));
+      hooked.beforeAll(({ late, ofOtherSuite }) => void expect([late, ofOtherSuite]).toEqual([1, 1]));
       test.beforeEach(({ ofHook }) => void expect(ofHook).toBe(1));
       aroundEach<{ ofAround: number }>((run, { ofAround: _ }) => run());
       test.for([1, 2])('keeps their data, in test %i', async (_, { server }) => {
