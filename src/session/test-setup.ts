@@ -6,7 +6,8 @@ import { watchAllWrites } from '../kit/virtual-time/subscriptions.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { ensureTeardown } from '../runners/vitest-suites.js';
 
-const watchedFiles = new WeakSet<object>();
+/** By file, the function that ends its watch of subscriptions. */
+const watches = new Map<object, () => void>();
 const times = new WeakMap<Deployment, FixtureTime>();
 
 /** @param handle has just been started for a fixture. @param options its option `virtualTime`. */
@@ -28,10 +29,16 @@ export function isLatest(given: Strict | undefined): boolean {
 
 /** Notes subscriptions from now until the end of a vitest file, whose `beforeAll` hooks precede the fixture's start. */
 export function watchSubscriptionsOf(file: object): void {
-  if (watchedFiles.has(file)) return;
-  watchedFiles.add(file);
-  const endWatch = watchAllWrites();
-  ensureTeardown(file, async () => endWatch());
+  if (watches.has(file)) return;
+  // vitest reports no end for a file that is skipped or fails to load.
+  endWatches();
+  watches.set(file, watchAllWrites());
+  ensureTeardown(file, async () => endWatches());
+}
+
+function endWatches(): void {
+  for (const end of watches.values()) end();
+  watches.clear();
 }
 
 /** Runs a reset or another step of ours that waits for the kept clients of a fixture. */

@@ -80,6 +80,7 @@ describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened
     ['a WebSocket', () => ask(db, Buffer.from('GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n'))],
     ['an event stream', () => ask(db, Buffer.from('GET /events HTTP/1.1\r\n\r\n'))],
     ["the database's clock", () => query(db, "insert into holds values (now() + interval '1 s')")],
+    ['a session timeout', () => query(db, 'set idle_session_timeout = 500')],
     ['AMQP', () => ask(db, Buffer.from('AMQP\0\0\x09\x01'))],
     ['MQTT', () => ask(db, Buffer.from('\x10\x0c\0\x04MQTT\x04\x02\0\x3c\0\0'))],
     ['NATS', () => ask(db, Buffer.from('CONNECT {}\r\n'))],

@@ -4,13 +4,12 @@
  */
 import type { Socket } from 'node:net';
 import { wireStateOf } from '../../runtime/internals/sockets.js';
-import { useOfClock } from '../waiting/databases/statements.js';
 import { hasSubscribed, noteWrite } from './subscriptions.js';
 
 export class DormantSockets {
   /** By socket, its bytesRead at the latest request. */
   readonly #requests = new WeakMap<Socket, number>();
-  /** The sockets on which this test's set-up has calculated with a database's clock, which does not jump. */
+  /** The sockets on which this test's set-up has relied on a database's clock, which does not jump. */
   #usingClock = new WeakSet<Socket>();
   /** The bytes that a socket had carried when it became dormant. */
   readonly #dormantAt = new WeakMap<Socket, number>();
@@ -18,7 +17,7 @@ export class DormantSockets {
   onWrite(socket: Socket, write: readonly unknown[]): void {
     const state = wireStateOf(socket);
     if (state === null) return;
-    if (noteWrite(socket, write).some((text) => useOfClock(text) !== null)) this.#usingClock.add(socket);
+    if (noteWrite(socket, write)) this.#usingClock.add(socket);
     this.#requests.set(socket, state.bytesRead);
   }
 

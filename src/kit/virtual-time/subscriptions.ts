@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net';
 import { bytesOfWrite } from '../../runtime/internals/sockets.js';
 import { Patches } from '../../runtime/patches.js';
-import { invitationIn } from '../waiting/databases/statements.js';
+import { type Invitation, invitationIn, useOfClock } from '../waiting/databases/statements.js';
 
 /** Only the start of each write is searched. */
 const SEARCHED_BYTES = 4096;
@@ -21,11 +21,11 @@ export function hasSubscribed(socket: Socket): boolean {
   return subscribed.has(socket);
 }
 
-/** @returns the start of each chunk of the write, as text. */
-export function noteWrite(socket: Socket, write: readonly unknown[]): string[] {
+/** @returns whether the write uses a database's clock, or invites it to send, as a session timeout does. */
+export function noteWrite(socket: Socket, write: readonly unknown[]): boolean {
   const texts = bytesOfWrite(write).map((bytes) => bytes.toString('latin1', 0, SEARCHED_BYTES));
   if (texts.some(subscribes)) subscribed.add(socket);
-  return texts;
+  return texts.some((text) => useOfClock(text) !== null || invitationOf(text) !== null);
 }
 
 /** Also notes the writes outside virtual time, such as those of a `beforeAll`. @returns a function that ends this. */
@@ -40,5 +40,9 @@ export function watchAllWrites(): () => void {
 
 function subscribes(text: string): boolean {
   if (REDIS_SUBSCRIPTION.test(text) || PUSH_PROTOCOL.test(text)) return true;
-  return invitationIn(STATEMENT.exec(text)?.[1] ?? '')?.reach === 'own';
+  return invitationOf(text)?.reach === 'own';
+}
+
+function invitationOf(text: string): Invitation | null {
+  return invitationIn(STATEMENT.exec(text)?.[1] ?? '');
 }
