@@ -15,7 +15,7 @@ const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
   ],
   connections: [
     'After the first virtual time',
-    'These parts are replaced when your code first enters [virtual time](time.md) with a deployment. They stay replaced until that deployment stops, so that clients which were created in virtual time can still reconnect after virtual time has ended.',
+    'These parts are replaced by the time your code first enters [virtual time](time.md) with a deployment. They stay replaced until that deployment stops, so that clients which were created in virtual time can still reconnect after virtual time has ended.',
   ],
   'virtual time': [
     'During virtual time',

@@ -105,7 +105,7 @@ export class Cluster extends Deployment {
   // Topology changes
 
   /**
-   * Fails a shard over and waits until all nodes know. It waits at most the node timeout for partitioned nodes.
+   * Fails a shard over and waits until all nodes without a stale view know. It waits at most the node timeout for partitioned nodes.
    *
    * It refuses a paused master and, on Redis, one without slots. A stopped master needs `force` or `takeover`. If the master
    * is cut off, `graceful` waits for the automatic failover instead, which can lose writes.
