@@ -6,8 +6,7 @@ import { watchScopedFixtures } from './fixture-lifetime.js';
 import type { TestHooks } from './hook-functions.js';
 import { addToError, RunningTest } from './running-test.js';
 import { stopwatches } from './stopwatches.js';
-import type { VitestIndex } from './vitest-fixture-uses.js';
-import { FixtureUses } from './vitest-fixture-uses.js';
+import { FixtureUses, type VitestIndex } from './vitest-fixture-uses.js';
 import {
   runSkippedTeardowns,
   type TaskInFile,

@@ -100,7 +100,7 @@ export class FixtureUses {
       if (user !== undefined)
         add(user, await this.#usedBy(user, [[this.#asHook(hook, 0), user.context, user.file]]));
     }
-    // They start in the order of their definition.
+    // The fixtures start in the order of their definition.
     const wanted = [...waiting].filter((fixture) => firstUsers.has(fixture));
     if (wanted.length === 0) return undefined;
     return async () => {

@@ -41,7 +41,7 @@ export class Rollback {
     if (test.sharedFile !== this.#file && !this.#hasTestData) this.#saved.clear();
     this.#file = test.sharedFile;
     test.onEnd(() => this.#watch(plan));
-    // A runner that does not allow this keeps only the data of a file's first hooks.
+    // A runner whose hooks cannot be watched keeps only the data of a file's first hooks.
     if (this.#keepsHooks || this.#file !== undefined) test.watchSuiteHooks?.();
     if (this.#saved.size === 0) await this.#saveFirst(test, plan);
     else await this.#saveAdditions(test, plan);
@@ -56,7 +56,7 @@ export class Rollback {
     this.#hasTestData = false;
   }
 
-  /** Prepares the nodes for another file. @param empties it finds empty nodes, unless the application lives on. */
+  /** Prepares the nodes for another file. @param empties that file finds empty nodes, unless the application lives on. */
   async endFile(plan: BetweenTestsPlan, empties: boolean): Promise<void> {
     if (this.#file !== undefined) await this.undoTests(plan);
     if (!empties) return;

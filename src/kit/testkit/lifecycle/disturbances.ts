@@ -32,14 +32,14 @@ interface Disturbance<Item> {
 
 const entry = <Item>(disturbance: Disturbance<Item>): Disturbance<unknown> => disturbance;
 
-/** They are undone in this order, on which seeded timelines depend. */
+/** The disturbances are undone in this order, on which seeded timelines depend. */
 const DISTURBANCES = {
   pausedClock: entry({
     find: ({ time }) => (time.isPaused ? [time] : []),
     undo: (_kit, [time]) => time?.resume(),
   }),
 
-  // They would stay silent in the next test.
+  // These connections would stay silent in the next test.
   connectionsToOldAddresses: entry({
     find: ({ builtIn, network }) =>
       network.unansweredClients.size === 0
@@ -145,7 +145,7 @@ const DISTURBANCES = {
       ),
   }),
 
-  // They cannot continue, so they are closed.
+  // These connections cannot continue, so they are closed.
   unacceptedConnections: entry({
     needs: 'settling',
     find: ({ network }) => [...network.unansweredClients],
