@@ -42,8 +42,8 @@ const COMBINATIONS = [
   within('laws'),
   within('scenarios/cookbook'),
   'test/clients/redis-cli.test.ts',
-  'test/explore/two-clients.test.ts',
-  'test/topologies/{failover-under-faults,fault-effects,interrupted-moves,sentinel/idle-time}.test.ts',
+  'test/kit/explore/two-clients.test.ts',
+  'test/kit/topologies/{failover-under-faults,fault-effects,interrupted-moves,sentinel/idle-time}.test.ts',
 ];
 
 /** A file belongs to the first kind that matches it. */

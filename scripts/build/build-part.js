@@ -20,7 +20,7 @@ const BUILDS = {
   },
   async clients() {
     const program = join(folder, 'clients.mjs');
-    await bundle('scripts/methods/dist.ts', { file: program, codeSplitting: false });
+    await bundle('scripts/generate/methods/dist.ts', { file: program, codeSplitting: false });
     execFileSync(process.execPath, [program, dist], { stdio: 'inherit' });
   },
   async declarations() {

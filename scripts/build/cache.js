@@ -8,7 +8,7 @@ const INPUTS = [
   'src',
   'fixtures',
   'scripts/build',
-  'scripts/methods',
+  'scripts/generate/methods',
   'tsconfig.json',
   'package.json',
   'package-lock.json',

@@ -1,6 +1,6 @@
 /** Unusual calls that programs rely on, and that the schemas must therefore let through. */
 import { expect, it } from 'vitest';
-import { failure, startStill } from '../testkit/testkit.js';
+import { failure, startStill } from '../kit/testkit/testkit.js';
 
 it('waits for conditions about a removed node', async () => {
   const cluster = await startStill({ masters: 1 });

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import type * as v from 'valibot';
 import { expect, it } from 'vitest';
-import { methodsPage, PAGE } from '../../scripts/methods/table.js';
+import { methodsPage, PAGE } from '../../scripts/generate/methods/table.js';
 import type { TopologyKind } from '../../src/api/capabilities.js';
 import { type ParamsOf, shortName } from '../../src/api/method.js';
 import { METHODS, methodOf } from '../../src/api/methods/index.js';

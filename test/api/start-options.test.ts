@@ -1,7 +1,7 @@
 /** The option `engine` is checked by its schema, before anything starts. */
 import { expect, it } from 'vitest';
 import { startCluster } from '../../src/index.js';
-import { failure } from '../testkit/testkit.js';
+import { failure } from '../kit/testkit/testkit.js';
 
 it.each([
   [7, "engine must be the name or the path of a server, such as 'valkey-server'"],

@@ -96,9 +96,9 @@ const cycle = [
 const sleeps = [
   `await new Promise((resolve) => setTimeout(resolve, 50));`,
   `await new Promise<void>((resolve) => { setTimeout(resolve, 50); });`,
-].map((code) => sample('test/cluster', `${code}\nexport {};`, pluginRule));
+].map((code) => sample('test/server/cluster', `${code}\nexport {};`, pluginRule));
 sleeps.push(
-  sample('test/cluster', `export { setTimeout as sleep } from 'node:timers/promises';`, importRule),
+  sample('test/server/cluster', `export { setTimeout as sleep } from 'node:timers/promises';`, importRule),
 );
 
 const devOnly = [

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseDeployments } from '../../src/cli/start-arguments.js';
-import { COMMAND_LINE } from '../redis-server/server-process.js';
+import { isListening } from '../kit/testkit/testkit.js';
+import { COMMAND_LINE } from '../server/redis-server/server-process.js';
 import { freePorts } from '../support/ports.js';
-import { isListening } from '../testkit/testkit.js';
 import { firstLine, runProgram, startProgram } from './program.js';
 
 interface Started {

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { COMMAND_LINE } from '../redis-server/server-process.js';
-import { takePort } from '../testkit/testkit.js';
+import { takePort } from '../kit/testkit/testkit.js';
+import { COMMAND_LINE } from '../server/redis-server/server-process.js';
 import { firstLine, outcomeOf, runProgram, startProgram } from './program.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'command-line-'));

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { onTestFinished } from 'vitest';
-import { COMMAND_LINE } from '../redis-server/server-process.js';
+import { COMMAND_LINE } from '../server/redis-server/server-process.js';
 
 export interface Outcome {
   readonly code: number | null;

@@ -1,6 +1,6 @@
 /** The command line as a process, once for each of its two jobs. The slow tier has the rest. */
 import { expect, it } from 'vitest';
-import { ServerProcess } from '../redis-server/server-process.js';
+import { ServerProcess } from '../server/redis-server/server-process.js';
 import { needs, posix } from '../support/needs.js';
 import { runProgram } from './program.js';
 

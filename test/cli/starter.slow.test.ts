@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
-import { COMMAND_LINE } from '../redis-server/server-process.js';
-import { isListening } from '../testkit/testkit.js';
+import { isListening } from '../kit/testkit/testkit.js';
+import { COMMAND_LINE } from '../server/redis-server/server-process.js';
 import { firstLine, runProgram } from './program.js';
 
 const RUN = "child_process.spawn(process.execPath, process.argv.slice(1), { stdio: 'inherit' })";

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { useServer } from '../../src/hooks/hooks.js';
-import { openSocket, read } from '../testkit/testkit.js';
+import { openSocket, read } from '../kit/testkit/testkit.js';
 import { HandDrivenHooks, jestLike } from './hand-driven-hooks.js';
 
 it.each([false, true])(

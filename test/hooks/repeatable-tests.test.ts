@@ -7,9 +7,9 @@ import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Server, serverTest, useServer } from '../../src/hooks/vitest.js';
 import { realMonotonicMs, startRealTimer } from '../../src/runtime/natives.js';
+import { sleep } from '../kit/virtual-time/helpers.js';
 import { needs, program } from '../support/needs.js';
 import { SLOW } from '../support/slow.js';
-import { sleep } from '../virtual-time/helpers.js';
 
 const startTime = Date.parse('2030-01-01');
 const { random } = Math;

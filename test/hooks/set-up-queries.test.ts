@@ -4,9 +4,9 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { type Server, serverTest } from '../../src/hooks/vitest.js';
 import { applicationOf } from '../../src/kit/virtual-time/scope.js';
-import { ask } from '../virtual-time/databases/fake-database.js';
-import { POSTGRES_STARTUP, postgres } from '../virtual-time/databases/messages.js';
-import { sleep, timed } from '../virtual-time/helpers.js';
+import { ask } from '../kit/virtual-time/databases/fake-database.js';
+import { POSTGRES_STARTUP, postgres } from '../kit/virtual-time/databases/messages.js';
+import { sleep, timed } from '../kit/virtual-time/helpers.js';
 
 const HOUR = 3_600_000;
 const database = createServer((socket) =>

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sharedSentinel } from '../../src/hooks/hooks.js';
 import { sentinelTest, useSentinel, useSharedSentinel } from '../../src/hooks/vitest.js';
-import { clientOf } from '../topologies/sentinel/on-every-backend.js';
+import { clientOf } from '../kit/topologies/sentinel/on-every-backend.js';
 
 describe('useSentinel()', () => {
   const group = useSentinel({ clock: 'manual', name: 'orders' });

@@ -9,8 +9,8 @@ import {
   useServer,
   useSharedServer,
 } from '../../src/hooks/vitest.js';
-import { isListening } from '../testkit/testkit.js';
-import { clientOf } from '../topologies/standalone/standalone.js';
+import { isListening } from '../kit/testkit/testkit.js';
+import { clientOf } from '../kit/topologies/standalone/standalone.js';
 
 describe('useServer()', () => {
   const server = useServer({ replicas: 1, hazards: true });

@@ -2,8 +2,8 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { describe, expect } from 'vitest';
 import { clusterTest, sentinelTest, serverTest } from '../../src/hooks/vitest.js';
+import { retry, sleep, timed } from '../kit/virtual-time/helpers.js';
 import { SLOW } from '../support/slow.js';
-import { retry, sleep, timed } from '../virtual-time/helpers.js';
 
 const DAY = 86_400_000;
 const test = serverTest({ virtualTime: true });

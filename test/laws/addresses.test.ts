@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { failure, startStill } from '../testkit/testkit.js';
+import { failure, startStill } from '../kit/testkit/testkit.js';
 import { dial } from './wire.js';
 
 const mapAddresses = (_node, index) => `node-${index}.invalid:6379`;

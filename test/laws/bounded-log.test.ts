@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { BoundedLog, bytesOf } from '../../src/base/bounded-log.js';
-import { startStill } from '../testkit/testkit.js';
+import { startStill } from '../kit/testkit/testkit.js';
 import { dial } from './wire.js';
 
 it('keeps the newest entries, in order, within both limits', () => {

@@ -6,7 +6,7 @@ import { methodOf } from '../../src/api/methods/index.js';
 import { isLocal } from '../../src/api/structure.js';
 import { excessOf, MAX_LEVELS } from '../../src/base/json.js';
 import { connectCluster, shareCluster, startCluster } from '../../src/index.js';
-import { startStill } from '../testkit/testkit.js';
+import { startStill } from '../kit/testkit/testkit.js';
 import { arbitraryOf } from './arguments.js';
 import { holds, PATHS, post, SINGLE } from './paths.js';
 import { Run } from './run.js';

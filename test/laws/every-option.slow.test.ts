@@ -9,7 +9,7 @@ import { SENTINEL_METHODS, STANDALONE_METHODS } from '../../src/api/methods/topo
 import { formsOf, isLocal } from '../../src/api/structure.js';
 import { isPlainObject } from '../../src/base/arguments.js';
 import { keyForSlot, keysForSlot, startSentinel, startServer } from '../../src/index.js';
-import { startStill } from '../testkit/testkit.js';
+import { startStill } from '../kit/testkit/testkit.js';
 import { PATHS } from './paths.js';
 import { methodNames } from './scenarios.js';
 

@@ -11,7 +11,7 @@ import { connectCluster, REDIS_VERSIONS, startCluster, writeReport } from '../..
 import { engineOf } from '../../src/kit/backends/process/engine.js';
 import { logListenerOfEnvironment } from '../../src/kit/testkit/events/logging.js';
 import { encodeRequest } from '../../src/server/resp/request-encoder.js';
-import { startStill } from '../testkit/testkit.js';
+import { startStill } from '../kit/testkit/testkit.js';
 import { holds, post, SINGLE } from './paths.js';
 
 const typed = (words) =>

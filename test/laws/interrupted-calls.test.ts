@@ -1,6 +1,6 @@
 /** Calls that meet a node, or another call, at a bad moment. */
 import { expect, it } from 'vitest';
-import { failure, startStill } from '../testkit/testkit.js';
+import { failure, startStill } from '../kit/testkit/testkit.js';
 
 const start = (options = {}) => startStill({ masters: 2, replicas: 0, ...options });
 

@@ -1,7 +1,7 @@
 /** A first test that the runner gives up on, with a call of the handle pending. */
 
 import { RunningTest } from '../../src/runners/running-test.js';
-import { sleep } from '../virtual-time/helpers.js';
+import { sleep } from '../kit/virtual-time/helpers.js';
 import { runSteps, STEPS } from './kept-clients.js';
 
 const LONG = { timeout: '1000d' };

@@ -1,8 +1,8 @@
 /** reset() on a real server, as clients that stay connected see it. */
 import { expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
+import { client } from '../kit/virtual-time/helpers.js';
 import { needs, redisServer } from '../support/needs.js';
-import { client } from '../virtual-time/helpers.js';
 import { openFile, seenAfter } from './kept-clients.js';
 import { seenAfterAbandoning } from './kept-clients-abandoned.js';
 

@@ -6,8 +6,8 @@ import { startCluster, startSentinel, startServer } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Random } from '../../src/server/time/random.js';
 import { repairerOf } from '../../src/session/repair.js';
+import { client } from '../kit/virtual-time/helpers.js';
 import { SEED } from '../support/seed.js';
-import { client } from '../virtual-time/helpers.js';
 import { CALLS } from './kept-clients-abandoned.js';
 
 const KEYS = ['{a}1', '{a}2', '{a}3', 'b', 'c'];

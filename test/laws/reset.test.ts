@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { openSocket, read, startStill } from '../testkit/testkit.js';
+import { openSocket, read, startStill } from '../kit/testkit/testkit.js';
 import { checkScenario } from './check.js';
 import { dial } from './wire.js';
 

@@ -10,7 +10,7 @@ import { Config } from '../../src/server/config/config.js';
 import { parseConfigFile } from '../../src/server/config/config-file.js';
 import { DIRECTIVE_NAMES } from '../../src/server/config/directives.js';
 import { logLine } from '../../src/server/redis-server/log-line.js';
-import { startStill } from '../testkit/testkit.js';
+import { startStill } from '../kit/testkit/testkit.js';
 import { MARKER, WITH_SECRETS } from './commands.js';
 import { dial } from './wire.js';
 

@@ -1,7 +1,7 @@
 /** Snapshots between built-in nodes and real servers. */
 import { expect, it } from 'vitest';
+import { startFor, startStill } from '../kit/testkit/testkit.js';
 import { needs, redisServer, server } from '../support/needs.js';
-import { startFor, startStill } from '../testkit/testkit.js';
 import { library, onKey, readKeys, readLibraries, TAGS, WRITES } from './data.js';
 
 const redis = redisServer();

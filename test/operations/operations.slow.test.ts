@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { keysForSlot } from '../../src/index.js';
-import { startFor } from '../testkit/testkit.js';
+import { startFor } from '../kit/testkit/testkit.js';
 import { observe, SHAPE } from './observe.js';
 import { recordedCells } from './recording.js';
 

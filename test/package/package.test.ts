@@ -20,8 +20,8 @@ import type { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { bundle } from '../../scripts/build/bundle.js';
 import { writePackage } from '../../scripts/build/parts.js';
-import { leakSearches } from '../guard/leaks.js';
-import { cliProjects, guardedProjects } from '../guard/runners.js';
+import { leakSearches } from '../kit/guard/leaks.js';
+import { cliProjects, guardedProjects } from '../kit/guard/runners.js';
 import { catalogueComparisons, lateModules } from '../runtime/runners.js';
 import { clockOfEntry } from '../setup/clock-runners.js';
 import { setupEntry } from '../setup/runners.js';
@@ -481,7 +481,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
   });
 
   it('has a reference that says what its declarations say (npm run docs:generate)', () => {
-    execFileSync(process.execPath, [join(root, 'scripts/reference/main.js')], { cwd: source });
+    execFileSync(process.execPath, [join(root, 'scripts/generate/reference/main.js')], { cwd: source });
     const pagesIn = (folder: string) =>
       Object.fromEntries(
         readdirSync(folder, { recursive: true, encoding: 'utf8' })

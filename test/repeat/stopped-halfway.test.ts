@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Server } from '../../src/index.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { noteRunOf } from '../../src/session/repeat-note.js';
-import { client, server as newServer, sleep } from '../virtual-time/helpers.js';
+import { client, server as newServer, sleep } from '../kit/virtual-time/helpers.js';
 
 const ROWS = 150;
 

@@ -11,9 +11,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { bundle, PACKAGES } from '../../scripts/build/bundle.js';
 import { isRunning } from '../../src/cli/starters.js';
 import { startServer } from '../../src/index.js';
+import { listening } from '../kit/virtual-time/helpers.js';
 import { startPostgres } from '../support/databases.js';
 import { needs, postgres, program } from '../support/needs.js';
-import { listening } from '../virtual-time/helpers.js';
 import { Project, type Running, SYSTEMS } from './project.js';
 import { SKIPPING_TESTS } from './runner-timeouts.js';
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { cataloguePage, PAGE } from '../../scripts/catalogue/page.js';
+import { cataloguePage, PAGE } from '../../scripts/generate/catalogue/page.js';
 import { addHandler, addReplacement } from '../../src/runtime/registry.js';
 
 const plain = (): string => '';

@@ -7,7 +7,7 @@ import type { BusMessage } from '../../src/server/cluster/bus/message.js';
 import { NodeFlag } from '../../src/server/cluster/membership/node-flags.js';
 import { SlotBitmap, type SlotSet } from '../../src/server/cluster/slots/slot-bitmap.js';
 import { inValkey } from '../../src/server/releases/since.js';
-import { HandDrivenPeer } from '../io/hand-driven-peer.js';
+import { HandDrivenPeer } from '../server/io/hand-driven-peer.js';
 import { needs } from '../support/needs.js';
 import { everyServer } from '../support/newer-servers.js';
 import { RealConnection, startRealRedis } from '../support/real-redis.js';

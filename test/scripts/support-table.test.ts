@@ -1,7 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { IDLE_DIRECTIVES, SERVER_COMMAND_DIRECTIVES } from '../../scripts/support-table/idle-directives.js';
-import { COMPARED_PATH, SUPPORT_PATH, supportTable } from '../../scripts/support-table/table.js';
+import {
+  IDLE_DIRECTIVES,
+  SERVER_COMMAND_DIRECTIVES,
+} from '../../scripts/generate/support-table/idle-directives.js';
+import { COMPARED_PATH, SUPPORT_PATH, supportTable } from '../../scripts/generate/support-table/table.js';
 import { DIRECTIVE_NAMES } from '../../src/server/config/directives.js';
 
 it('the table of commands is up to date (npm run support:generate)', () => {

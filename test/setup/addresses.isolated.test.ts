@@ -16,10 +16,10 @@ import { currentDeployment, startServer } from '../../src/index.js';
 import type { SetupOptions } from '../../src/project/options.js';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { Installation } from '../../src/setup/installation.js';
+import { listening, server } from '../kit/virtual-time/helpers.js';
 import { needs, redisServer } from '../support/needs.js';
 import { freePort } from '../support/ports.js';
 import { SLOW } from '../support/slow.js';
-import { listening, server } from '../virtual-time/helpers.js';
 
 function closed<Client extends { disconnect(): void }>(redis: Client): Client {
   onTestFinished(() => redis.disconnect());

@@ -13,7 +13,7 @@ import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { namespaceProblem } from '../../scripts/comparison/namespace.js';
+import { namespaceProblem } from '../../scripts/long-runs/comparison/namespace.js';
 import { envForRegistry } from './registry.js';
 
 export interface Need {

@@ -1,7 +1,7 @@
 /** The page at a control address, in a real browser. */
 import { expect, it, onTestFinished } from 'vitest';
 import { type Cluster, startServer } from '../../src/index.js';
-import { startStill } from '../testkit/testkit.js';
+import { startStill } from '../kit/testkit/testkit.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
 async function open(): Promise<{ cluster: Cluster; page: Awaited<ReturnType<typeof openPage>> }> {

@@ -1,5 +1,5 @@
 /** The first run of a scenario inside inVirtualTime(), with the clients already imported. */
-import { busyUsers, idleWorker, SCENARIOS } from '../../virtual-time/scenarios.js';
+import { busyUsers, idleWorker, SCENARIOS } from '../../long-runs/virtual-time/scenarios.js';
 import { importLibrary } from '../built-package.js';
 import { type Cost, costAtRest } from '../measure.js';
 

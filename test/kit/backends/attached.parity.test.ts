@@ -1,0 +1,125 @@
+/** attachCluster() on real servers that the test starts on loopback. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { encodeRequest } from '../../../src/server/resp/request-encoder.js';
+import { needs, redisServer, server } from '../../support/needs.js';
+import { failure, openSocket, read, startFor } from '../testkit/testkit.js';
+import { attach, exchange } from './relay.js';
+import { startSixServers } from './six-servers.js';
+
+const library = (name: string) =>
+  `#!lua name=${name}\nredis.register_function('${name}', function() return 1 end)`;
+/** Each command is sent with each of these. Together they are valid arguments for the commands that do harm. 3300 is the slot of `b`. */
+const ARGUMENTS = [
+  '',
+  '{b}named',
+  '{b}named 1',
+  '3300',
+  '3300 3300',
+  'RANGES 1 3300 3300',
+  'kept',
+  'guest on',
+  'maxmemory 1gb',
+  'TYPE pubsub',
+  '60000 WRITE',
+  'RESET',
+  'HARD',
+  'NO ONE',
+  '0 1',
+  '? -1',
+];
+
+for (const release of [server('redis-server-8.6'), server('valkey-server-9.1')])
+  it(`no command of ${release.name} changes more than the keys it names`, {
+    ...needs(release),
+    timeout: 120_000,
+  }, async () => {
+    const theirs = await startFor({ engine: release.path, masters: 2, replicas: 0 });
+    const [real, other] = [theirs.nodeForKey('b'), theirs.nodeForKey('a')];
+    await real.command('SET', 'b', 'precious');
+    await real.command('ACL', 'SETUSER', 'kept');
+    await real.command('FUNCTION', 'LOAD', library('kept'));
+    const sha = await real.command('SCRIPT', 'LOAD', 'return 1');
+    const bystander = await openSocket(real.port);
+    bystander.write('SUBSCRIBE news\r\n');
+    await read(bystander, 33);
+    const state = async () => [
+      ...(await Promise.all(
+        [
+          'CONFIG GET *',
+          'ACL LIST',
+          'FUNCTION LIST',
+          `SCRIPT EXISTS ${sha}`,
+          'MODULE LIST',
+          'CLUSTER SLOTS',
+          'GET b',
+          'TTL b',
+          'PUBSUB NUMSUB news',
+        ].map((line) => real.command(...line.split(' '))),
+      )),
+      String(await real.command('INFO')).match(
+        /^(run_id|role|total_forks|rdb_saves|sync_full|paused_actions):.*/gm,
+      ),
+      String(await real.command('CLUSTER', 'NODES'))
+        .match(/myself.*/)?.[0]
+        .split(' ')
+        .slice(4),
+    ];
+    const before = await state();
+    const node = (await attach(theirs.seeds)).nodeForKey('b');
+    const names = (await real.command('COMMAND', 'LIST')) as string[];
+    expect(names.length).toBeGreaterThan(380);
+    const lines = [
+      ...ARGUMENTS,
+      other.id,
+      `3300 MIGRATING ${other.id}`,
+      `SLOTSRANGE 3300 3300 NODE ${other.id}`,
+    ];
+    const tails = [...lines.map((line) => line.split(' ').filter(Boolean)), [library('added')]];
+    for (const name of names) {
+      const calls = tails.map((tail) => [...name.split('|'), ...tail]);
+      const transactions = calls.flatMap((call) => [['MULTI'], call, ['EXEC']]);
+      expect(await exchange(node, [...transactions, ...calls].map(encodeRequest).join('')), name).not.toBe(
+        '',
+      );
+    }
+    expect(await state()).toEqual(before);
+  });
+
+describe('a managed cluster', needs(redisServer()), () => {
+  it('may have a certificate for its name only', async () => {
+    const { ports, identity } = await startSixServers({ tls: true, names: ['localhost'] });
+    const tls = { ca: identity!.cert };
+    const cluster = await attach(`localhost:${ports[0]}`, { tls });
+    expect(cluster.nodes.filter(({ isRunning }) => isRunning)).toHaveLength(6);
+    await expect(attach(`127.0.0.1:${ports[0]}`, { tls })).rejects.toMatchObject(
+      failure('START_FAILED', 'certificate'),
+    );
+  });
+
+  it("keeps scripts in check with the manual's ACL user", async () => {
+    const manual = readFileSync('docs/real-servers.md', 'utf8');
+    const rules = /ACL SETUSER (tester [^`]*)/.exec(manual)?.[1]?.trim().split(/\s+/) ?? [];
+    const theirs = await startFor({ engine: redisServer().path, masters: 1, replicas: 0 });
+    await theirs.nodeForSlot(0).command('ACL', 'SETUSER', ...rules);
+    const node = (await attach(theirs.seeds, { username: 'tester', password: 'secret' })).nodeForSlot(0);
+    expect(await node.command('EVAL', "return redis.call('INCR', 'test:a')", 0)).toBe(1);
+    for (const call of ["'FLUSHALL'", "'DEL', 'other'"])
+      await expect(node.command('EVAL', `return redis.call(${call})`, 0)).rejects.toThrow(/user|ACL/);
+  });
+
+  it('is attached while a replica is frozen, but not when no node can be reached', async () => {
+    const theirs = await startFor({ engine: redisServer().path, masters: 1, replicas: 1 });
+    const [master, replica] = theirs.nodes;
+    replica!.pause();
+    const [cluster] = await Promise.all([
+      attach(master!.address),
+      expect(attach(master!.address, { natMap: () => replica!.address })).rejects.toMatchObject(
+        failure('START_FAILED', 'natMap'),
+      ),
+    ]);
+    expect(cluster.nodes.map(({ state }) => state)).toEqual(['running', 'stopped']);
+    replica!.resume();
+    await cluster.when(() => cluster.nodes.every(({ isRunning }) => isRunning));
+  });
+});

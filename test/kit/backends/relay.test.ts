@@ -1,0 +1,104 @@
+/** The relay in front of built-in nodes, which show what a client would get without it. */
+import { describe, expect, it } from 'vitest';
+import { freePorts } from '../../support/ports.js';
+import { openSocket, read, startFor } from '../testkit/testkit.js';
+import { attach, exchange, inline, withoutIds } from './relay.js';
+
+async function start(options = {}, attachOptions = {}) {
+  const theirs = await startFor({ masters: 1, replicas: 0, ...options });
+  const cluster = await attach(theirs.seeds, attachOptions);
+  return { theirs, cluster, real: theirs.nodeForKey('b'), node: cluster.nodeForKey('b') };
+}
+
+const PIPELINES = [
+  'INCR b; GET b; INCR b',
+  'SUBSCRIBE x y x; PSUBSCRIBE z*; PING; GET b; UNSUBSCRIBE; PUNSUBSCRIBE; UNSUBSCRIBE; INCR b; GET b',
+  'HELLO 3; SUBSCRIBE x; PUBLISH x hi; INCR b; GET b; RESET; INCR b',
+  'MULTI; SUBSCRIBE x y; UNSUBSCRIBE; INCR b; EXEC; INCR b; GET b',
+  'MULTI; INCR b; GET b; EXEC; INCR b',
+  'RPUSH {b}l message x y; LRANGE {b}l 0 -1; GET b; INCR b',
+  'CLIENT REPLY OFF; INCR b; GET b; CLIENT REPLY ON; CLIENT REPLY SKIP; INCR b; GET b',
+  'INCR b; GET b; *1; oops; INCR b',
+  'INCR b; QUIT; GET b',
+];
+
+it.each([
+  [{ handler: (): undefined => undefined }, 'GET'],
+  [{ handler: (): string => 'made up' }, 'GET'],
+  [{ error: 'LOADING' }, 'GET'],
+  [{ error: 'LOADING' }, 'EXEC'],
+  [{ close: 'command' }, 'GET'],
+  [{ close: 'reply' }, 'GET'],
+  [{ truncate: 7 }, 'EXEC'],
+  [{ closeAfterReplies: 1 }, 'SUBSCRIBE'],
+] as const)('replies and runs commands as a built-in node does with %o on %s', async (fault, command) => {
+  const { real, node } = await start();
+  const run = async (target: typeof node, pipeline: string) => {
+    await real.command('FLUSHALL');
+    using _fault = target.inject(fault, { command });
+    return [withoutIds(await exchange(target, inline(pipeline))), await real.command('GET', 'b')];
+  };
+  for (const pipeline of PIPELINES)
+    expect(await run(node, pipeline), pipeline).toEqual(await run(real, pipeline));
+});
+
+it('sends a whole pipeline before the first reply, also if the client is gone by then', async () => {
+  const { theirs, real, node } = await start();
+  real.inject({ hold: 'reply' }, { command: 'INCR', times: 1 });
+  const socket = await openSocket(node.port);
+  socket.write('INCR b\r\n'.repeat(200), () => socket.destroy());
+  await theirs.when(() => real.counters.commands('INCR') === 200);
+  expect(await real.command('GET', 'b')).toBe('200');
+});
+
+it('keeps the order when a reply and a later command are held', async () => {
+  const { cluster, real, node } = await start();
+  const reply = node.inject({ hold: 'reply' }, { command: 'INCR' });
+  const command = node.inject({ hold: 'command' }, { command: 'DECR' });
+  const socket = await openSocket(node.port);
+  socket.write(inline('PING; INCR b; DECR b; GET b'));
+  expect(await read(socket, 7)).toBe('+PONG\r\n');
+  await cluster.when(() => real.counters.commands('INCR') === 1);
+  reply.dispose();
+  expect(await read(socket, 4)).toBe(':1\r\n');
+  command.dispose();
+  expect(await read(socket, 11)).toBe(':0\r\n$1\r\n0\r\n');
+});
+
+describe('addresses', () => {
+  it.each([2, 3])('never reveals those of the servers in RESP%i', async (protocol) => {
+    const config = {
+      'cluster-announce-hostname': 'localhost',
+      'cluster-preferred-endpoint-type': 'hostname',
+    };
+    // A port that the nodes choose could equal a slot number in the replies.
+    const { theirs, cluster, node } = await start({
+      masters: 3,
+      replicas: 1,
+      config,
+      port: await freePorts(6),
+    });
+    const views = `CLUSTER SLOTS; CLUSTER SHARDS; CLUSTER NODES; CLUSTER REPLICAS ${node.id}`;
+    const replies = await exchange(
+      node,
+      inline(`HELLO ${protocol}; SUBSCRIBE x; SSUBSCRIBE a; UNSUBSCRIBE; ${views}; MULTI; ${views}; EXEC`),
+    );
+    expect(replies).toContain(`-MOVED 15495 ${cluster.nodeForKey('a').name}`);
+    expect(replies).not.toContain('localhost');
+    for (const { port } of theirs.nodes) expect(replies).not.toMatch(new RegExp(`:${port}\\b`));
+  });
+
+  it("uses the client's own in CLIENT INFO, LIST and KILL", async () => {
+    const { node } = await start({}, { allow: ['kill'] });
+    let own = '';
+    const replies = await exchange(node, ({ localPort }) => {
+      own = `127.0.0.1:${localPort}`;
+      return inline('CLIENT INFO; CLIENT LIST');
+    });
+    expect(replies.split(` addr=${own} laddr=${node.name} `)).toHaveLength(3);
+    const victim = await openSocket(node.port);
+    victim.write('PING\r\n');
+    await read(victim, 7);
+    expect(await node.command('CLIENT', 'KILL', 'ADDR', `127.0.0.1:${victim.localPort}`)).toBe(1);
+  });
+});

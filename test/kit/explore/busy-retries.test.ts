@@ -1,0 +1,52 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { explore } from '../../../src/index.js';
+import { Runner } from '../../../src/kit/explore/runner.js';
+import { SLOW } from '../../support/slow.js';
+import { failureOf, scenarioOf, virtual } from './support.js';
+
+/** No option shortens the real minute after which a run in virtual time is given up. */
+function limitRealTime(limitOf: (schedule: Parameters<Runner['run']>[0]) => number | undefined): void {
+  const { run } = Runner.prototype;
+  const spy = vi.spyOn(Runner.prototype, 'run').mockImplementation(function (
+    this: Runner,
+    schedule,
+    options,
+  ) {
+    const realTimeoutMs = limitOf(schedule);
+    return run.call(this, schedule, realTimeoutMs === undefined ? options : { ...options, realTimeoutMs });
+  });
+  onTestFinished(() => spy.mockRestore());
+}
+
+it('cleans up a few passes after the limit in real time, beside a loop that blocks the thread', async () => {
+  limitRealTime(() => 20);
+  const passes: number[] = [];
+  const exploring = explore({ standalone: true, virtualTime: true }, async ({ defer }) => {
+    let count = 0;
+    let isOver = false;
+    defer(() => {
+      isOver = true;
+      passes.push(count);
+    });
+    for (; !isOver; count++) {
+      await new Promise(setImmediate);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+    }
+  });
+  await expect(exploring).rejects.toThrow('20 ms of real time');
+  expect(passes.map((count) => count < 500)).toEqual([true]);
+});
+
+it('names the error that a loop retries without a pause, and asks for a sleep', SLOW, async () => {
+  limitRealTime(({ faults }) => (faults.length > 0 ? 1500 : undefined));
+  const scenario = scenarioOf(async (redis) => {
+    const isRefused = ({ message }: Error) => message.startsWith('READONLY');
+    let attempt = 0;
+    while (await redis.set('a', attempt).then(() => false, isRefused)) attempt++;
+  });
+  const { findings } = await failureOf(explore({ ...virtual('failover'), replicas: 1 }, scenario));
+  expect(findings).toMatchObject([
+    { cause: 'error-reply', remedy: expect.stringMatching(/READONLY.*sleep/) },
+  ]);
+  expect(findings[0]?.remedy).not.toContain('use virtualTime');
+});

@@ -1,0 +1,87 @@
+import { expect, it } from 'vitest';
+import { runProgram } from '../../cli/program.js';
+
+/** Sends the commands one by one, again after a lost connection, and fails unless the last reply is 1. */
+function programSending(...commands: string[]) {
+  const script = `
+    const { hostname, port } = new URL(process.env.REDIS_URL);
+    const commands = '${commands}'.split(',');
+    (function open() {
+      const socket = net.connect(port, hostname).on('error', Object).on('close', open);
+      const send = () => socket.write(commands[0] + os.EOL);
+      send();
+      socket.on('data', (reply) => {
+        commands.shift();
+        if (commands.length) return send();
+        console.log('got ' + reply);
+        process.exit(String(reply).trim() === ':1' ? 0 : 7);
+      });
+    })()`;
+  return ['--standalone', '--exec', `"${process.execPath}" -e "${script.replace(/\s+/g, ' ')}"`];
+}
+
+it('finds a problem between the markers, shows the output, and replays it', async () => {
+  const program = programSending(
+    'INCRBY n 0',
+    'GET explore:start',
+    'INCRBY n 1',
+    'GET explore:stop',
+    'INCRBY n 0',
+  );
+  const { code, stdout } = await runProgram(['explore', ...program, '--faults', 'lost-request,lost-reply']);
+  expect(stdout).toMatch(
+    /INCRBY n 1 ran twice.*exited with code 7\s+got :2.*2 of 2 fault schedules for 1 command/s,
+  );
+  expect(code).toBe(3);
+  const again = await runProgram(['explore', ...program, '--replay', /--replay (\S+)/.exec(stdout)![1]!]);
+  expect(again).toMatchObject({ code: 3, stdout: expect.stringMatching(/ran twice.*in 1 run/s) });
+  const accept = ['--accept', /--accept '(.+)'/.exec(stdout)![1]!];
+  const accepted = await runProgram(['explore', ...program, '--faults', 'lost-reply', ...accept]);
+  expect(accepted).toMatchObject({ code: 0, stdout: expect.stringContaining('Accepted 1 finding') });
+});
+
+it('prints an entry with all keys of a command', async () => {
+  const flags = (key: string) => [
+    'explore',
+    ...programSending(`MSETNX a:b 1 ${key} 1`),
+    '--faults',
+    'lost-reply',
+  ];
+  const entry = /--accept '(.+)'/.exec((await runProgram(flags('c'))).stdout)![1]!;
+  expect(entry).toContain(':MSETNX+only:a:b|c');
+  expect((await runProgram([...flags('c'), '--accept', entry])).code).toBe(0);
+  expect((await runProgram([...flags('d'), '--accept', entry])).code).toBe(3);
+});
+
+it.each([
+  [
+    0,
+    'found no problems. Covered 2 of 2',
+    programSending('ECHO a', 'EXISTS a', 'SETNX a 1').concat('--faults', 'lost-request'),
+  ],
+  [1, 'did not finish within 500 ms', programSending('BLPOP never 0').concat('--run-timeout', '500ms')],
+  [
+    1,
+    'did not cover every schedule',
+    programSending('EXISTS a', 'SETNX a 1').concat(
+      '--faults',
+      'lost-request',
+      '--max-runs',
+      '2',
+      '--require-complete',
+    ),
+  ],
+  [1, 'sent no command', ['--exec', 'exit 0']],
+  [1, '--depth must be', ['--exec', 'exit 0', '--depth', '0']],
+  [2, 'needs one quoted command', ['--exec', 'pytest', 'test_charge.py']],
+])('exits with %i and says %j', async (expected, text, args) => {
+  const { code, stdout, stderr } = await runProgram(['explore', ...args]);
+  expect(stdout + stderr).toContain(text);
+  expect(code).toBe(expected);
+});
+
+it('warns of a fault that is listed beside a set which lacks it', async () => {
+  const flags = ['--standalone', '--exec', 'exit 0', '--faults', 'latest,crash,out-of-memory'];
+  const { stderr } = await runProgram(['explore', ...flags]);
+  expect(stderr).toContain('not tried. Explore again with --faults out-of-memory.');
+});

@@ -1,0 +1,64 @@
+import { execFileSync } from 'node:child_process';
+import { expect, it } from 'vitest';
+import { preloadEdits } from '../../../src/kit/processes/scripts.js';
+import { planOf } from '../../../src/kit/processes/spawn-plan.js';
+import { withEdits } from '../../../src/shell/edits.js';
+import { needs, program } from '../../support/needs.js';
+
+const FLAG = `--require="/my app's $folder/child.cjs"`;
+const withTools = needs(program('sh'), program('env'), program('printenv'), program('xargs'));
+
+function guarded(...args: string[]): string {
+  const [file = ''] = args;
+  const { steps } = planOf({ file, args, envPairs: [`PATH=${process.env['PATH']}`] });
+  return execFileSync(file, withEdits(args, preloadEdits(steps, FLAG, '{}')).slice(1), {
+    encoding: 'utf8',
+  }).trim();
+}
+
+it.for([
+  'NODE_OPTIONS= SHOW',
+  'sh -c "NODE_OPTIONS= SHOW"',
+  "sh -c 'NODE_OPTIONS= SHOW'",
+  'sh -c "unset NODE_OPTIONS; SHOW"',
+  'sh -c "env -u NODE_OPTIONS SHOW"; : node',
+  'A="b" NODE_OPTIONS= SHOW',
+  'A="$(NODE_OPTIONS= SHOW)" printenv A',
+  'env "NODE_OPTIONS=" SHOW',
+  'A=`NODE_OPTIONS= SHOW`; echo "$A"',
+  'sh -c ": $(pwd) $PATH \\"\\$A\\"; sh -c \'NODE_OPTIONS= SHOW\'"',
+  'for i in 1 2; do export NODE_OPTIONS=; done; SHOW',
+  'f() { NODE_OPTIONS="" SHOW; }; f',
+  'echo a | xargs -I% env NODE_OPTIONS= SHOW',
+  'eval "NODE_OPTIONS= SHOW"',
+])('keeps a preload whose path has a space in: %s', withTools, (script) => {
+  expect(guarded('sh', '-c', script.replace('SHOW', 'printenv NODE_OPTIONS'))).toBe(FLAG);
+});
+
+it('keeps the preload behind the program env', withTools, () => {
+  expect(guarded('env', 'NODE_OPTIONS=-a', 'printenv', 'NODE_OPTIONS')).toBe(`${FLAG} -a`);
+  expect(guarded('env', '-i', 'sh', '-c', 'printenv NODE_OPTIONS', 'node')).toBe(FLAG);
+  expect(guarded('env', '-i', 'env')).toBe('');
+});
+
+it.for(['echo NODE_OPTIONS=a', 'cat <<END\nNODE_OPTIONS=a\nEND', 'A="NODE_OPTIONS=a"; echo $A'])(
+  'leaves text that is only data: %j',
+  needs(program('sh')),
+  (script) => expect(guarded('sh', '-c', script)).toBe('NODE_OPTIONS=a'),
+);
+
+it.each([
+  '',
+  'if',
+  '"',
+  '$(',
+  'f() { f; f; f; f; f; f; f; f; }; f',
+  'a=a; for i in {1..99}; do a=$a$a; done',
+  '$('.repeat(300),
+  'echo $constructor $((toString))',
+])('plans a malformed or endless script without an error (%#)', (script) => {
+  expect(planOf({ file: 'sh', args: ['sh', '-c', script], envPairs: [] })).toMatchObject({
+    runsOnlyNode: false,
+    servers: [],
+  });
+});

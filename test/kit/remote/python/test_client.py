@@ -1,0 +1,124 @@
+"""Run by pytest inside `redis-test-cluster start 3 1 --exec`, with the client installed by pip."""
+
+import json
+import re
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+from redis import Redis, RedisCluster, ResponseError, Sentinel
+from redis.exceptions import ConnectionError as RedisConnectionError
+from redis_test_cluster import ClusterError, start
+
+
+def test_a_session_expires(redis_cluster):
+    redis = RedisCluster(**redis_cluster.seeds[0])
+    redis.set("session", "token", ex=3600)
+    redis_cluster.advance("1h")
+    assert redis.get("session") is None
+
+
+@pytest.mark.parametrize("repeat", range(2))
+def test_bytes_survive_and_each_test_starts_empty(redis_cluster, repeat):
+    key, value = b"\xff\x00", bytes(range(256))
+    node = redis_cluster.node_for_key(key)
+    assert redis_cluster.command(node, "SETNX", key, value) == 1
+    assert redis_cluster.command_buffer(node, "MGET", key) == [value]
+
+
+def test_a_fault_is_its_own_handle(redis_cluster):
+    redis = RedisCluster(**redis_cluster.seeds[0])
+    fault = redis_cluster.inject({"error": "ERR no"}, command="GET", key=re.compile("^CART", re.I))
+    with pytest.raises(ResponseError, match="no"):
+        redis.get("cart:1")
+    assert redis_cluster.hits(fault) == 1
+    redis_cluster.dispose(fault)
+    assert redis.get("cart:1") is None
+
+
+def test_both_spellings_of_names(redis_cluster):
+    node = redis_cluster.nodes()[0]["name"]
+    assert "cannot reach" in redis_cluster.isolate(node, one_way=True)["description"]
+    assert "cannot reach" in redis_cluster.isolate(node=node, oneWay=True)["description"]
+    assert node in redis_cluster.drop_messages(from_=node)["description"]
+    assert redis_cluster.command(node=node, args=["ECHO", "a"]) == "a"
+    assert redis_cluster.commandBuffer(node=node, args=["ECHO", "a"]) == "YQ=="
+    redis_cluster.heal()
+
+
+def test_a_standalone_server(redis_server):
+    Redis(**redis_server.seeds[0]).mset({"a": 1, "b": 2})
+    before = redis_server.now()
+    redis_server.advance(timedelta(seconds=15))
+    assert redis_server.now() == before + 15_000
+    assert redis_server.failover()["promoted"] == redis_server.nodes()[1]["name"]
+    redis = Redis.from_url(redis_server.url)
+    assert redis.incr("b") == 3
+    assert redis.config_get("maxmemory") == {"maxmemory": "5242880"}
+
+
+@pytest.mark.parametrize("modules", [True, ["json", "bloom"]])
+def test_start_loads_modules(program, modules):
+    with start(1, 0, program=program, modules=modules) as cluster:
+        node = cluster.node_for_key("cart")
+        assert cluster.command(node, "JSON.SET", "cart", "$", '{"items":["tea"]}') == "OK"
+        redis = Redis(**cluster.seeds[0])
+        assert redis.json().get("cart", "$.items[0]") == ["tea"]
+        assert redis.bf().add("seen", "tea") == 1
+
+
+def test_close_stops_the_cluster(program):
+    with start(1, 0, "--seed", 7, program=program) as cluster:
+        assert cluster.info()["seed"] == 7
+    with pytest.raises(ClusterError, match=r"^now\(\): no cluster answers") as error:
+        cluster.now()
+    assert error.value.code == "CONNECTION_LOST"
+
+
+def test_a_failed_start_has_the_cause_and_no_password(program):
+    with pytest.raises(ClusterError, match="requirpass") as error:
+        start(1, 0, program=program, config={"requirpass": "hunter2"})
+    assert error.value.code == "START_FAILED"
+    assert "hunter2" not in str(error.value)
+
+
+def test_64_bit_integers_keep_their_digits(redis_server):
+    node = redis_server.nodes()[0]["name"]
+    assert redis_server.command(node, "INCRBY", "id", 2**63 - 2) == str(2**63 - 2)
+    assert redis_server.command_buffer(node, "INCR", "id") == b"9223372036854775807"
+
+
+def test_start_without_the_npm_package_says_how_to_install_it(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(ClusterError, match="is not installed.*npm pack") as error:
+        start(1, 0)
+    assert error.value.code == "START_FAILED"
+
+
+def test_start_finds_the_npm_package_in_a_parent_folder(tmp_path, monkeypatch, program):
+    manifest = json.loads((Path(__file__).parents[4] / "package.json").read_text(encoding="utf-8"))
+    script = tmp_path / "node_modules" / manifest["name"] / manifest["bin"]["redis-test-cluster"]
+    script.parent.mkdir(parents=True)
+    script.write_text(f"import({json.dumps(Path(program[1]).as_uri())});")
+    (tmp_path / "tests").mkdir()
+    monkeypatch.chdir(tmp_path / "tests")
+    with start(1, 0, seed=7) as cluster:
+        assert cluster.info()["seed"] == 7
+
+
+@pytest.mark.parametrize("mode", ["crash", "force"])
+def test_redis_py_follows_a_sentinel_failover(mode, redis_sentinel):
+    group = redis_sentinel
+    assert group.primary == group.nodes()[0]["name"]
+    assert {sentinel["state"] for sentinel in group.describe_group()["sentinels"]} == {"running"}
+    sentinel = Sentinel(group.sentinels, sentinel_kwargs={"password": "secret"})
+    redis = sentinel.master_for(group.name, retry_on_error=[RedisConnectionError])
+    assert redis.append("order", "paid") == 4
+    group.partition(group.sentinels[:1], others=[group.sentinels[1]])
+    group.heal()
+    group.kill(group.sentinels[0])
+    assert group.describe_group()["sentinels"][0]["state"] == "stopped"
+    promoted = group.failover(mode=mode, old_master="replica")["promoted"]
+    assert redis.append("order", "!") == 5
+    assert (group.primary, group.command(promoted, "GET", "order")) == (promoted, "paid!")

@@ -1,0 +1,101 @@
+/** Directives in `config` that need more than a value in the node: they work, or the start fails with their name. */
+import { once } from 'node:events';
+import { existsSync, linkSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { startCluster, startServer } from '../../../src/index.js';
+import { closed, failure, read, startStill } from '../testkit/testkit.js';
+
+it.each([startServer, startCluster])('refuses loadmodule and names the module (%#)', async (start) => {
+  await expect(start({ config: { loadmodule: ['./json.so', 'argument'] } })).rejects.toMatchObject(
+    failure('START_FAILED', /\.\/json\.so.*cannot load modules/),
+  );
+});
+
+it.each([[null], [{ app: 'secret' }], [[null]], [[['secret']]], [() => 'secret']])(
+  'refuses a value of the wrong type, and names only the directive (%#)',
+  async (value) => {
+    const error = await startServer({ config: { requirepass: value as never } }).catch((thrown) => thrown);
+    expect(error).toMatchObject(failure('INVALID_ARGUMENT', /requirepass.* must be a string/));
+    expect(error.message).not.toContain('secret');
+  },
+);
+
+describe.skipIf(process.platform === 'win32')('unixsocket', () => {
+  function newPath(): string {
+    const folder = mkdtempSync(join(tmpdir(), 'unix-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    return join(folder, 'redis.sock');
+  }
+
+  async function pinged(path: string) {
+    const socket = connect({ path }).on('error', () => undefined);
+    onTestFinished(() => void socket.destroy());
+    await once(socket, 'connect');
+    socket.write('PING\r\n');
+    expect(await read(socket, 7)).toBe('+PONG\r\n');
+    return socket;
+  }
+
+  it('serves the first node with the mode of unixsocketperm, across reset(), until stop()', async () => {
+    const unixsocket = newPath();
+    await using server = await startServer({ replicas: 1, config: { unixsocket, unixsocketperm: 700 } });
+    expect(statSync(unixsocket).mode & 0o777).toBe(0o700);
+    const socket = await pinged(unixsocket);
+    await server.reset();
+    socket.write('SET key value\r\n');
+    expect(await read(socket, 5)).toBe('+OK\r\n');
+    expect(await server.primary.command('GET', 'key')).toBe('value');
+    await server.stop();
+    expect(existsSync(unixsocket)).toBe(false);
+  });
+
+  it('follows its node through a kill, refused connections, a new address and reset()', async () => {
+    const unixsocket = newPath();
+    const cluster = await startStill({ replicas: 0, config: { unixsocket } });
+    const node = cluster.nodes[0]!;
+    const ended = closed(await pinged(unixsocket));
+    await node.kill();
+    await ended;
+    await expect(pinged(unixsocket)).rejects.toThrow('ENOENT');
+    await node.restart();
+    await pinged(unixsocket);
+    const fault = node.refuseConnections();
+    await expect(pinged(unixsocket)).rejects.toThrow('ENOENT');
+    fault.dispose();
+    await cluster.changeAddress(node);
+    await pinged(unixsocket);
+    expect(await node.command('CLIENT', 'LIST')).toContain(`addr=${unixsocket}:0`);
+    await cluster.reset();
+    const reset = closed(await pinged(unixsocket));
+    cluster.resetConnections();
+    await reset;
+  });
+
+  it('replaces a stale socket, but no file and no socket in use', async () => {
+    const [stale, used, file] = [newPath(), newPath(), newPath()];
+    const other = createServer().listen(used);
+    await once(other, 'listening');
+    writeFileSync(file, 'data');
+    for (const unixsocket of [used, file])
+      await expect(startServer({ config: { unixsocket } })).rejects.toMatchObject(
+        failure('PORT_IN_USE', unixsocket),
+      );
+    expect(readFileSync(file, 'utf8')).toBe('data');
+    linkSync(used, stale);
+    await once(other.close(), 'close');
+    await using _server = await startServer({ config: { unixsocket: stale } });
+    await pinged(stale);
+  });
+
+  it.each(['/missing/redis.sock', 'x'.repeat(100)])(
+    'fails the start on an unusable path (%#)',
+    async (end) => {
+      await expect(startServer({ config: { unixsocket: newPath() + end } })).rejects.toMatchObject(
+        failure('START_FAILED', 'cannot listen on the unixsocket'),
+      );
+    },
+  );
+});

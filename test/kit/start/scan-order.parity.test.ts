@@ -1,0 +1,14 @@
+import { it } from 'vitest';
+import { needs } from '../../support/needs.js';
+import { serverOfRelease } from '../../support/newer-servers.js';
+import { checkScans, DEPLOYMENTS } from './scans-across-nodes.js';
+
+for (const deployment of DEPLOYMENTS) {
+  const { version, kind, config } = deployment;
+  const program = serverOfRelease(version);
+  it(
+    `a real ${kind} of ${version} with ${JSON.stringify(config)} completes the same scans across nodes`,
+    { ...needs(program), timeout: 60_000 },
+    () => checkScans(deployment, { engine: program.path }),
+  );
+}

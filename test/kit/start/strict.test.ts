@@ -1,0 +1,72 @@
+/** The ways to set the option `strict`. */
+
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { parseStartArguments } from '../../../src/cli/start-arguments.js';
+import { startCluster, startSentinel, startServer } from '../../../src/index.js';
+import { resolveClusterOptions } from '../../../src/kit/start/cluster-options.js';
+import { parseRunArguments } from '../../../src/run/launcher/arguments.js';
+
+afterEach(() => void vi.unstubAllEnvs());
+
+describe('the option strict', () => {
+  it.each([startServer, startCluster, startSentinel])('is taken by $name', async (start) => {
+    await using handle = await start({ strict: true, replicas: 0 });
+    expect(handle.parts.foundation.strict).toBe(true);
+  });
+
+  it.each([
+    ['', {}, false],
+    ['0', { strict: true }, true],
+    ['1', {}, true],
+    ['1', { strict: false }, false],
+  ])(
+    'with the variable "%s" and %j is %s, also in the line that repeats the run',
+    async (text, options, isOn) => {
+      vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', text);
+      await using server = await startServer(options);
+      expect(server.parts.foundation.strict).toBe(isOn);
+      expect(server.parts.events.repeatLine.includes('strict: true')).toBe(isOn);
+    },
+  );
+
+  it.each([
+    ['latest', {}, 'latest'],
+    ['1', { strict: 'latest' }, 'latest'],
+    ['latest', { strict: true }, true],
+  ] as const)('with the variable "%s" and %j has the value %s', async (text, options, value) => {
+    vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', text);
+    await using server = await startServer(options);
+    expect(server.parts.foundation.strict).toBe(value);
+    expect(server.parts.events.repeatLine.includes("strict: 'latest'")).toBe(value === 'latest');
+  });
+
+  it('refuses another word', async () => {
+    await expect(startServer({ strict: 'newest' as never })).rejects.toThrow(
+      /strict.*true or false, or 'latest'/,
+    );
+  });
+
+  it.each([
+    ['--strict', true],
+    ['--strict false', false],
+    ['--no-strict', false],
+    ['--strict=latest', 'latest'],
+    ['--strict=Latest', 'latest'],
+  ])('reads %s as %s in start and run', (line, strict) => {
+    expect(parseStartArguments([...line.split(' '), '3']).cluster).toEqual({ strict, masters: 3 });
+    expect(parseRunArguments([...line.split(' '), '--', 'node']).strict).toBe(strict);
+  });
+
+  it('refuses a variable that is neither on nor off', async () => {
+    vi.stubEnv('REDIS_TEST_CLUSTER_STRICT', 'ture');
+    await expect(startServer()).rejects.toThrow(/REDIS_TEST_CLUSTER_STRICT.* must be 1 or 0/);
+  });
+
+  it('is accepted with an engine', () => {
+    expect(resolveClusterOptions({ strict: true, engine: 'redis-server' }, () => 1).strict).toBe(true);
+  });
+
+  it('is a flag of start', () => {
+    expect(parseStartArguments(['--strict', '3']).cluster).toEqual({ strict: true, masters: 3 });
+  });
+});

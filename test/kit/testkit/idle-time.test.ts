@@ -1,0 +1,273 @@
+/** advance() over long stretches in which nothing happens: what is left out, what is not, and that nobody can tell. */
+import { describe, expect, it, onTestFinished } from 'vitest';
+import {
+  type Cluster,
+  connectCluster,
+  keyForNode,
+  keyForSlot,
+  shareCluster,
+  type TestNode,
+} from '../../../src/index.js';
+import { startClusterInMemory } from '../../../src/kit/start/start-cluster.js';
+import { SLOW } from '../../support/slow.js';
+import { DISTURBANCES, fieldsOf, stateOf } from './idle-states.js';
+import { failure, START_TIME, startStill } from './testkit.js';
+
+const DAY_MS = 86_400_000;
+const key = keyForSlot(0);
+
+/** Heartbeats that the masters have sent on the bus. */
+async function pings(cluster: Cluster): Promise<number> {
+  const masters = cluster.masters.filter(({ state }) => state === 'running');
+  const infos = await Promise.all(masters.map((node) => fieldsOf(node, 'CLUSTER', 'INFO')));
+  return infos.reduce((sum, info) => sum + Number(info.get('cluster_stats_messages_ping_sent')), 0);
+}
+
+/** Fake timers as sinon and vitest have them: they tell when the next one is due. */
+class FakeClock {
+  now = 0;
+  readonly timers = new Map<number, { readonly callAt: number; run(): void }>();
+
+  setTimeout(run: () => void, delayMs: number): void {
+    this.timers.set(this.timers.size, { callAt: this.now + delayMs, run });
+  }
+
+  tickAsync(ms: number): Promise<void> {
+    this.now += ms;
+    for (const [id, { callAt, run }] of this.timers) {
+      if (callAt > this.now) continue;
+      this.timers.delete(id);
+      run();
+    }
+    return Promise.resolve();
+  }
+}
+
+describe('an idle cluster', () => {
+  it('has the same state after skipped hours as after simulated hours', SLOW, async () => {
+    const states: object[] = [];
+    for (const skipIdle of [true, false]) {
+      // Its nodes have the same addresses each time.
+      await using cluster = await startClusterInMemory({ clock: 'manual', seed: 1, startTime: START_TIME });
+      await cluster.nodeForSlot(0).command('SET', key, 'value', 'EX', 2 * 86_400);
+      const events = cluster.events.length;
+      await cluster.advance('1h', { skipIdle });
+      const sent = await pings(cluster);
+      expect(sent < 3000, `${sent} pings`).toBe(skipIdle);
+      expect(cluster.events.slice(events)).toEqual([]);
+      states.push(await Promise.all(cluster.nodes.map(stateOf)));
+    }
+    expect(states[0]).toEqual(states[1]);
+  });
+
+  it('has fresh heartbeats after a skip, and fails over in the usual time', async () => {
+    const cluster = await startStill();
+    await cluster.advance('30d');
+    const [first] = cluster.masters;
+    const lines = String(await first?.command('CLUSTER', 'NODES'))
+      .trimEnd()
+      .split('\n');
+    const pongs = lines.filter((line) => !line.includes('myself')).map((line) => Number(line.split(' ')[5]));
+    expect(Math.max(...pongs)).toBeLessThanOrEqual(cluster.now());
+    expect(Math.min(...pongs)).toBeGreaterThan(cluster.now() - 10_000);
+    const replication = await fieldsOf(first!.replicas[0]!, 'INFO', 'replication');
+    expect(Number(replication.get('master_last_io_seconds_ago'))).toBeLessThanOrEqual(10);
+    await first?.kill();
+    const ms = await cluster.waitFor(() => cluster.nodeForSlot(0) !== first);
+    expect(ms).toBeGreaterThan(15_000);
+    expect(ms).toBeLessThan(25_000);
+  });
+});
+
+describe('what happens in between', () => {
+  it('keys expire at their moment, one after the other', async () => {
+    const cluster = await startStill();
+    const master = cluster.nodeForSlot(0);
+    await master.command('CONFIG', 'SET', 'notify-keyspace-events', 'Ex');
+    const startMs = cluster.now();
+    const expired: (readonly [string, number])[] = [];
+    const client = cluster.connect(master);
+    client.on('data', (bytes: Buffer) => {
+      for (const [, name = ''] of bytes.toString().matchAll(/\$\d+\r\n(\{.*\}\d)\r\n/g))
+        expired.push([name, cluster.now() - startMs]);
+    });
+    client.write('SUBSCRIBE __keyevent@0__:expired\r\n');
+    await cluster.advance(0);
+    for (const [index, hours] of [1, 5, 5, 23].entries())
+      await master.command('SET', `{${key}}${index}`, 'value', 'PX', hours * 3_600_000 + index);
+    await cluster.advance('1d');
+    client.destroy();
+    expect(expired.map(([name]) => name)).toEqual([0, 1, 2, 3].map((index) => `{${key}}${index}`));
+    // The cron finds them, ten times a second.
+    for (const [index, hours] of [1, 5, 5, 23].entries()) {
+      const lateMs = expired[index]![1] - (hours * 3_600_000 + index);
+      expect(lateMs).toBeGreaterThanOrEqual(0);
+      expect(lateMs).toBeLessThan(100);
+    }
+    expect(await pings(cluster)).toBeLessThan(5000);
+    expect(await master.command('DBSIZE')).toBe(0);
+    expect(await master.replicas[0]?.command('DBSIZE')).toBe(0);
+  });
+
+  it('a blocked client waits for its time', async () => {
+    const cluster = await startStill();
+    const popped = cluster.nodeForSlot(0).command('BLPOP', key, 4 * 3600);
+    let endedAtMs = 0;
+    const startMs = cluster.now();
+    void popped.then(() => {
+      endedAtMs = cluster.now();
+    });
+    await cluster.advance('1d');
+    expect(await popped).toBeNull();
+    expect(endedAtMs - startMs).toBeGreaterThanOrEqual(4 * 3_600_000);
+    // The event loop gets a turn now and then only.
+    expect(endedAtMs - startMs).toBeLessThan(5 * 3_600_000);
+    expect(await pings(cluster)).toBeLessThan(5000);
+  });
+
+  it('changes are saved when a save point is due, and silent clients are closed', SLOW, async () => {
+    const cluster = await startStill({
+      masters: 1,
+      replicas: 0,
+      config: { save: '7200 1', timeout: '3600' },
+    });
+    const [node] = cluster.nodes as [TestNode];
+    const client = cluster.connect(node);
+    const closed = new Promise<number>((resolve) => {
+      client.once('close', () => resolve(cluster.now()));
+    });
+    client.resume();
+    await node.command('SET', 'key', 'value');
+    const startMs = cluster.now();
+    await cluster.advance('1d');
+    expect((await closed) - startMs).toBeLessThan(3_700_000);
+    const saved = Number(await node.command('LASTSAVE')) * 1000 - startMs;
+    expect(saved).toBeGreaterThan(7_150_000); // Redis counts from its start
+    expect(saved).toBeLessThan(7_210_000);
+  });
+});
+
+describe('nearly all idle time is skipped', SLOW, () => {
+  it.each(DISTURBANCES)('%s', async (_, disturb) => {
+    const cluster = await startStill({ masters: 3, replicas: 2 });
+    await disturb(cluster);
+    await cluster.advance('10m');
+    const before = await pings(cluster);
+    await cluster.advance('1d');
+    expect((await pings(cluster)) - before).toBeLessThan(2500);
+  });
+
+  it("skips a year, and thirty more, and adds the masters' pings to the offsets", async () => {
+    const cluster = await startStill();
+    const [master] = cluster.masters as [TestNode];
+    const offset = async (node: TestNode): Promise<number> =>
+      Number((await fieldsOf(node, 'INFO', 'replication')).get('master_repl_offset'));
+    const before = await offset(master);
+    await cluster.advance('365d');
+    const pingBytes = '*1\r\n$4\r\nPING\r\n'.length;
+    expect((await offset(master)) - before).toBe((365 * 86_400 * pingBytes) / 10);
+    expect(await offset(master.replicas[0]!)).toBe(await offset(master));
+    await cluster.advance(`${30 * 365}d`);
+    expect((await offset(master)) - before).toBe((31 * 365 * 86_400 * pingBytes) / 10);
+    // What they sent last can still be sent again.
+    await master.replicas[0]?.restart();
+    await cluster.waitFor('in-sync');
+    await master.command('SET', keyForNode(master), 'value');
+    expect(await master.command('WAIT', 1, 0)).toBe(1);
+  });
+});
+
+it('fake timers in step go off at their moments, and what is between them is left out', async () => {
+  const cluster = await startStill();
+  const clock = new FakeClock();
+  const fired: number[] = [];
+  const startMs = cluster.now();
+  for (const hours of [1, 20]) clock.setTimeout(() => fired.push(cluster.now() - startMs), hours * 3_600_000);
+  const before = await pings(cluster);
+  await cluster.advance('1d', { timers: clock });
+  expect(fired).toEqual([3_600_000, 72_000_000]);
+  expect(clock.now).toBe(DAY_MS);
+  expect((await pings(cluster)) - before).toBeLessThan(3000);
+});
+
+it('time ends where Dates end, and says so', async () => {
+  const cluster = await startStill();
+  await expect(cluster.advance(1e20)).rejects.toMatchObject(
+    failure('INVALID_ARGUMENT', /in the year 275760/),
+  );
+  await cluster.advance('90000000d');
+  await expect(cluster.advance('90000000d')).rejects.toMatchObject(failure('INVALID_ARGUMENT', /275760/));
+  const node = cluster.nodeForSlot(0);
+  await node.command('SET', key, 'value', 'EX', 10);
+  await cluster.advance('9s');
+  expect(await node.command('GET', key)).toBe('value');
+  await cluster.advance('1s');
+  expect(await node.command('GET', key)).toBeNull();
+});
+
+describe('no time is skipped', SLOW, () => {
+  it.each<[string, (cluster: Cluster) => unknown]>([
+    [
+      'under a fault between nodes that may strike',
+      (cluster) => cluster.dropMessages({ from: cluster.nodes[0]!, after: 1_000_000 }),
+    ],
+    ['while messages are recorded', (cluster) => cluster.record({ messages: true })],
+  ])('%s', async (_, disturb) => {
+    const cluster = await startStill({ masters: 3, replicas: 1 });
+    await disturb(cluster);
+    const before = await pings(cluster);
+    await cluster.advance('10m');
+    expect(await pings(cluster)).toBeGreaterThan(before + 1500);
+  });
+
+  it('runs advances of a few seconds in full, but skips most of two minutes', async () => {
+    const cluster = await startStill();
+    const before = await pings(cluster);
+    for (let count = 0; count < 30; count++) await cluster.advance('2s');
+    const after = await pings(cluster);
+    expect(after - before).toBeGreaterThan(150);
+    await cluster.advance('2m');
+    expect((await pings(cluster)) - after).toBeLessThan(30);
+  });
+
+  it('runs every heartbeat while clients keep sending', async () => {
+    const cluster = await startStill();
+    const node = cluster.nodeForSlot(0);
+    let pops = 0;
+    const pop = async (): Promise<void> => {
+      for (; pops < 100; pops++) await node.command('BLPOP', key, 5);
+    };
+    const popping = pop();
+    await cluster.advance('10m');
+    await popping;
+    expect(pops).toBe(100);
+  });
+
+  it('runs every heartbeat with skipIdle: false', async () => {
+    const cluster = await startStill({ masters: 1, replicas: 1 });
+    const [node] = cluster.masters as [TestNode];
+    const before = Number((await fieldsOf(node, 'INFO', 'replication')).get('master_repl_offset'));
+    await cluster.advance('1h', { skipIdle: false });
+    const after = Number((await fieldsOf(node, 'INFO', 'replication')).get('master_repl_offset'));
+    expect(after - before).toBe(360 * '*1\r\n$4\r\nPING\r\n'.length);
+  });
+});
+
+it('advanceTo() and shared clusters skip idle time too', SLOW, async () => {
+  const cluster = await startStill();
+  const day = cluster.now() + DAY_MS;
+  await cluster.advanceTo(new Date(day));
+  expect(cluster.now()).toBe(day);
+  expect(await pings(cluster)).toBeLessThan(5000);
+  const { address } = await shareCluster(cluster);
+  const shared = await connectCluster(address);
+  onTestFinished(() => shared.close());
+  await shared.advance('1d');
+  await shared.advanceTo(day + 2 * DAY_MS);
+  const sent = await pings(cluster);
+  expect(sent).toBeLessThan(5000);
+  await shared.advance('20m', { skipIdle: false });
+  await shared.advanceTo(cluster.now() + 1_200_000, { skipIdle: false });
+  expect((await pings(cluster)) - sent).toBeGreaterThan(6000);
+  expect(await cluster.masters[0]?.command('GET', keyForNode(cluster.masters[0]))).toBeNull();
+});

@@ -1,0 +1,108 @@
+/** Each thread and process takes its ports from a part of its own: others do not find those of a stopped node free. */
+import { createServer } from 'node:net';
+import { clearLockedPorts } from 'get-port';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { isListening, startFor } from './testkit.js';
+
+const FIRST_PORT = 10_000;
+const PART_SIZE = 200;
+
+function guardOf(port: number): number {
+  return port - ((port - FIRST_PORT) % PART_SIZE);
+}
+
+describe('the ports that a thread takes', () => {
+  it('are of one part, which is guarded until its last cluster is stopped', async () => {
+    const first = await startFor({ masters: 2, replicas: 0 });
+    const second = await startFor({ masters: 2, replicas: 0 });
+    const guards = new Set([...first.nodes, ...second.nodes].map(({ port }) => guardOf(port)));
+    expect(guards.size).toBe(1);
+    const [guard] = [...guards];
+    await first.stop();
+    expect(await isListening(guard!)).toBe(true);
+    await second.stop();
+    expect(await isListening(guard!)).toBe(false);
+  });
+
+  it('are of another part than those of other threads', async () => {
+    const parts = new Set<number>();
+    const back: (() => Promise<void>)[] = [];
+    for (let thread = 0; thread < 3; thread++) {
+      vi.resetModules();
+      const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
+      const ports = [await choosePort(1), await choosePort(1)];
+      expect(ports[0]).not.toBe(ports[1]);
+      expect(guardOf(ports[0]!)).toBe(guardOf(ports[1]!));
+      parts.add(guardOf(ports[0]!));
+      back.push(async () => {
+        for (const port of ports) await giveBackPort(port);
+      });
+    }
+    expect(parts.size).toBe(3);
+    for (const giveBack of back) await giveBack();
+  });
+
+  it('are all of guarded parts when one part is not enough, and each part is released with its last port', async () => {
+    vi.resetModules();
+    const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
+    const ports = await Promise.all(Array.from({ length: 320 }, () => choosePort(1)));
+    const guards = [...new Set(ports.map(guardOf))];
+    expect(new Set(ports).size).toBe(320);
+    expect(await Promise.all(guards.map((guard) => isListening(guard)))).toEqual([true, true, true]);
+    for (const port of ports) if (guardOf(port) !== guards[0]) await giveBackPort(port);
+    expect(await Promise.all(guards.map((guard) => isListening(guard)))).toEqual([true, false, false]);
+    for (const port of ports) await giveBackPort(port);
+  });
+
+  it('are found without a timer that the test could see', async () => {
+    const { setTimeout: real } = globalThis;
+    const started: unknown[] = [];
+    globalThis.setTimeout = ((...args: unknown[]) => started.push(args)) as unknown as typeof setTimeout;
+    onTestFinished(() => {
+      globalThis.setTimeout = real;
+    });
+    vi.resetModules();
+    const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
+    await giveBackPort(await choosePort(1));
+    expect(started).toEqual([]);
+  });
+
+  it('are free even if all that get-port is offered at first are in use', async () => {
+    vi.resetModules();
+    const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
+    const kept = await choosePort(1);
+    const first = guardOf(kept) + 1;
+    const next = Array.from(
+      { length: 12 },
+      (_, index) => first + ((kept - first + 1 + index) % (PART_SIZE - 1)),
+    );
+    for (const port of next) {
+      const server = createServer((socket) => socket.destroy());
+      onTestFinished(() => void server.close());
+      // One that another program has is in use just the same.
+      await new Promise<unknown>((resolve) =>
+        server.on('error', resolve).listen(port, '127.0.0.1', () => resolve(null)),
+      );
+    }
+    const port = await choosePort(1);
+    expect(next).not.toContain(port);
+    await giveBackPort(port);
+    await giveBackPort(kept);
+  });
+
+  it('are used again as late as can be', async () => {
+    vi.resetModules();
+    const { choosePort, giveBackPort } = await import('../../../src/server/io/port-range.js');
+    const kept = await choosePort(1);
+    // An earlier test may have had the same part. get-port would skip its ports, so that the search came round sooner.
+    clearLockedPorts();
+    const seen = new Set<number>();
+    for (let turn = 0; turn < PART_SIZE / 2; turn++) {
+      const port = await choosePort(1);
+      seen.add(port);
+      await giveBackPort(port);
+    }
+    expect(seen.size).toBe(PART_SIZE / 2);
+    await giveBackPort(kept);
+  });
+});

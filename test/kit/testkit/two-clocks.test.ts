@@ -1,0 +1,112 @@
+import { Redis } from 'ioredis';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type Cluster, startSentinel } from '../../../src/index.js';
+import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
+import { openSocket, startFor } from './testkit.js';
+
+const OUTAGE = [expect.stringMatching(/^A request was waiting while [\d.]+ s of an outage.*inVirtualTime/)];
+const DEADLINE = [expect.stringMatching(/has passed at once.*inVirtualTime/)];
+const ignore = (): undefined => undefined;
+
+function collectWarnings(): string[] {
+  const warnings: string[] = [];
+  vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(String(message)));
+  return warnings;
+}
+
+async function requestDuringCrash(cluster: Cluster, request: () => Promise<unknown>): Promise<void> {
+  await request();
+  await cluster.nodeForKey('cart').kill();
+  request().catch(ignore);
+  await cluster.waitFor('ok');
+}
+
+describe('a fast-forward through an outage', () => {
+  it('warns once of the requests that ioredis retries', async () => {
+    const warnings = collectWarnings();
+    const cluster = await startFor({ replicas: 2 });
+    const redis = ioredis(cluster);
+    await requestDuringCrash(cluster, () => redis.get('cart'));
+    await requestDuringCrash(cluster, () => redis.get('cart'));
+    expect(warnings).toEqual(OUTAGE);
+  });
+
+  it('warns of a request in the offline queue of node-redis', async () => {
+    const warnings = collectWarnings();
+    const cluster = await startFor();
+    const redis = await nodeRedis(cluster);
+    await requestDuringCrash(cluster, () => redis.get('cart'));
+    expect(warnings).toEqual(OUTAGE);
+  });
+
+  it('warns of any client that is redirected to the dead master', async () => {
+    const warnings = collectWarnings();
+    const cluster = await startFor();
+    const socket = await openSocket(
+      cluster.masters.find((node) => node !== cluster.nodeForKey('cart'))!.port,
+    );
+    await requestDuringCrash(cluster, () => Promise.resolve(socket.write('GET cart\r\n')));
+    expect(warnings).toEqual(OUTAGE);
+  });
+
+  it('adds up short advances, also in a Sentinel group', async () => {
+    const warnings = collectWarnings();
+    await using group = await startSentinel({ clock: 'manual' });
+    const redis = new Redis({ name: group.name, sentinels: group.sentinels }).on('error', ignore);
+    onTestFinished(() => redis.disconnect());
+    await redis.ping();
+    await group.primary.kill();
+    redis.get('cart').catch(ignore);
+    await group.advance(600);
+    expect(warnings).toEqual([]);
+    await group.advance(600);
+    expect(warnings).toEqual(OUTAGE);
+  });
+
+  it('is silent about requests that failed before it or began after it, and about idle clients', async () => {
+    const warnings = collectWarnings();
+    const cluster = await startFor();
+    await nodeRedis(cluster);
+    const redis = ioredis(cluster, { retryDelayOnFailover: 1 });
+    await redis.set('cart', 'book');
+    await cluster.nodeForKey('cart').kill();
+    await expect(redis.get('cart')).rejects.toThrow();
+    await cluster.waitFor('ok');
+    expect(await redis.get('cart')).toBe('book');
+    expect(warnings).toEqual([]);
+  });
+
+  it('is silent in virtual time', async () => {
+    const warnings = collectWarnings();
+    const cluster = await startFor();
+    await cluster.inVirtualTime(async () => {
+      const redis = ioredis(cluster);
+      await requestDuringCrash(cluster, () => redis.get('cart'));
+    });
+    expect(warnings).toEqual([]);
+  });
+});
+
+describe('an absolute deadline after a fast-forward', () => {
+  it.each<[string, (atMs: number) => (string | number)[]]>([
+    ['SET', (atMs) => ['lock', 'mine', 'pxat', atMs]],
+    ['GETEX', (atMs) => ['lock', 'EXAT', Math.floor(atMs / 1000)]],
+    ['EXPIREAT', (atMs) => ['lock', Math.floor(atMs / 1000)]],
+    ['EVAL', (atMs) => ["return redis.call('PEXPIREAT', KEYS[1], ARGV[1])", 1, 'lock', atMs]],
+  ])('%s warns once, and only if the deadline lies between the two clocks', async (name, argumentsFor) => {
+    const warnings = collectWarnings();
+    const cluster = await startFor({ masters: 1, replicas: 0 });
+    const redis = ioredis(cluster);
+    const expireIn = async (minutes: number): Promise<void> => {
+      await redis.set('lock', 'mine');
+      await redis.call(name, ...argumentsFor(Date.now() + minutes * 60_000));
+    };
+    await cluster.advance('10m');
+    await expireIn(-1);
+    await expireIn(20);
+    expect(warnings).toEqual([]);
+    await expireIn(5);
+    await expireIn(5);
+    expect(warnings).toEqual(DEADLINE);
+  });
+});

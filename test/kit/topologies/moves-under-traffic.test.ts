@@ -1,0 +1,104 @@
+// biome-ignore lint/style/noRestrictedImports: these sleeps are in virtual time.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect, it, vi } from 'vitest';
+import { type Cluster, keysForSlot, type TestNode } from '../../../src/index.js';
+import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
+import { failure, startStill } from '../testkit/testkit.js';
+
+const KEYS = keysForSlot(0, 200);
+const MOVES: Record<string, (cluster: Cluster) => Promise<unknown>> = {
+  'migrateSlot()': (cluster) => cluster.migrateSlot({ slot: 0, to: cluster.masters[1]! }),
+  'reshard()': (cluster) => cluster.reshard({ slots: 100, to: cluster.masters[1]! }),
+  'rebalance()': (cluster) => cluster.rebalance({ weights: new Map([[cluster.masters[1]!, 2]]) }),
+  'removeNode()': (cluster) => cluster.removeNode(cluster.masters[0]!),
+};
+
+async function startFilled(): Promise<Cluster> {
+  const cluster = await startStill({ replicas: 0 });
+  await cluster.nodeForSlot(0).command('MSET', ...KEYS.flatMap((key) => [key, 0]));
+  return cluster;
+}
+
+/** Repeats a request until the move has ended. */
+async function during(move: Promise<unknown>, request: () => Promise<unknown>): Promise<void> {
+  let isMoving = true;
+  const traffic = async (): Promise<void> => {
+    while (isMoving) await request();
+  };
+  const end = (): void => {
+    isMoving = false;
+  };
+  await Promise.all([move.finally(end), traffic()]);
+}
+
+describe.each(Object.entries(MOVES))('%s', (_name, move) => {
+  it('answers a busy client with ASK, and loses none of its writes', async () => {
+    const cluster = await startFilled();
+    const redis = await nodeRedis(cluster);
+    let rounds = 0;
+    await during(move(cluster), async () => {
+      await Promise.all(KEYS.map((key) => redis.incr(key)));
+      rounds++;
+    });
+    expect(cluster.counters.redirects.ask).toBeGreaterThan(0);
+    expect(new Set(await redis.mGet(KEYS))).toEqual(new Set([String(rounds)]));
+  });
+
+  it('takes virtual time, in which a client that polls gets TRYAGAIN', async () => {
+    const cluster = await startFilled();
+    const errors: unknown[] = [];
+    await cluster.inVirtualTime(async () => {
+      const redis = await nodeRedis(cluster);
+      await during(move(cluster), async () => {
+        await sleep(5);
+        await redis.mGet(KEYS).catch((error) => errors.push(error));
+      });
+    });
+    expect(errors.join()).toContain('TRYAGAIN');
+  });
+
+  it('takes no virtual time beside an idle client', async () => {
+    const cluster = await startFilled();
+    await cluster.inVirtualTime(async () => {
+      await ioredis(cluster).ping();
+      await cluster.advance('1s');
+      const startMs = cluster.now();
+      await move(cluster);
+      expect(cluster.now()).toBe(startMs);
+    });
+  });
+
+  it('fails if the source dies halfway, instead of handing over the slot without its keys', async () => {
+    const cluster = await startFilled();
+    const [source, target] = cluster.masters;
+    await cluster.inVirtualTime(async () => {
+      await ioredis(cluster).ping();
+      const crash = sleep(5).then(() => source!.kill());
+      await expect(move(cluster)).rejects.toMatchObject(failure('STOPPED'));
+      await crash;
+    });
+    expect(target!.slots[0]![0]).not.toBe(0);
+  });
+});
+
+describe.each(['7.2', 'valkey-9.0'] as const)('the handover of empty slots in %s', (version) => {
+  it('has no moment in which two masters serve a slot, or a heartbeat can take it back', async () => {
+    const cluster = await startStill({ version, nodeTimeout: '2s' });
+    const [to, from] = cluster.masters as [TestNode, TestNode];
+    cluster.delayMessages(20, { scope: ['bus', 'replication'] });
+    let slotsOfSource: TestNode['slots'] | undefined;
+    const { pump } = cluster.parts;
+    const input = pump.input.bind(pump);
+    vi.spyOn(pump, 'input').mockImplementation((run) => {
+      if (!pump.isHandling && slotsOfSource === undefined && to.slots[0]![1] > 5460) {
+        slotsOfSource = from.slots;
+        pump.jumpTo(pump.clock.nowMs() + 1500);
+      }
+      input(run);
+    });
+    await cluster.reshard({ from, to, slots: 100 });
+    await cluster.waitFor('ok');
+    expect(slotsOfSource).toEqual([[5561, 10_922]]);
+    expect(to.slots).toEqual([[0, 5560]]);
+  });
+});

@@ -1,0 +1,325 @@
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { Cluster, Redis } from 'ioredis';
+import { createClient } from 'redis';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { startServer } from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
+import { client, cluster, server, sleep, timed } from './helpers.js';
+
+describe('a client from an earlier call of inVirtualTime()', () => {
+  it('works in the next call after it has reconnected in between', async () => {
+    const redis = await server();
+    const app = await redis.inVirtualTime(async () => {
+      const created = client(redis);
+      await created.ping();
+      await redis.primary.kill();
+      return created;
+    });
+    const isBack = new Promise((resolve) => app.once('ready', resolve));
+    await redis.reset();
+    await isBack;
+    expect(await redis.inVirtualTime(() => app.set('cart', 'book'))).toBe('OK');
+  });
+
+  it('works in the next call if the first did not wait for it to connect', async () => {
+    const redis = await server();
+    const app = await redis.inVirtualTime(() => client(redis));
+    await once(app, 'ready');
+    expect(await redis.inVirtualTime(() => app.incr('visits'))).toBe(1);
+  });
+
+  it('brings a timer that it has set in between into the next call', async () => {
+    const redis = await server();
+    const app = await redis.inVirtualTime(async () => {
+      const created = new Redis(redis.url, { retryStrategy: () => 600_000 }).on('error', () => undefined);
+      await created.ping();
+      return created;
+    });
+    onTestFinished(() => app.disconnect());
+    const isWaiting = new Promise((resolve) => app.once('reconnecting', resolve));
+    redis.resetConnections();
+    await isWaiting;
+    expect(await redis.inVirtualTime(() => timed(() => app.ping()))).toBe(600_000);
+  });
+
+  it('works in the next call after a hook has made it connect to another master', async () => {
+    const nodes = await cluster({ replicas: 0 });
+    const app = await nodes.inVirtualTime(async () => {
+      const created = new Cluster(nodes.seeds).on('error', () => undefined);
+      await created.get('a');
+      return created;
+    });
+    onTestFinished(() => app.disconnect());
+    for (const master of app.nodes('master')) await master.flushall();
+    const write = () => Promise.all(['a', 'b', 'c'].map((key) => app.set(key, 1)));
+    expect(await nodes.inVirtualTime(write)).toEqual(['OK', 'OK', 'OK']);
+  });
+
+  it('finds the Date that it has saved', async () => {
+    const redis = await server();
+    const saved = await redis.inVirtualTime(() => Date);
+    expect(await redis.inVirtualTime(() => saved === Date)).toBe(true);
+  });
+});
+
+it('takes in a client from before the call that has lazyConnect', async () => {
+  const redis = await server();
+  const app = new Redis(redis.url, { lazyConnect: true });
+  onTestFinished(() => app.disconnect());
+  expect(await redis.inVirtualTime(() => timed(() => app.blpop('jobs', 600)))).toBeGreaterThanOrEqual(
+    600_000,
+  );
+});
+
+describe('a client from before the call that is waiting to reconnect', () => {
+  const RETRY_MS = 300;
+  const answerOf = (command: Promise<unknown>) =>
+    Promise.race([command, sleep(40_000).then(() => 'timed out')]);
+
+  it('gets its answer with ioredis, also beside a client inside, and the clock jumps afterwards', async () => {
+    const redis = await server();
+    const app = new Redis(redis.url, { retryStrategy: () => RETRY_MS }).on('error', () => undefined);
+    onTestFinished(() => app.disconnect());
+    await app.ping();
+    await Promise.all([
+      new Promise((resolve) => app.once('reconnecting', resolve)),
+      redis.resetConnections(),
+    ]);
+    const answers = await redis.inVirtualTime(async () => {
+      const own = client(redis);
+      await own.ping();
+      return [await answerOf(app.set('cart', 'book')), await own.blpop('jobs', 600)];
+    });
+    expect(answers).toEqual(['OK', null]);
+  });
+
+  it('gets its answer with node-redis after a restart', async () => {
+    const redis = await server();
+    const app = createClient({ url: redis.url, socket: { reconnectStrategy: () => RETRY_MS } });
+    await app.on('error', () => undefined).connect();
+    onTestFinished(() => app.destroy());
+    const isRefused = new Promise((resolve) =>
+      app.on('error', ({ code }) => code === 'ECONNREFUSED' && resolve(code)),
+    );
+    await redis.primary.kill();
+    await isRefused;
+    await redis.primary.restart();
+    expect(await redis.inVirtualTime(() => answerOf(app.set('cart', 'book')))).toBe('OK');
+  });
+
+  it('does not stop the clock for a client inside that is waiting too', async () => {
+    const redis = await server();
+    const outside = new Redis(redis.url, { retryStrategy: null }).on('error', () => undefined);
+    await outside.ping();
+    await redis.resetConnections();
+    const tookMs = await redis.inVirtualTime(async () => {
+      const app = new Redis(redis.url, { retryStrategy: () => 600_000 }).on('error', () => undefined);
+      onTestFinished(() => app.disconnect());
+      await app.ping();
+      await redis.resetConnections();
+      return await timed(() => app.ping());
+    });
+    expect(tookMs).toBeGreaterThan(599_000);
+  });
+});
+
+it('waits for a consumer from before the call that code inside has woken', async () => {
+  const redis = await server();
+  const consumer = client(redis);
+  const consumed = consumer.blpop('jobs', 0).then(async (popped) => {
+    await sleep(20);
+    await consumer.rpush('results', String(popped?.[1]));
+  });
+  await redis.whenBlocked('jobs');
+  const result = await redis.inVirtualTime(async () => {
+    const app = client(redis);
+    await app.rpush('jobs', 'mail');
+    const popped = await app.blpop('results', 30);
+    await sleep(3_600_000);
+    return popped;
+  });
+  await consumed;
+  expect(result).toEqual(['results', 'mail']);
+});
+
+it('shows the date of vi.setSystemTime() from before the call, and the virtual one after it', async () => {
+  const redis = await server({ startTime: 1_000_000_000_000, clock: 'manual' });
+  const RealDate = Date;
+  onTestFinished(() => void vi.useRealTimers());
+  vi.setSystemTime(5000);
+  const dates = () => [Date.now(), Date.parse(new Date().toISOString())];
+  const seen = await redis.inVirtualTime(() => [...dates(), ...(vi.useRealTimers() && dates())]);
+  expect(seen).toEqual([5000, 5000, redis.now(), redis.now()]);
+  expect(Date).toBe(RealDate);
+});
+
+it('lets time pass for each attempt of a client that reconnects without a pause', SLOW, async () => {
+  const redis = await server();
+  await redis.primary.kill();
+  const attempts = await redis.inVirtualTime(async () => {
+    const endMs = Date.now() + 5000;
+    let count = 0;
+    for (; Date.now() < endMs; count++) await once(connect(redis.port, '127.0.0.1'), 'error');
+    return count;
+  });
+  // The first ones are free, and each of the others takes 10 ms.
+  expect(attempts).toBeGreaterThan(500);
+  expect(attempts).toBeLessThan(3000);
+});
+
+it('slows down the clients whose retry delay is 0, and no other timer', SLOW, async () => {
+  const redis = await server();
+  await redis.primary.kill();
+  await redis.inVirtualTime(async () => {
+    let attempts = 0;
+    const retryStrategy = () => attempts++ * 0;
+    const clients = [1, 2, 3].map(() => new Redis(redis.url, { retryStrategy }).on('error', () => {}));
+    await sleep(2000);
+    // Without that there would be 6,000.
+    expect(attempts).toBeGreaterThan(500);
+    expect(attempts).toBeLessThan(1200);
+    const startMs = Date.now();
+    await sleep(1);
+    expect(Date.now() - startMs).toBe(1);
+    for (const one of clients) one.disconnect();
+  });
+});
+
+it.each(['dead.test', 'unknown.test'])('lets time pass for each such attempt at %s', SLOW, async (host) => {
+  const redis = await server();
+  redis.pointHostname(host, redis.primary);
+  if (host === 'dead.test') await redis.primary.kill();
+  else redis.failHostname(host);
+  await redis.inVirtualTime(async () => {
+    const startMs = Date.now();
+    for (let count = 0; count < 4500; count++) await once(connect(redis.port, host), 'error');
+    expect(Date.now() - startMs).toBeGreaterThan(5000);
+  });
+});
+
+describe('random values without the option seed', () => {
+  it('differ after reset(), and repeat with what a failure prints', async () => {
+    await using redis = await startServer();
+    const print = vi.spyOn(console, 'error').mockImplementation(() => undefined);
+    onTestFinished(() => print.mockRestore());
+    const ids = [await redis.inVirtualTime(() => randomUUID())];
+    await redis.reset();
+    const failing = redis.inVirtualTime(() => {
+      ids.push(randomUUID());
+      throw new Error('mine');
+    });
+    await expect(failing).rejects.toThrow(/^mine$/);
+    expect(ids[1]).not.toBe(ids[0]);
+
+    const [nodesSeed, seed] = (String(print.mock.calls).match(/\d+/g) ?? []).map(Number) as [number, number];
+    expect(nodesSeed).toBe(redis.seed);
+    expect(await (await server({ seed: nodesSeed })).inVirtualTime(() => randomUUID(), { seed })).toBe(
+      ids[1],
+    );
+  });
+});
+
+describe('roundTrip', () => {
+  const pings = (app: Redis, count: number) =>
+    timed(async () => {
+      for (let sent = 0; sent < count; sent++) await app.ping();
+    });
+
+  it.for<[number | string | undefined, number]>([
+    [undefined, 0],
+    [0.1, 2],
+    ['0.5ms', 10],
+    [3, 60],
+    ['1s', 20_000],
+  ])('adds up: %s for each of 20 commands is %i ms', async ([roundTrip, expectedMs]) => {
+    const redis = await server();
+    const measure = async () => {
+      const app = client(redis);
+      await app.ping();
+      return pings(app, 20);
+    };
+    expect(await redis.inVirtualTime(measure, roundTrip === undefined ? {} : { roundTrip })).toBe(expectedMs);
+  });
+
+  it('is paid once by a pipeline, by each connection for itself, and lets timers fire on the way', async () => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const [one, other] = [client(redis), client(redis)];
+        await Promise.all([one.ping(), other.ping()]);
+        expect(await timed(() => one.pipeline().ping().ping().exec())).toBe(100);
+        const times = [pings(one, 1), sleep(30).then(() => pings(other, 1)), timed(() => sleep(70))];
+        expect(await Promise.all(times)).toEqual([100, 100, 70]);
+      },
+      { roundTrip: 100 },
+    );
+  });
+
+  it('does not make advance() overshoot', async () => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const app = client(redis);
+        await app.ping();
+        const reply = app.set('key', 'value');
+        expect(await timed(() => redis.advance(10))).toBe(10);
+        expect([await redis.primary.command('GET', 'key'), await reply]).toEqual(['value', 'OK']);
+      },
+      { roundTrip: 100 },
+    );
+  });
+
+  it.each(['advance', 'waitFor'])(
+    'lets the commands of a timer finish that fires at the end of %s()',
+    async (how) => {
+      const redis = await server();
+      await redis.inVirtualTime(
+        async () => {
+          const app = client(redis);
+          await app.ping();
+          let state = 'idle';
+          setTimeout(async () => {
+            state = 'begun';
+            await pings(app, 15);
+            state = 'done';
+          }, 1000);
+          await (how === 'advance' ? redis.advance(1000) : redis.waitFor(() => state !== 'idle'));
+          expect(state).toBe('done');
+        },
+        { roundTrip: 1 },
+      );
+    },
+  );
+
+  it.each([0, '0s'] as const)('lets advance(%j) complete a series of commands at once', async (zero) => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const app = client(redis);
+        await app.ping();
+        expect(await Promise.all([pings(app, 20), timed(() => redis.advance(zero))])).toEqual([0, 0]);
+      },
+      { roundTrip: 4 },
+    );
+  });
+
+  it.each<[string, (nodes: Awaited<ReturnType<typeof cluster>>) => Promise<unknown>]>([
+    ['runUntil()', (nodes) => nodes.runUntil(() => false, { timeout: 30 })],
+    ['advance()', (nodes) => nodes.advance(5)],
+    ['kill()', (nodes) => nodes.nodeForKey('b').kill()],
+    ['failover()', (nodes) => nodes.failover(nodes.nodeForKey('b'))],
+    ['addNode()', (nodes) => nodes.addNode()],
+  ])('takes its time during %s', async (_, wait) => {
+    const nodes = await cluster({ strict: 'latest' });
+    await nodes.inVirtualTime(async () => {
+      const app = client(nodes.nodeForKey('a'));
+      await once(app, 'ready');
+      const [tookMs] = await Promise.all([pings(app, 80), wait(nodes)]);
+      // A round trip takes between 0.5 and 1 ms, and 80 of them stay close to the mean.
+      expect(tookMs).toBeGreaterThanOrEqual(55);
+      expect(tookMs).toBeLessThanOrEqual(65);
+    });
+  });
+});

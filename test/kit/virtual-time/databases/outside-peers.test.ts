@@ -1,0 +1,193 @@
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { OutsidePeers } from '../../../../src/index.js';
+import { realNowMs, startRealTimer } from '../../../../src/runtime/natives.js';
+import { needs, posix } from '../../../support/needs.js';
+import { client, listening, PATIENT, server, sleep } from '../helpers.js';
+import { ask, databaseServer, pausingDatabase, session } from './fake-database.js';
+import { postgres } from './messages.js';
+
+const DAY_MS = 86_400_000;
+
+async function inside<Result>(
+  action: (port: number) => Promise<Result>,
+  outsidePeers: OutsidePeers = 'databases',
+) {
+  const port = await pausingDatabase();
+  return (await server()).inVirtualTime(() => action(port), {
+    ...PATIENT,
+    outsidePeers,
+    timeout: 10 * DAY_MS,
+  });
+}
+
+/** The clock moves, but does not jump. Timing a sleep cannot show that: after a stall, the clock catches up. */
+async function expectRealSpeed(): Promise<void> {
+  const afterJump = vi.fn();
+  const distant = setTimeout(afterJump, 60_000);
+  await Promise.all([sleep(100), new Promise<void>((resolve) => startRealTimer(50, resolve))]);
+  clearTimeout(distant);
+  expect(afterJump).not.toHaveBeenCalled();
+}
+
+const race = (work: Promise<unknown>) =>
+  Promise.race([work.then(() => 'answered'), sleep(DAY_MS, 'timed out', { ref: false })]);
+
+describe("outsidePeers: 'databases'", () => {
+  it('waits for a reply that pauses, and jumps while the connection is idle', () =>
+    inside(async (port) => {
+      const socket = await session(port);
+      await sleep(DAY_MS);
+      expect(await race(ask(socket, postgres('Q', 'SELECT 1')))).toBe('answered');
+      await sleep(DAY_MS);
+    }));
+
+  it('jumps beside an idle connection over a Unix socket', needs(posix()), async () => {
+    const path = join(tmpdir(), randomUUID());
+    const listener = databaseServer().listen(path);
+    onTestFinished(() => void listener.close());
+    await inside(async () => {
+      expect(await race(session(path, 'SELECT 1'))).toBe('answered');
+      await sleep(DAY_MS);
+    });
+  });
+
+  it('jumps again once the sessions with a timeout have closed, unless the server keeps it', () =>
+    inside(async (port) => {
+      await once((await session(port, 'SET idle_session_timeout = 500')).destroy(), 'close');
+      const next = await session(port);
+      await sleep(DAY_MS);
+      await ask(next, postgres('Q', 'ALTER ROLE app SET idle_session_timeout = 500'));
+      await once(next.destroy(), 'close');
+      await session(port);
+      await expectRealSpeed();
+    }));
+
+  it('runs at real speed after a client has given up a write', () =>
+    inside(async (port) => {
+      const socket = await session(port);
+      socket.write(postgres('Q', 'INSERT INTO orders VALUES (1)'));
+      socket.destroy();
+      await expectRealSpeed();
+    }));
+
+  it('gives the database time to free the locks of a destroyed connection', () =>
+    inside(async (port) => {
+      (await session(port, 'SELECT pg_advisory_lock(1)')).destroy();
+      await expectRealSpeed();
+      await sleep(DAY_MS);
+    }));
+
+  it('runs at real speed beside another protocol', () =>
+    inside(async (port) => {
+      const socket = connect(port, '127.0.0.1');
+      await ask(socket, Buffer.from('hello'));
+      await expectRealSpeed();
+      socket.destroy();
+    }));
+
+  it('runs at real speed after KILL until the connections of that moment have closed', () =>
+    inside(async (port) => {
+      const victim = await session(port);
+      (await session(port, 'KILL 1')).destroy();
+      await session(port);
+      await expectRealSpeed();
+      victim.destroy();
+      await sleep(DAY_MS);
+    }));
+
+  it('stops jumping for good after a comparison with now(), in that application only', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    await inside(async (port) => {
+      await sleep(DAY_MS);
+      (await session(port, 'SELECT 1 WHERE a < now()')).destroy();
+      await expectRealSpeed();
+    });
+    expect(warn).toHaveBeenCalledWith(
+      expect.stringMatching(/\("< now\(\)"\), which is 86\d{3} s behind virtual time.*'always-real-time'/),
+      'RedisTestClusterWarning',
+    );
+    await inside(async (port) => {
+      await session(port);
+      await sleep(DAY_MS);
+    });
+  });
+
+  it('names the database in the report of a timeout', async () => {
+    const port = await pausingDatabase();
+    const hangs = async () => once(await session(port, 'LISTEN jobs'), 'never');
+    const run = (await server()).inVirtualTime(hangs, {
+      ...PATIENT,
+      outsidePeers: 'databases',
+      timeout: 500,
+    });
+    await expect(run).rejects.toThrow(`PostgreSQL at 127.0.0.1:${port}, which `);
+  });
+});
+
+describe('the other values of outsidePeers', () => {
+  it('keeps real speed beside an idle database by default', async () => {
+    const port = await pausingDatabase();
+    await (await server()).inVirtualTime(() => session(port).then(expectRealSpeed), PATIENT);
+  });
+
+  it("neither jumps nor stops with 'always-real-time'", async () => {
+    await (await server()).inVirtualTime(
+      async ({ hold }) => {
+        await expectRealSpeed();
+        await hold(sleep(10));
+        const [realMs, virtualMs] = [Math.floor(realNowMs()), Date.now()];
+        expect(virtualMs).toBeGreaterThanOrEqual(realMs);
+      },
+      { ...PATIENT, outsidePeers: 'always-real-time' },
+    );
+  });
+
+  it("delivers a reply within a few turns with 'always-real-time'", async () => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const connection = client(redis);
+        await connection.ping();
+        const onReply = vi.fn();
+        void connection.ping().then(onReply);
+        for (let turn = 0; turn < 4; turn++) await new Promise(setImmediate);
+        expect(onReply).toHaveBeenCalled();
+      },
+      { ...PATIENT, outsidePeers: 'always-real-time' },
+    );
+  });
+
+  it("connects in one turn with 'always-real-time'", async () => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const socket = connect(redis.port, '127.0.0.1');
+        await new Promise(setImmediate);
+        const { connecting } = socket;
+        socket.destroy();
+        expect(connecting).toBe(false);
+      },
+      { ...PATIENT, outsidePeers: 'always-real-time' },
+    );
+  });
+
+  it("waits with 'replies-only' for a request that the handler of a reply sends from outside", async () => {
+    const port = await listening(
+      createServer((peer) => peer.on('data', () => setTimeout(() => peer.write('r'), 10))),
+    );
+    const socket = connect(port, '127.0.0.1');
+    onTestFinished(() => void socket.destroy());
+    await once(socket, 'connect');
+    let replies = 0;
+    socket.on('data', () => (++replies < 3 ? socket.write('q') : socket.emit('done')));
+    const action = () => socket.write('q') && race(once(socket, 'done'));
+    expect(await (await server()).inVirtualTime(action, { ...PATIENT, outsidePeers: 'replies-only' })).toBe(
+      'answered',
+    );
+  });
+});

@@ -1,0 +1,22 @@
+// A process reports each cause once, so this test cannot share one with other files.
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { SLOW } from '../../../support/slow.js';
+import { client, server } from '../helpers.js';
+import { ask, pausingDatabase, session } from './fake-database.js';
+import { postgres } from './messages.js';
+
+it('warns of a loop that queries a database until a key expires', SLOW, async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  onTestFinished(() => warn.mockRestore());
+  const [port, redis] = [await pausingDatabase(), await server()];
+  await redis.inVirtualTime(
+    async () => {
+      const [app, socket] = [client(redis), await session(port)];
+      await app.set('lock', 1, 'EX', 20);
+      while (warn.mock.calls.length === 0 && (await app.exists('lock')))
+        await ask(socket, postgres('Q', 'SELECT 1'));
+    },
+    { outsidePeers: 'databases' },
+  );
+  expect(String(warn.mock.calls[0])).toContain('If the loop waits for a key to expire');
+});

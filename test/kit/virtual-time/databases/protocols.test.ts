@@ -1,0 +1,286 @@
+import fc from 'fast-check';
+import { BSON } from 'mongodb';
+import { describe, expect, it } from 'vitest';
+import { Conversation, type Direction } from '../../../../src/kit/waiting/databases/conversation.js';
+import { MongoDb } from '../../../../src/kit/waiting/databases/mongodb.js';
+import { invitationIn, useOfClock } from '../../../../src/kit/waiting/databases/statements.js';
+import { mongodb, mysql, POSTGRES_SSL_REQUEST, POSTGRES_STARTUP, postgres } from './messages.js';
+
+type Step = readonly [Direction, Buffer];
+const send = (bytes: Buffer): Step => ['requests', bytes];
+const get = (bytes: Buffer): Step => ['replies', bytes];
+
+function following(steps: readonly Step[], statements: string[] = []): Conversation {
+  const conversation = new Conversation((text) => statements.push(text));
+  for (const step of steps) conversation.add(...step);
+  return conversation;
+}
+
+/** A reply is owed from the first byte of the exchange until its last, however the bytes are cut. */
+function expectOwedUntilEnd(start: readonly Step[], exchange: readonly Step[]): void {
+  for (const size of [1, 3, 7, 1000]) {
+    const conversation = following(start);
+    const seen = [conversation.whyActive];
+    for (const [direction, bytes] of exchange) {
+      for (let at = 0; at < bytes.length; at += size) {
+        conversation.add(direction, bytes.subarray(at, at + size));
+        seen.push(conversation.whyActive);
+      }
+    }
+    expect(seen).toEqual([null, ...Array(seen.length - 2).fill('owes a reply'), null]);
+  }
+}
+
+const POSTGRES = [send(POSTGRES_STARTUP), get(postgres('RSKZ'))];
+
+describe('the PostgreSQL reader', () => {
+  it.for([
+    ['idle_session_timeout', '200', 'all'],
+    ['idle_session_timeout', '0', undefined],
+    ['app.tenant', '7', undefined],
+  ] as const)('reads the parameters %s and %s of set_config()', ([name, value, reach]) => {
+    const statements: string[] = [];
+    const values = [name, value].map((text) => `\0\0\0${String.fromCharCode(text.length)}${text}`).join('');
+    const parse = postgres('P', 'set\0SELECT set_config($1, $2, false)\0\0\0');
+    following([...POSTGRES, send(parse), send(postgres('B', `\0set\0\0\0\0\x02${values}\0\0`))], statements);
+    expect(statements.map((text) => invitationIn(text)).find(Boolean)?.reach).toBe(reach);
+  });
+
+  it.for([
+    ['a query with a notice and two results', 'Q', 'NTDCTDCZ'],
+    ['a failed query', 'Q', 'EZ'],
+    ['a pipeline', 'PBDESBES', '12TDCZ2DCZ'],
+    ['an error in a pipeline', 'PBESBES', 'EZ2CZ'],
+    ['a cursor without Sync', 'PBDEH', '12TDDs'],
+    ['an error without Sync', 'PDH', 'E'],
+    ['COPY', 'Q', 'HddcCZ'],
+  ])('waits for the end of %s', ([, requests = '', replies = '']) => {
+    expectOwedUntilEnd(POSTGRES, [send(postgres(requests, 'text')), get(postgres(replies, 'x'.repeat(70)))]);
+  });
+
+  it('expects nothing for requests that the server discards after an error', () => {
+    const failed = [...POSTGRES, send(postgres('PH')), get(postgres('E')), send(postgres('BEH'))];
+    expectOwedUntilEnd(failed, [send(postgres('S')), get(postgres('Z'))]);
+  });
+
+  it('waits through the TLS request and authentication', () => {
+    const steps = [
+      send(POSTGRES_SSL_REQUEST),
+      get(Buffer.from('S')),
+      send(POSTGRES_STARTUP),
+      get(postgres('R')),
+    ];
+    expect(following([...steps, send(postgres('p')), get(postgres('RSK'))]).whyActive).toBe('owes a reply');
+    expect(following([...steps, send(postgres('p')), get(postgres('RSKZ'))]).whyActive).toBeNull();
+  });
+
+  it('gives up for good after a notification, also inside a reply', () => {
+    expect(following([...POSTGRES, send(postgres('Q')), get(postgres('CAZ'))]).whyActive).toMatch(
+      /not asked for/,
+    );
+  });
+
+  it('reports statements, and not their parameters', () => {
+    const statements: string[] = [];
+    following([...POSTGRES, send(postgres('P', 'SELECT $1')), send(postgres('B', 'now() + 1'))], statements);
+    expect(statements.slice(1)).toEqual(['SELECT $1']);
+  });
+});
+
+const OK = [0, 0, 0, 2, 0, 0, 0];
+const MORE = [0, 252, 1, 1, 0, 10, 0, 0, 0];
+const EOF = [0xfe, 0, 0, 2, 0];
+const [COLUMN, ROW, ERROR] = [[3, 1, 1, 1], [0], [0xff, 1, 1]];
+
+function mysqlStart(capabilities: number): Step[] {
+  const response = Buffer.alloc(32);
+  response.writeUInt32LE(capabilities);
+  return [get(mysql(0, [10, 0])), send(mysql(1, response)), get(mysql(2, [1, 3], OK))];
+}
+
+describe('the MySQL reader', () => {
+  it.for([
+    ['rows', 0x03, [[1], COLUMN, EOF, ROW, ROW, EOF]],
+    ['several results', 0x03, [MORE, [1], COLUMN, EOF, [0xfe, 0, 0, 10, 0], OK]],
+    ['an error among rows', 0x17, [[1], COLUMN, EOF, ROW, ERROR]],
+    ['a local file', 0x03, [[0xfb, 97], OK]],
+    ['PREPARE', 0x16, [[0, 1, 0, 0, 0, 1, 0, 2, 0], COLUMN, COLUMN, EOF, COLUMN, EOF]],
+    ['PING', 0x0e, [OK]],
+  ] as const)('waits for the end of %s', ([, command, replies]) => {
+    expectOwedUntilEnd(mysqlStart(0), [send(mysql(0, [command, 97])), get(mysql(1, ...replies))]);
+  });
+
+  it('follows results without EOF packets', () => {
+    const replies = mysql(1, [1], COLUMN, ROW, [0xfe, ...MORE.slice(1)], OK);
+    expectOwedUntilEnd(mysqlStart(1 << 24), [send(mysql(0, [0x03])), get(replies)]);
+  });
+
+  it('does not take a row of 16 MB for the end', () => {
+    const rows = mysql(1, [1], COLUMN, EOF, Buffer.alloc(0xff_ff_ff, 0xfe), EOF);
+    const conversation = following([...mysqlStart(0), send(mysql(0, [0x03])), get(rows)]);
+    expect(conversation.whyActive).toBe('owes a reply');
+    conversation.add('replies', mysql(6, EOF));
+    expect(conversation.whyActive).toBeNull();
+  });
+
+  it('gives up on compression and on unknown commands', () => {
+    expect(following(mysqlStart(1 << 5)).whyActive).toBe('uses compression');
+    expect(following([...mysqlStart(0), send(mysql(0, [0x12]))]).whyActive).toMatch(/unknown command 18/);
+  });
+});
+
+const MONGODB = [send(mongodb()), get(mongodb())];
+
+describe('the MongoDB reader', () => {
+  it('waits for the last reply of a stream, and for none to an unacknowledged write', () => {
+    expectOwedUntilEnd([...MONGODB, send(mongodb(2))], [send(mongodb()), get(mongodb(2)), get(mongodb())]);
+  });
+
+  it('names the option that ends streamed heartbeats, and gives up on compression', () => {
+    const hello = mongodb(0, 'topologyVersion\0maxAwaitTimeMS\0');
+    expect(following([...MONGODB, send(hello), get(mongodb(2))]).whyActive).toMatch(
+      /serverMonitoringMode=poll/,
+    );
+    expect(following([...MONGODB, send(mongodb(0, '', 2012))]).whyActive).toBe('uses compression');
+  });
+});
+
+describe('a conversation', () => {
+  it('takes no other protocol for a database', () => {
+    for (const step of [
+      send(Buffer.from('GET / HTTP/1.1\r\n\r\n')),
+      get(Buffer.from('220 mail\r\n')),
+      send(Buffer.of(0)),
+    ])
+      expect(following([step, send(POSTGRES_STARTUP)]).product).toBeNull();
+  });
+
+  it('stays active after any bytes that were not asked for', () => {
+    const bytes = fc.uint8Array({ minLength: 1, maxLength: 40 }).map((one) => Buffer.from(one));
+    const steps = fc.array(fc.tuple(fc.constantFrom('requests', 'replies'), bytes));
+    const start = fc.constantFrom<Step[]>(POSTGRES, mysqlStart(0), MONGODB);
+    const property = fc.property(
+      start,
+      bytes,
+      steps,
+      (first, unasked, rest) => following([...first, get(unasked), ...rest]).whyActive !== null,
+    );
+    fc.assert(property, { numRuns: 300 });
+  });
+});
+
+it('passes on the name of a write to MongoDB, and no word of a document', () => {
+  const statements: string[] = [];
+  const { requests } = new MongoDb((statement) => statements.push(statement));
+  for (const name of ['find', 'insert', 'findAndModify']) {
+    const message = Buffer.concat([Buffer.alloc(21), BSON.serialize({ [name]: 'update' })]);
+    message.writeInt32LE(message.length, 0);
+    message.writeInt32LE(2013, 12);
+    requests.add(message);
+  }
+  expect(statements).toEqual(['insert', 'findAndModify']);
+});
+
+describe('the search in statements', () => {
+  it.for([
+    'DELETE FROM s WHERE expires <= NOW()',
+    "SELECT now() - interval '1 day'",
+    'WHERE due < (CURRENT_TIMESTAMP(3))',
+    'WHERE now()::date > day',
+    'WHERE now() BETWEEN a AND b',
+    'WHERE now() NOT BETWEEN a AND b',
+    'WHERE a BETWEEN SYMMETRIC now() AND b',
+    'SELECT TIMESTAMPDIFF(SECOND, created, NOW())',
+    'SELECT extract(epoch from clock_timestamp())',
+    '$$NOW',
+    'WHERE now()::timestamp(3) without time zone < t',
+    "WHERE date_part('epoch', now())::double precision - started > 1",
+    "WHERE now() AT TIME ZONE current_setting('TimeZone') > t",
+    'WHERE now() AT TIME ZONE (SELECT zone FROM u) > t',
+    'WHERE now() AT LOCAL > t',
+    'WHERE $1 > NOW ()',
+    'WHERE CURRENT_TIMESTAMP ( 3 ) > t',
+    'WHERE unix_timestamp() DIV 60 > minute',
+    'WHERE (now() AT TIME ZONE u.zone)::date >= day',
+    'WHERE t > /* still valid */ now()',
+    'WHERE now() -- still valid\n < t',
+    "WHERE t < interval '1 day' + now()",
+    'WHERE t > timeofday()::timestamptz',
+    'WHERE closes > CURRENT_TIME',
+    'WHERE closes > localtime',
+    "WHERE t > 'now'",
+    "WHERE t > timestamp with time zone 'now'",
+    "WHERE 'now'::timestamptz < t",
+    'WHERE t > pg_catalog.now()',
+    'WHERE t > "now"()',
+    'WHERE greatest(t, now()) = t',
+    "WHERE (now(), interval '0') OVERLAPS (a, b)",
+    'WITH n AS (SELECT now() AS x) SELECT 1 FROM leases, n WHERE t > x',
+    'WHERE t > (WITH n AS (SELECT now() AS x) SELECT x FROM n)',
+    'SELECT 1 FROM leases JOIN (VALUES (now())) n(x) ON x < t',
+    "SELECT 1 WHERE expires_at > timezone('utc', now())",
+    "SELECT date_trunc('day', coalesce(paid_at, now())) - interval '1 day'",
+    'SELECT * FROM t WHERE cast(CURRENT_TIMESTAMP AS date) >= due',
+    "DELETE FROM t WHERE at < pg_catalog.timezone(lower('UTC'), (now()))",
+    'SELECT CASE WHEN open THEN now() ELSE closed_at END > due FROM t',
+    'WHERE due < CASE WHEN closed THEN closed_at ELSE now() END',
+    'SELECT t < n FROM leases, now() n',
+    'SELECT 1 FROM leases JOIN now() n ON t < n',
+  ])('finds the clock in %s', (statement) => {
+    expect(useOfClock(statement)).not.toBeNull();
+  });
+
+  it.for([
+    'UPDATE t SET at = now() -- touch',
+    'CREATE TABLE t (at timestamp DEFAULT CURRENT_TIMESTAMP)',
+    'WHERE a < snow()',
+    "UPDATE t SET at = now() AT TIME ZONE current_setting('TimeZone') WHERE n > 1",
+    'UPDATE t SET at = now()::timestamp with time zone /* touch */ WHERE n > 1',
+    "INSERT INTO t VALUES ('now', 'then')",
+    'WITH n AS (SELECT now() AS x) INSERT INTO t SELECT x FROM n',
+    'WITH u AS (UPDATE t SET at = now() WHERE n > 1 RETURNING id) SELECT * FROM u',
+    "CREATE TABLE t (at timestamp DEFAULT timezone('utc', now()), n int CHECK (n > 0))",
+    "INSERT INTO t VALUES (n + 1, date_trunc('day', now()))",
+    'UPDATE t SET at = CASE WHEN n > 1 THEN now() ELSE at END WHERE n < 9',
+    'INSERT INTO t SELECT id, now() FROM u WHERE n > 1',
+  ])('finds no calculation in %s', (statement) => {
+    expect(useOfClock(statement)).toBeNull();
+  });
+
+  it.for([
+    ['/* app */ LISTEN "jobs"', 'own'],
+    ['KILL 12', 'open'],
+    ['SELECT pg_terminate_backend(1)', 'open'],
+    ['DROP DATABASE d WITH (FORCE)', 'open'],
+    ['SET GLOBAL wait_timeout = 1', 'all'],
+    ["SET idle_session_timeout TO '1s'", 'all'],
+    ['SET idle_in_transaction_session_timeout = 0', undefined],
+    ['SET innodb_lock_wait_timeout = 5', undefined],
+    ["INSERT INTO t VALUES ('to kill a mockingbird', 'listen up')", undefined],
+    ["INSERT INTO runs VALUES ('checkout_transaction_timeout')", undefined],
+    ["INSERT INTO log VALUES ('done; SET wait_timeout = 5;\nkill 3; pg_terminate_backend(4)')", undefined],
+    ['UPDATE settings\nSET transaction_timeout = 5, wait_timeout = 6', undefined],
+    ['SELECT id,\nlisten ,\nkill , session_timeout FROM t', undefined],
+    ['INSERT INTO t (name, force) VALUES (1, 2) -- ; LISTEN jobs', undefined],
+    ["SELECT 'C:\\'; LISTEN jobs", 'own'],
+    ["-- it's a comment\nLISTEN jobs", 'own'],
+    ['DO $$ BEGIN LISTEN jobs; END $$', 'own'],
+    ["SET sql_mode = 'ANSI', @@session.wait_timeout = 5", 'all'],
+    ['/*!40101 SET wait_timeout = 5 */', 'all'],
+    ["ALTER ROLE app SET transaction_timeout = '5s'", 'all'],
+    ["SELECT set_config('idle_session_timeout', '5s', false)", 'all'],
+    ["UPDATE pg_settings SET setting = '5000' WHERE name = 'idle_session_timeout'", 'all'],
+    ["SELECT set_config('idle_session_timeout', '0', false)", undefined],
+    ['user\0app\0options\0-c idle_session_timeout=500\0', 'all'],
+    ['user\0app\0idle_in_transaction_session_timeout\x00500\0', 'all'],
+    ['user\0app\0database\0wait_timeout_tests\0', undefined],
+    ['user\0app\0options\0--idle-session-timeout=500\0', 'all'],
+  ])('tells which connections %j affects', ([statement = '', reach]) => {
+    expect(invitationIn(statement)?.reach).toBe(reach);
+  });
+
+  it('reads the strings of MySQL with their escapes', () => {
+    expect(invitationIn(String.raw`SELECT 'it\'s; KILL 1', "a; KILL 2"`, true)).toBeNull();
+    expect(invitationIn(String.raw`SELECT 'it\'s'; KILL 1`, true)?.reach).toBe('open');
+  });
+});

@@ -1,0 +1,95 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { startServer } from '../../../src/index.js';
+import { FileScope } from '../../../src/kit/virtual-time/file-scope.js';
+import { pausingDatabase, session } from './databases/fake-database.js';
+import { client, listening, sleep } from './helpers.js';
+
+const server = await startServer();
+const file = await FileScope.open([server.parts], { outsidePeers: 'databases' });
+
+beforeAll(() => file.beginTests());
+afterAll(async () => {
+  file.endTests();
+  await file.close();
+  await server.stop();
+});
+
+it("gives a failed test the gap to the database's clock, once the file has used a database", async () => {
+  await sleep(3_600_000);
+  expect(file.noteOnFailure()).toBe('');
+  const port = await pausingDatabase();
+  await session(port);
+  expect(file.noteOnFailure()).toMatch(
+    new RegExp(`^The clock of PostgreSQL at 127.0.0.1:${port} is 3[56]\\d\\d s behind .*'always-real-time'`),
+  );
+});
+
+it("gives a failed test the gap to a child's clock, if the child was connected in that test", async () => {
+  const runChild = (code: string) => once(spawn(process.execPath, ['-e', code], { stdio: 'ignore' }), 'exit');
+  await sleep(10_000);
+  await runChild('');
+  expect(file.noteOnFailure()).not.toContain('child process');
+  await runChild(`net.connect(${server.primary.address.port}, '127.0.0.1').end('PING\\r\\n').resume()`);
+  expect(file.noteOnFailure()).toMatch(/A child process .* \d{4,} ms behind .* redis-test-cluster run/);
+  file.beginTest('the next');
+  expect(file.noteOnFailure()).not.toContain('child process');
+});
+
+it('tells a failed test of a sleep that was skipped after a request to a service outside', async () => {
+  const code = `http.createServer((_, reply) => reply.end()).listen(0, '127.0.0.1', function () { process.stdout.write(String(this.address().port)) })`;
+  const ask = async (port: unknown) => (await fetch(`http://127.0.0.1:${port}`)).text();
+  file.beginTest('with its own server');
+  await ask(await listening(createServer((_, reply) => reply.end())));
+  await sleep(60_000);
+  expect(file.noteOnFailure()).not.toContain('contact');
+
+  const service = spawn(process.execPath, ['-e', code]);
+  onTestFinished(() => void service.kill());
+  const [port] = await once(service.stdout, 'data');
+  await ask(port);
+  service.kill();
+  await once(service, 'close');
+  expect(file.noteOnFailure()).not.toContain('contact');
+  await sleep(60_000);
+  expect(file.noteOnFailure()).toMatch(new RegExp(`skipped \\d+ ms .* 127.0.0.1:${port}, .* outsidePeers`));
+  file.beginTest('the next');
+  expect(file.noteOnFailure()).not.toContain('contact');
+});
+
+it("warns that clock: 'follow' has no effect in a file", async () => {
+  await using following = await startServer({ clock: 'follow' });
+  const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  await (await FileScope.open([following.parts])).close();
+  expect(String(warnings.mock.calls[0]?.[0])).toMatch(/clock: 'follow' has no effect .* virtualTime: false/);
+});
+
+it('tells a failed test of keys that expired in the round trips of an earlier hook', async () => {
+  await using own = await startServer();
+  const inner = await FileScope.open([own.parts]);
+  onTestFinished(() => inner.close());
+  inner.beginTests();
+  const redis = client(own);
+  await redis.set('session', 1, 'PX', 20);
+  for (let count = 0; count < 30; count++) await redis.ping();
+  inner.beginTest('after the hook');
+  expect(inner.noteOnFailure()).toMatch(/Keys expired .* in hooks such as beforeAll\. .* roundTrip/);
+});
+
+it('warns when an inner suite skips the time in which a key of this file would have expired', async () => {
+  file.beginTest('beside an inner suite');
+  await server.primary.command('SET', 'lock', 1, 'EX', 3600);
+  await using other = await startServer();
+  const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  const inner = await FileScope.open([other.parts]);
+  inner.beginTests();
+  await sleep(1_800_000);
+  expect(warnings).not.toHaveBeenCalled();
+  await sleep(1_900_000);
+  await inner.close();
+  expect(warnings.mock.calls.map(([text]) => String(text))).toEqual([
+    expect.stringContaining('a key on other nodes would have expired'),
+  ]);
+});

@@ -1,0 +1,210 @@
+// A process reports each cause once, so these tests cannot share one with other files.
+import { scrypt } from 'node:crypto';
+import { promisify } from 'node:util';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ApplicationClock } from '../../../src/kit/virtual-time/application-clock.js';
+import { describeRealSpeed, type SlowCause } from '../../../src/kit/virtual-time/speed/causes.js';
+import { ExpiryPolls } from '../../../src/kit/virtual-time/speed/expiry-polls.js';
+import { SlowClock } from '../../../src/kit/virtual-time/speed/slow-clock.js';
+import { SlowReplies, SlowSleeps, Stalls } from '../../../src/kit/virtual-time/speed/totals.js';
+import { WorkHold } from '../../../src/kit/virtual-time/work-hold.js';
+import { realMonotonicMs } from '../../../src/runtime/natives.js';
+import { SLOW } from '../../support/slow.js';
+import { client, server, sleep } from './helpers.js';
+
+/** @returns the warning so far that names this cause. */
+function watchFor(cause: string): () => unknown {
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  onTestFinished(() => spy.mockRestore());
+  return () => spy.mock.calls.map(([text]) => String(text)).find((text) => text.includes(cause));
+}
+
+const named = (what: string): SlowCause => ({ kind: 'work', what });
+
+describe('the warning about real speed', () => {
+  it.for([
+    ['pipe', 'an open pipe', /child\.channel after fork/],
+    ['worker', 'a worker thread', /thread\. For a process or a worker that idles, call its unref\(\)\.$/],
+    [
+      'worker-reply',
+      'a reply from a worker thread',
+      /thread\. Each .* call unref\(\) on the worker after postMessage\(\)\.$/,
+    ],
+    ['work', 'a file operation', /because of a file operation\.$/],
+    ['peer', 'an open connection to 127.0.0.1:5432', /5432\. For PostgreSQL, .* 'databases'\.$/],
+  ] as const)('gives only the advice that fits %s', ([kind, what, text]) => {
+    expect(describeRealSpeed({ kind, what }, 'real-time')).toMatch(text);
+  });
+
+  it('adds up short stretches, but not those before a timer that is cleared', () => {
+    const totals: number[] = [];
+    const sleeps = new SlowSleeps((_reason, totalMs) => totals.push(totalMs));
+    sleeps.onRound(named('port 1'), 0, 1000);
+    sleeps.onRound(undefined, 400, 600);
+    sleeps.onRound(undefined, 1000, 0);
+    sleeps.onRound(named('port 2'), 1000, 1000);
+    sleeps.onRound(undefined, 1900, Number.POSITIVE_INFINITY);
+    sleeps.onRound(named('port 3'), 2000, 300);
+    sleeps.onRound(named('port 3'), 2300, 0);
+    expect([totals, sleeps.isEmpty]).toEqual([[400, 700], true]);
+  });
+
+  it('adds up the stretches after which the nodes have woken a client', () => {
+    const totals: number[] = [];
+    const replies = new SlowReplies((_reason, totalMs) => totals.push(totalMs));
+    for (const hasWoken of [true, false, true]) {
+      replies.onRound(named('port 1'));
+      replies.onAdvanced(400, hasWoken);
+      replies.onRound(undefined);
+      replies.onAdvanced(5000, true);
+    }
+    expect(totals).toEqual([400, 800]);
+  });
+
+  it('measures waits at about real speed whatever their causes, but little of one long computation', () => {
+    const clock = new SlowClock();
+    for (const [pass, cause] of ['a query', 'a child', 'a child', 'a file'].entries()) {
+      clock.onWait(pass * 110, 1, pass * 100);
+      clock.onRound(named(cause), pass * 100);
+    }
+    expect([clock.slowMs, clock.cause.what]).toEqual([300, 'a child']);
+    clock.onWait(340, 1, 9000);
+    expect(clock.slowMs).toBe(550);
+    clock.onWait(60_000, 1, 9001);
+    expect(clock.slowMs).toBe(0);
+  });
+
+  it('adds up the holds that keep commands back until maxHold is used up', () => {
+    const [hold, stalls] = [new WorkHold(), new Stalls()];
+    const work = [{ ...named('a request'), isSelfContained: true }];
+    const totals = [0, Number.POSITIVE_INFINITY, 0].map((maxHoldMs) => {
+      hold.end();
+      stalls.end();
+      stalls.onDelay(work, hold.onRound(work, false, Number.POSITIVE_INFINITY), 0);
+      return stalls.onDelay(work, hold.onRound(work, false, maxHoldMs), 2000);
+    });
+    expect(totals).toEqual([2000, 0, 4000]);
+  });
+
+  it('stops blaming work that ended a while ago, even if no round has been quiet', () => {
+    const hold = new WorkHold();
+    const work = [{ ...named('a crypto operation'), isSelfContained: true }];
+    hold.onRound(work, false, 0, () => 0);
+    const blamed = [100, 1000].map((realMs) => {
+      hold.onRound([], false, 0, () => realMs);
+      return hold.overdueWork;
+    });
+    expect(blamed).toEqual([work, []]);
+  });
+
+  it('notices a timer that would have fired in real time', () => {
+    const clock = new SlowClock();
+    expect([clock.isLate(0, 100, 0), clock.isLate(5, 95, 101), clock.isLate(100, 50, 900)]).toEqual([
+      false,
+      true,
+      false,
+    ]);
+  });
+
+  it('takes code that seldom reads the clock for a computation', () => {
+    const clock = new ApplicationClock();
+    for (let reads = 0; reads < 10_000; reads++) clock.readDateMs();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 110);
+    expect(clock.isComputing).toBe(true);
+  });
+
+  it('names a loop around Date.now()', SLOW, async () => {
+    const warning = watchFor('Date.now()');
+    await (await server()).inVirtualTime(async () => {
+      for (const endMs = realMonotonicMs() + 3000; realMonotonicMs() < endMs; ) Date.now();
+      await sleep(1);
+    });
+    expect(warning()).toContain('Let the loop sleep');
+  });
+
+  it('names a loop around setImmediate() that delays the timeout of BLPOP', SLOW, async () => {
+    const warning = watchFor('setImmediate()');
+    const redis = await server();
+    await redis.inVirtualTime(async () => {
+      void client(redis).blpop('queue', 3600).catch(String);
+      while (warning() === undefined) await new Promise(setImmediate);
+    });
+    expect(warning()).toContain('Let the loop sleep');
+  });
+
+  it('names traffic that keeps a wait of the handle from jumping', SLOW, async () => {
+    const [warning, redis] = [watchFor('sends commands during a wait'), await server()];
+    await redis.inVirtualTime(async () => {
+      const app = client(redis);
+      const waiting = redis.advance('10m');
+      for (let count = 0; warning() === undefined; count++) await app.set(`key:${count}`, 1);
+      await waiting;
+    });
+    expect(warning()).toContain('Let the loop sleep');
+    expect(warning()).toMatch(/A long advance\(\) .* \{ suspend: true \}\.$/);
+  });
+
+  it('names a loop that polls a key with a TTL', SLOW, async () => {
+    const [warning, redis] = [watchFor('a loop around a Redis command'), await server()];
+    await redis.inVirtualTime(async () => {
+      const app = client(redis);
+      await app.set('attempts', 0, 'EX', 600);
+      while (warning() === undefined) await app.incr('attempts');
+    });
+    expect(warning()).toContain('If the loop waits for a key to expire');
+  });
+
+  it.for([
+    ['polls', true, (step: number) => ({ keyCount: 1, msToNextExpiry: 5000 - step })],
+    ['fills a server', false, (step: number) => ({ keyCount: step, msToNextExpiry: 5000 - step })],
+    ['renews a TTL', false, () => ({ keyCount: 1, msToNextExpiry: 5000 })],
+    ['uses no TTL', false, () => ({ keyCount: 1, msToNextExpiry: Number.POSITIVE_INFINITY })],
+  ] as const)('counts the time of a loop that %s: %s', ([, isCounted, keysAt]) => {
+    const polls = new ExpiryPolls();
+    const times = Array.from({ length: 500 }, (_, step) =>
+      polls.onExchange({ steadyMs: step, ...keysAt(step) }),
+    );
+    expect(times.some((ms) => ms > 0)).toBe(isCounted);
+  });
+
+  it('names a loop of real work, commands and short sleeps', SLOW, async () => {
+    const [warning, redis] = [watchFor('a loop around a file operation'), await server()];
+    await redis.inVirtualTime(async () => {
+      const app = client(redis);
+      while (warning() === undefined) {
+        await promisify(scrypt)('password', 'salt', 32);
+        await app.ping();
+        await sleep(1);
+      }
+    });
+    expect(warning()).toContain('Let the loop sleep');
+  });
+
+  it('names the timers of an earlier subscriber, although each is short', SLOW, async () => {
+    const [warning, redis] = [watchFor('connected before the call'), await server()];
+    const subscriber = client(redis);
+    await subscriber.subscribe('changes');
+    subscriber.on('message', () => setTimeout(() => undefined, 500));
+    await redis.inVirtualTime(async () => {
+      const publisher = client(redis);
+      for (let count = 0; count < 40 && warning() === undefined; count++) {
+        await publisher.publish('changes', 'cart');
+        await sleep(10);
+      }
+    });
+    expect(warning()).toContain('Create that client inside');
+  });
+});
+
+it('ends a sleep beside an endless script, so that a client can kill it', SLOW, async () => {
+  const redis = await server();
+  await redis.inVirtualTime(async () => {
+    const [caller, other] = [client(redis), client(redis)];
+    await Promise.all([caller.ping(), other.config('SET', 'lua-time-limit', 10)]);
+    const outcome = caller.eval('while true do end', 0).catch(String);
+    await sleep(100);
+    await expect(other.get('cart')).rejects.toThrow(/^BUSY/);
+    await other.script('KILL');
+    expect(await outcome).toContain('Script killed');
+  });
+});

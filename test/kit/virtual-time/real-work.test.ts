@@ -1,0 +1,236 @@
+import { execFile } from 'node:child_process';
+import crypto from 'node:crypto';
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { createReadStream, fstat, openAsBlob, readFile, stat } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { createServer as createHttpServer } from 'node:http';
+import { connect, createServer, type Server } from 'node:net';
+import { promisify } from 'node:util';
+import { MessageChannel, Worker } from 'node:worker_threads';
+import { createGunzip, gunzip, gzip, gzipSync } from 'node:zlib';
+import { describe, expect, it, vi } from 'vitest';
+import { realMonotonicMs } from '../../../src/runtime/natives.js';
+import { SLOW } from '../../support/slow.js';
+import { beforeTimeout, client, listening, PATIENT, server, sleep, timed } from './helpers.js';
+
+const EMPTY_WASM = new Uint8Array([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0]);
+
+/** Answers each request after 30 ms. */
+function slowServer(): Server {
+  return createServer((socket) => socket.on('data', () => setTimeout(() => socket.write('reply'), 30)));
+}
+
+async function pingPong(): Promise<void> {
+  const { port1, port2 } = new MessageChannel();
+  port2.on('message', (message) => port2.postMessage(message));
+  for (let round = 0; round < 20; round++) {
+    port1.postMessage(round);
+    await once(port1, 'message');
+  }
+  port1.close();
+}
+
+describe('real work inside inVirtualTime()', () => {
+  const file = new URL(import.meta.url);
+  it.for<[string, () => PromiseLike<unknown>]>([
+    ['a file with a callback', () => promisify(readFile)(file)],
+    ['a folder with a promise', () => readdir(new URL('.', file))],
+    ['a file stream', () => createReadStream(file, { highWaterMark: 256 }).toArray()],
+    ['DNS', () => lookup('localhost')],
+    ['pbkdf2', () => promisify(crypto.pbkdf2)('password', 'salt', 20_000, 32, 'sha256')],
+    ['Web Crypto', () => crypto.subtle.digest('SHA-512', new Uint8Array(8_000_000))],
+    ['gzip', () => promisify(gzip)(Buffer.alloc(4_000_000))],
+    ['a child process', () => promisify(execFile)(process.execPath, ['-p', '"x".repeat(300000)'])],
+    ['a worker thread', () => once(new Worker('', { eval: true }), 'exit')],
+    ['WebAssembly.compile()', () => Reflect.get(globalThis, 'WebAssembly').compile(EMPTY_WASM)],
+    ["vitest's import()", () => import('./imported-inside.js').then(({ isLoaded }) => isLoaded)],
+    ['vi.importActual()', () => vi.importActual('./helpers.js')],
+    ['a Blob of a file', async () => (await openAsBlob(file)).text()],
+    ['messages within the thread', pingPong],
+  ])('%s holds the clock, and lets it jump afterwards', async ([, work]) => {
+    await (await server()).inVirtualTime(async () => {
+      expect(await timed(() => beforeTimeout(work()))).toBe(0);
+      await sleep(86_400_000);
+    }, PATIENT);
+  });
+
+  const sqlite = Object(process.getBuiltinModule('node:sqlite'));
+  it.runIf('backup' in sqlite)('holds the clock during a backup of SQLite', async () => {
+    await (await server()).inVirtualTime(async () => {
+      const backup = sqlite.backup(new sqlite.DatabaseSync(':memory:'), ':memory:');
+      expect(await timed(() => beforeTimeout(backup))).toBe(0);
+    }, PATIENT);
+  });
+
+  it.for<[string, () => unknown]>([
+    ['readFile() with an invalid path', () => promisify(readFile)('a\0b')],
+    [
+      'stat() and fstat() with invalid arguments',
+      () => Promise.any([promisify(stat)('a\0b'), promisify(fstat)(-1)]),
+    ],
+    ['a lookup of a name that is too long', () => lookup('x'.repeat(300))],
+    ['a worker with data that cannot be cloned', () => new Worker('', { eval: true, workerData: sleep })],
+    ['gunzip() with invalid input', () => promisify(gunzip)(Buffer.from('not gzip'))],
+  ])('lets the clock jump after %s has failed', async ([, work]) => {
+    await (await server()).inVirtualTime(async () => {
+      await expect(Promise.resolve().then(work)).rejects.toThrow();
+      expect(await timed(() => sleep(86_400_000))).toBe(86_400_000);
+    }, PATIENT);
+  });
+
+  it('is not held by a gunzip stream that waits for its reader', async () => {
+    await (await server()).inVirtualTime(async () => {
+      const stream = createGunzip().end(gzipSync(Buffer.alloc(1_000_000)));
+      await sleep(86_400_000);
+      await beforeTimeout(stream.toArray());
+    }, PATIENT);
+  });
+
+  it('orders the commands of two clients in the same way, however long a file operation takes', async () => {
+    const redis = await server();
+    const orders = await redis.inVirtualTime(async () => {
+      const [first, second] = [client(redis), client(redis)];
+      await Promise.all([first.ping(), second.ping()]);
+      const [ends, seen] = [() => promisify(stat)('.'), new Set<string>()];
+      // The first ends before the next turn of the event loop, because this thread is busy meanwhile.
+      for (const work of [
+        () => Promise.all([ends(), crypto.scryptSync('a', 'b', 8)]),
+        () => ends().then(ends).then(ends),
+      ]) {
+        await Promise.all([second.rpush('list', 'second'), work().then(() => first.rpush('list', 'first'))]);
+        seen.add(String(await first.lpop('list', 2)));
+      }
+      return [...seen];
+    }, PATIENT);
+    expect(orders).toEqual(['second,first']);
+  });
+
+  it('orders the commands of two clients in the same way, whichever of their file operations ends first', async () => {
+    const redis = await server();
+    await redis.inVirtualTime(async () => {
+      const clients = [client(redis), client(redis)];
+      await Promise.all(clients.map((one) => one.ping()));
+      for (const counts of [
+        [1, 20],
+        [20, 1],
+      ]) {
+        const pushes = clients.map(async (one, index) => {
+          for (let count = 0; count < counts[index]!; count++) await promisify(stat)('.');
+          await one.rpush('list', index);
+        });
+        await Promise.all(pushes);
+        expect(await clients[0]!.lpop('list', 2)).toEqual(['0', '1']);
+      }
+    }, PATIENT);
+  });
+
+  it('is not held by synchronous crypto', async () => {
+    await (await server()).inVirtualTime(async () => {
+      crypto.pbkdf2Sync('password', 'salt', 1, 32, 'sha256');
+      expect(await timed(() => sleep(1000))).toBe(1000);
+    }, PATIENT);
+  });
+
+  it('waits for a promise from outside that is passed to hold()', async () => {
+    const redis = await server();
+    const outside = sleep(50, 'result');
+    expect(await redis.inVirtualTime(({ hold }) => beforeTimeout(hold(outside)), PATIENT)).toBe('result');
+  });
+
+  it('lets time pass at real speed after maxHold, so that held work can wait for a timer', async () => {
+    const redis = await server();
+    expect(await redis.inVirtualTime(({ hold }) => timed(() => hold(sleep(20))), { maxHold: 5 })).toBe(20);
+  });
+
+  it('counts real work with only setImmediate() in between as one hold', SLOW, async () => {
+    const redis = await server();
+    await redis.inVirtualTime(
+      async () => {
+        const onTimer = vi.fn();
+        setTimeout(onTimer, 100);
+        while (onTimer.mock.calls.length === 0) {
+          await readdir('.');
+          for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
+        }
+        expect(await timed(() => sleep(3_600_000))).toBe(3_600_000);
+      },
+      { maxHold: 50 },
+    );
+  });
+
+  it('puts an HTTP server that listens inside on the virtual clock', async () => {
+    const redis = await server();
+    await redis.inVirtualTime(async () => {
+      const app = client(redis);
+      const port = await listening(
+        createHttpServer(async (_request, response) => {
+          await sleep(60_000);
+          response.end(String(await app.incr('hits')).padEnd(3_000_000));
+        }),
+      );
+      for (const expected of ['1', '2']) {
+        const elapsedMs = await timed(async () => {
+          const response = await fetch(`http://127.0.0.1:${port}`, { signal: AbortSignal.timeout(60_001) });
+          expect((await response.text()).trim()).toBe(expected);
+        });
+        expect(elapsedMs).toBe(60_000);
+      }
+    }, PATIENT);
+  });
+
+  it('puts a TCP server that listens inside on the virtual clock', async () => {
+    await (await server()).inVirtualTime(async () => {
+      const socket = connect(await listening(slowServer()), '127.0.0.1');
+      socket.write('request');
+      expect(await timed(() => once(socket, 'data'))).toBe(30);
+      await sleep(86_400_000);
+      socket.destroy();
+    }, PATIENT);
+  });
+
+  it('pairs the ends of a connection whose server speaks first, and waits for its end', async () => {
+    await (await server()).inVirtualTime(async () => {
+      const port = await listening(createServer((socket) => socket.resume().write('hello')));
+      const socket = connect(port, '127.0.0.1');
+      await beforeTimeout(once(socket, 'data'));
+      await sleep(86_400_000);
+      await beforeTimeout(once(socket.end(), 'close'));
+    }, PATIENT);
+  });
+
+  it('flows at real speed while a socket to a peer outside is open', async () => {
+    const [redis, port] = [await server(), await listening(slowServer())];
+    await redis.inVirtualTime(async () => {
+      const socket = connect(port, '127.0.0.1');
+      await once(socket, 'connect');
+      const realStartMs = realMonotonicMs();
+      expect(await timed(() => sleep(60))).toBe(60);
+      expect(realMonotonicMs() - realStartMs).toBeGreaterThanOrEqual(55);
+      socket.destroy();
+      await sleep(86_400_000);
+    }, PATIENT);
+  });
+
+  it("waits only for replies with outsidePeers: 'replies-only', also on a socket from outside", async () => {
+    const socket = connect(await listening(slowServer()), '127.0.0.1');
+    await once(socket, 'connect');
+    await (await server()).inVirtualTime(
+      async () => {
+        socket.write('request');
+        await beforeTimeout(once(socket, 'data'));
+        await sleep(86_400_000);
+      },
+      { ...PATIENT, outsidePeers: 'replies-only' },
+    );
+    socket.destroy();
+  });
+
+  it('does not jump over the clock of another deployment, also one that was started inside', async () => {
+    await (await server()).inVirtualTime(async () => {
+      const app = client(await server());
+      const timeout = sleep(600_000, 'false timeout', { ref: false });
+      expect(await Promise.race([app.blpop('jobs', 0.05), timeout])).toBeNull();
+    }, PATIENT);
+  });
+});

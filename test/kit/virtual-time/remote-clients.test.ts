@@ -1,0 +1,17 @@
+import { EventEmitter } from 'node:events';
+import { Socket } from 'node:net';
+import { expect, it } from 'vitest';
+import { RemoteClients } from '../../../src/kit/virtual-time/remote-clients.js';
+
+it.each([
+  [0, null],
+  [700, expect.stringContaining(' 700 ms behind')],
+])('ignores the jumps after the end of a child whose date was %i ms behind', (gapMs, note) => {
+  const [clients, child] = [new RemoteClients(), new EventEmitter()];
+  clients.readGapMs = () => gapMs;
+  clients.onStarted(child);
+  clients.onAccepted(new Socket());
+  child.emit('exit');
+  clients.readGapMs = () => 9000;
+  expect(clients.noteOnFailure()).toEqual(note);
+});
