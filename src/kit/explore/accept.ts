@@ -63,7 +63,9 @@ export function isAccepted(accept: readonly AcceptedFinding[], diagnosis: Diagno
   });
 }
 
-/** Whether the fields `cause`, `command`, `script`, `key` and `keys` match. */
+/**
+ * Whether the pattern's fields `cause`, `command`, `script`, `key` and `keys` match this cause and command.
+ */
 export function namesBlame(
   pattern: FindingPattern,
   cause: Blame['cause'],
@@ -80,12 +82,15 @@ export function namesBlame(
   );
 }
 
-/** The causes and commands that an entry may name. One without `faults` may have been copied from an earlier release. */
+/**
+ * The causes and commands that an `accept` entry may name to match this diagnosis. An entry without `faults`
+ * may have been copied from an earlier release, so it also matches what releases 0.2 and 0.3 reported.
+ */
 function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refuted }: Diagnosis): Blame[] {
   const failure = run.failure as RunFailure;
   const isOld = faults === undefined;
   if (id !== undefined) {
-    // A replay proves nothing, so it cannot tell which proposal the search has named.
+    // A replay runs no experiments, so any proposed cause may be the one that the search reported.
     const current = run.baseline === null ? [...proposalsOf(evidenceOf(run))].flat() : causes;
     const released = isOld && releasedFailureIdsOf(run).includes(id) ? guessesOfRelease3(run) : [];
     return [...(id === failureIdOf(failure) ? current : []), ...released];
@@ -96,7 +101,8 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
     const [cause, subject] = releasedCauseOf(asReleased(run));
     released.push({ cause, subject });
   }
-  // Such an entry is not tied to a failure. A command that has proved harmless must not hide the bug beside it.
+  // An entry without a failure id matches any failure. Drop guesses at a command that an experiment has
+  // proved harmless, so that the entry does not hide another bug in the same run.
   const isAt = (one: Blame, { subject }: Blame): boolean =>
     commandGroupOf(one.subject) === commandGroupOf(subject);
   const isHarmless = (guess: Blame): boolean =>
@@ -106,8 +112,8 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
 }
 
 /**
- * Releases before 0.4 took a reply for delivered even if its node died before the end of the pipeline, and a connection for open
- * until its end was noticed.
+ * The run as releases before 0.4 recorded it. They counted a reply as delivered even if its node died before
+ * the end of the pipeline, and a connection as open until its end was noticed.
  */
 function asReleased(run: Run): Run {
   return {
@@ -120,7 +126,7 @@ function asReleased(run: Run): Run {
   };
 }
 
-/** That release took every message for the words of a client. */
+/** The causes that release 0.3 reported for a run. It treated every error as one from a Redis client. */
 function guessesOfRelease3(recorded: Run): Difference[] {
   const run = asReleased(recorded);
   const { error } = run.failure as RunFailure;
@@ -132,12 +138,12 @@ function guessesOfRelease3(recorded: Run): Difference[] {
   });
 }
 
-/** The narrowest pattern that matches this failure and this difference in every run. */
+/** The narrowest `accept` pattern that matches this failure and this cause in every run. */
 export function patternOf(run: Run, { cause, subject }: Difference, secrets: Secrets): FindingPattern {
   const failure = failureIdOf(run.failure as RunFailure);
   const isPrintable = (value: string): boolean =>
     value !== '' && secrets.redact(value) === value && escaped(value) === value;
-  // Ports and ids differ between runs.
+  // Cut the message at its first digit, because ports and ids differ between runs.
   const error = messageOf(run.failure?.error)
     .replace(/[\d\n].*/s, '')
     .slice(0, LONGEST_ERROR);
@@ -157,7 +163,11 @@ export function patternOf(run: Run, { cause, subject }: Difference, secrets: Sec
   };
 }
 
-/** One key does not tell a transaction from another one. A script has its SHA1 for that. @param globs they cover all its keys. */
+/**
+ * The `keys` field of an `accept` pattern, for a transaction or multi-key command, which one key does not
+ * identify. A script needs none, because its SHA1 identifies it.
+ * @param globs patterns that cover all keys of the command.
+ */
 export function keysField(
   { name, script, keys }: Pick<Exchange, 'name' | 'script' | 'keys'>,
   globs: readonly string[],
@@ -166,7 +176,7 @@ export function keysField(
   return isNeeded && !globs.includes('*') ? { keys: [...new Set(globs)] } : {};
 }
 
-/** One for each key. */
+/** A glob pattern for each key of the command, with `*` for the parts that can differ between runs. */
 function keyGlobsOf(run: Run, { id, signatures, keys }: Exchange): string[] {
   const { baseline } = historyOf(run);
   const usual =
@@ -178,13 +188,13 @@ function keyGlobsOf(run: Run, { id, signatures, keys }: Exchange): string[] {
 
 function globOf(key: ByteString, isRandom: boolean): string {
   const pattern = isRandom ? `${key.slice(0, key.indexOf(':') + 1)}#` : keyPatternOf({ keys: [key] });
-  // The command line separates entries with commas, and keys with bars.
+  // Replace commas and bars too, because `--accept` uses them to separate entries and keys.
   return fromByteString(pattern)
     .replace(/[*?[\]\\',|]/g, '?')
     .replace(/#+/g, '*');
 }
 
-/** As the user writes it in the options, or after `--accept`. */
+/** Formats patterns as the user writes them: as the option `accept`, or as the flag `--accept`. */
 export function acceptText(patterns: readonly FindingPattern[], isFlag: boolean): string {
   if (isFlag) {
     const entries = patterns.map(({ cause, command, key, keys, failure, faults = [] }) =>
@@ -209,7 +219,7 @@ export function acceptText(patterns: readonly FindingPattern[], isFlag: boolean)
   return `{ accept: [${entries.map((entry) => `{ ${entry} }`).join(', ')}] }`;
 }
 
-/** The distinct patterns of a finding. If they are too many to copy, the fields that they share. */
+/** Removes duplicate patterns. More than `most` are merged into one with the fields that they share. */
 export function merged(patterns: readonly FindingPattern[], most: number): FindingPattern[] {
   const distinct = [...new Map(patterns.map((pattern) => [JSON.stringify(pattern), pattern])).values()];
   if (distinct.length <= most) return distinct;

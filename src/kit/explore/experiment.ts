@@ -5,13 +5,13 @@
 import type { ReplyFrame } from '../../server/resp/reply-decoder.js';
 import type { CommandId, PlannedFault, Schedule } from './schedule.js';
 
-/** A string in `at` is the `place` of a command. */
+/** One effect of a fault that an experiment undoes. A string in `at` is the `place` of a command. */
 export type Removal =
   /** The node never sees the command. The client gets the reply of the failed run, if the fault lets it through. */
   | { readonly kind: 'effect'; readonly at: string; readonly reply: ReplyFrame }
   /**
-   * The command finds a key that has expired or was lost, and the key then lives for at least `ms`. `at` is null after
-   * withFaults(), and `pattern` is empty for a random key.
+   * A key that expired or was lost is restored for the command, and then lives for at least `ms`. `at` is
+   * null after withFaults(), and `pattern` is empty for a random key.
    */
   | {
       readonly kind: 'missing-key';
@@ -28,8 +28,8 @@ export type Removal =
   /** Once a node has had one of these scripts, every node has it. */
   | { readonly kind: 'missing-script'; readonly scripts: readonly string[] }
   /**
-   * Commands with these signatures run in this order. None waits longer than `ms` for its turn. `mayPass`: they share a
-   * connection, so one can run before those that were sent ahead of it.
+   * Commands with these signatures run in this order. None waits longer than `ms` for its turn. With
+   * `mayPass`, they share a connection, so one can run before those that were sent ahead of it.
    */
   | {
       readonly kind: 'order';
@@ -37,29 +37,35 @@ export type Removal =
       readonly ms: number;
       readonly mayPass: boolean;
     }
-  /** No command runs while a slow task waits, which it does for `ms` at most. */
+  /** No command runs while a `slow-task` fault delays a task, for at most `ms`. */
   | { readonly kind: 'overtaking'; readonly ms: number }
   /** The write of a `lost-write` is replicated before its master dies. */
   | { readonly kind: 'lost-write' }
   /**
-   * This message reaches its subscriber before the connection closes, or this PUBLISH waits for the subscribers to return. One
-   * of them must be that of `channel`.
+   * This message reaches its subscriber before the connection closes, or this PUBLISH waits for the
+   * subscribers to return. One of them must subscribe to `channel`.
    */
   | { readonly kind: 'lost-message'; readonly at: string; readonly channel?: string | undefined }
   /** This reply, and those to the rest of its pipeline, arrive before the connection closes. */
   | { readonly kind: 'lost-reply'; readonly at: string }
   /** A new connection that sends this command without a SELECT gets the database of the connection that has closed. */
   | { readonly kind: 'lost-select'; readonly signature: string }
-  /** A milder fault takes the place of the one at the same command. Null: there is none. */
+  /** A milder fault replaces the fault at this command. If `milder` is null, the fault is left out. */
   | { readonly kind: 'fault'; readonly at: CommandId; readonly milder: PlannedFault | null };
 
 export interface Experiment {
   readonly removals: readonly Removal[];
-  /** It continues "The scenario passes if". */
+  /** The text that completes the sentence "The scenario passes if ..." in a finding. */
   readonly condition: string;
-  /** The removals also shorten a delay. These keep all of it: if the scenario then fails in the usual order, time was the cause. */
+  /**
+   * The removals for a control run that keeps the whole delay, where `removals` would shorten it. If that run
+   * fails with the commands in their usual order, the delay was the cause, not the order.
+   */
   readonly control?: readonly Removal[];
-  /** The removals also hide a write from other clients for a while. These do not: if the failure then stays, it has another cause. */
+  /**
+   * The removals for a second run, where `removals` would also hide a write from other clients for a while.
+   * This run keeps the write visible. If it still fails, the failure has another cause.
+   */
   readonly crossCheck?: readonly Removal[] | undefined;
 }
 

@@ -14,7 +14,10 @@ export class ExplorationFailure extends RedisTestClusterError {
    * covered less than `requireComplete` asks for.
    */
   declare readonly reason: 'findings' | 'fails-without-faults' | 'no-commands' | 'incomplete';
-  /** One per cause, shrunk and confirmed. Empty unless `reason` is `'findings'`. */
+  /**
+   * One finding per cause, each reduced to the fewest faults and confirmed by another run. Empty unless
+   * `reason` is `'findings'`.
+   */
   declare readonly findings: readonly Finding[];
   /** Failures that did not repeat with the same schedule. */
   declare readonly unconfirmed: readonly Finding[];
@@ -36,7 +39,8 @@ export class ExplorationFailure extends RedisTestClusterError {
   ) {
     super('EXPLORATION_FAILED', message, cause === undefined ? {} : { cause });
     this.name = 'ExplorationFailure';
-    // Test runners print own properties, even hidden ones. That would repeat the message, and print errors unredacted.
+    // Put the fields on a prototype, because test runners print own properties, even non-enumerable ones.
+    // That would repeat the message, and print errors unredacted.
     const fields = Object.assign(Object.create(new.target.prototype), details, {
       runs,
       coverage,

@@ -1,4 +1,7 @@
-/** One exploration: record, search, shrink, confirm, report. */
+/**
+ * The steps of one explore() call: record a run without faults, search for failing fault schedules, shrink
+ * and confirm them, and report the findings.
+ */
 import { invalid, show } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { holdProcessFor, realNowMs } from '../../runtime/natives.js';
@@ -24,14 +27,14 @@ import { Traffic } from './traffic.js';
 import type { ExploreResult } from './types.js';
 import { exploreInFile } from './under-setup.js';
 
-/** Runs without faults that look for flakiness once a failure has not repeated. */
+/** How many runs without faults check for a flaky scenario when a finding is in doubt. */
 const CONTROL_RUNS = 20;
 /** The search stops at this many causes: each one costs runs to confirm, and nobody reads more. */
 const MAX_CAUSES = 50;
 
 const hasFailed = ({ failure }: Run): boolean => failure !== null;
 
-/** The trace does not show how the fault led to the failure. */
+/** Whether the trace leaves it unclear how the fault led to the failure. */
 function isVague({ run, causes: [{ cause }] }: Diagnosis): boolean {
   return cause === 'unknown' || (cause === 'connection-error' && run.failure?.source !== 'action');
 }
@@ -175,12 +178,16 @@ class Exploration {
         return this.#stoppedBy === null;
       },
     });
-    // A finding explains such a race better than a failure without faults does.
+    // A failure that needs only the arrival order of commands is reported as a failure without faults, unless
+    // the search has a finding, which explains the race better.
     if (race !== undefined && this.#failures.size + this.#accepted.size === 0) await this.#onFailure(race);
     return await this.#confirm(baseline.schedule);
   }
 
-  /** The runs without faults from which a search without `reorder` and `stall` would start. The last one may have failed. */
+  /**
+   * Records runs without faults in which commands execute in arrival order, as in a search without `reorder`
+   * and `stall`. The last run may have failed.
+   */
   async #recordArrivalOrder(serial: Run, hasSpareRuns: () => boolean): Promise<Run[]> {
     let run = await this.#runner.run({ ...serial.schedule, isSerial: false, order: [] });
     const runs = [run];
@@ -193,7 +200,10 @@ class Exploration {
     return runs;
   }
 
-  /** The second run shows which keys are random, and whether the scenario can be repeated at all. */
+  /**
+   * Records the baseline by running the scenario twice without faults. The second run shows which keys are
+   * random, and whether the scenario can be repeated at all.
+   */
   async #record(): Promise<Run> {
     const { seed, kinds, maxRuns } = this.#plan;
     const first = await this.#runWithoutFaults({
@@ -225,7 +235,10 @@ class Exploration {
     return baseline;
   }
 
-  /** This run delivers replies one at a time. If that alone breaks the scenario, it is no reason to stop. */
+  /**
+   * Runs the scenario once to find the code that sends each command. That run delivers replies one at a time,
+   * which alone can break the scenario, so its failure is ignored.
+   */
   async #findCallSites(schedule: Schedule): Promise<CallSites> {
     if (this.#subject.isProgram) return new Map();
     const run = await this.#runner.run(schedule, { locatesCommands: true });
@@ -233,7 +246,10 @@ class Exploration {
     return callSitesOf(targetsOf(run));
   }
 
-  /** Runs never overlap here, so a failure that only comes from overlapping is not confirmed. */
+  /**
+   * Shrinks and repeats each failure, and returns those that fail again. The runs are sequential, so a
+   * failure that only comes from concurrent runs is not confirmed.
+   */
   async #confirm(withoutFaults: Schedule): Promise<readonly Group[]> {
     const rerun = (schedule: Schedule): Promise<Run> => this.#runner.runUntil(schedule, hasFailed);
     const shrunk = new Failures(this.#plan.secrets);
@@ -249,7 +265,7 @@ class Exploration {
     for (const group of shrunk.groups) {
       const { run } = group;
       const failedAgain = await repeats(group, rerun);
-      // State that has built up since the first runs must not be blamed on a fault.
+      // Run without faults again, so that state left by earlier runs is not blamed on a fault.
       const locatesCommands = this.#located === null && !this.#subject.isProgram;
       const control = await this.#runWithoutFaults(withoutFaults, { locatesCommands });
       this.#located ??= control;
@@ -267,12 +283,12 @@ class Exploration {
     for (let count = 0; isSuspect && count < CONTROL_RUNS && realNowMs() < deadlineMs; count++)
       await this.#runWithoutFaults(withoutFaults);
     if (late.size === 0) return confirmed;
-    // A late failure can belong to a finding that another fault has exposed.
+    // Regroup, because an error that first looked like a hang can belong to a confirmed finding.
     for (const group of confirmed) late.add(group, group);
     return late.groups;
   }
 
-  /** What looked like a hang can end in an error once the timeout is doubled. That error is then the failure. */
+  /** Repeats a hung run with the doubled timeout. If it now ends in an error, diagnoses that error. */
   async #diagnoseLateFailure(run: Run): Promise<Diagnosis[]> {
     if (run.failure?.source !== 'hang') return [];
     const again = await this.#runner.runUntil(run.schedule, hasFailed);
@@ -280,7 +296,10 @@ class Exploration {
     return again.triggered.length === run.triggered.length ? await this.#diagnose(again) : [];
   }
 
-  /** A masked failure shows by itself once the one before it is fixed, but never while that one is accepted. */
+  /**
+   * Diagnoses a failed run. A failure that an earlier one masks is included only if the earlier one is
+   * accepted. Otherwise it will show up once the user has fixed the earlier one.
+   */
   async #diagnose(run: Run): Promise<Diagnosis[]> {
     const all = await this.#diagnoser.diagnose(run);
     const visible = all.filter(({ isMasked }) => !isMasked);
@@ -289,7 +308,7 @@ class Exploration {
 
   async #onFailure(run: Run): Promise<void> {
     if (run.triggered.length > 0) {
-      // These runs count as experiments, of which a replay has none.
+      // The empty `removals` make these reruns count as experiments. A replay skips them.
       const rerun = (schedule: Schedule): Promise<Run> =>
         this.#runner.runUntil(schedule, hasFailed, { removals: [] });
       const simplest = this.#plan.replay === null ? await withFewestLost(run, rerun, this.#fewestLost) : run;

@@ -1,4 +1,4 @@
-/** The public entry. Everything else in this folder is loaded at the first call. */
+/** The public function explore(). Everything else in this folder is loaded at its first call. */
 import { tracedAsync } from '../../base/call-site.js';
 import type {
   ExploreContext,

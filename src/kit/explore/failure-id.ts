@@ -7,13 +7,13 @@ import { hashOf } from './run/command-facts.js';
 import { callersIn, type Frame, framesOf } from './stack-frames.js';
 import type { Run, RunFailure } from './trace.js';
 
-/** An assertion in a helper is told apart by the line that calls the helper. */
+/** How many stack frames identify an assertion. The second tells the callers of a shared helper apart. */
 const ASSERTION_FRAMES = 2;
 const MAX_MESSAGE_LENGTH = 4096;
 
-/** Newer releases of node:assert add this to the message of the caller. It has another form in a terminal with colours. */
+/** The diff that newer releases of node:assert append to a custom message, with or without colours. */
 const ADDED_DIFF = /\n(?:\n|\+? ?actual[ -]*expected\n).*/s;
-/** Newer releases add this to the errors of JSON.parse(). */
+/** The position that newer releases of Node.js append to the errors of JSON.parse(). */
 const ADDED_POSITION = / \(line \d+ column \d+\)$/;
 const STACK_TRACE = /(?:^[ \t]+at .*\r?\n?)+/gm;
 const MAX_VALUE_DEPTH = 4;
@@ -26,7 +26,10 @@ export function isAssertion(error: unknown): boolean {
   return /assert/i.test(String(fields.name)) || 'matcherResult' in fields;
 }
 
-/** Users store it in `accept`, so it must not depend on line numbers, paths, ports, random ids, the terminal or Node.js. */
+/**
+ * A hash that identifies a failure. Users store it in `accept`, so it must not depend on line numbers, paths,
+ * ports, random ids, the terminal or Node.js.
+ */
 export function failureIdOf(failure: RunFailure): string {
   const id =
     ids.get(failure) ??
@@ -38,7 +41,10 @@ export function failureIdOf(failure: RunFailure): string {
   return id;
 }
 
-/** The ids that release 0.3 can have printed, from the whole message. Its stacks lacked the async callers if an `await` was delayed. */
+/**
+ * The failure ids that release 0.3 may have printed for this run. It hashed the whole message, and its stack
+ * traces lacked the async callers if an `await` was delayed.
+ */
 export function releasedFailureIdsOf(run: Run): string[] {
   const failure = run.failure as RunFailure;
   const wasCut = run.triggered.some(({ fault }) => fault.kind === 'slow-task' && fault.at.name !== 'TIMER');
@@ -51,7 +57,7 @@ export function failsAlike({ failure: one }: Run, { failure: other }: Run): bool
   return one !== null && other !== null && failureIdOf(one) === failureIdOf(other);
 }
 
-/** node:assert has worded the message, which it does differently in each release. */
+/** Whether node:assert generated the error's message. Such messages differ between Node.js releases. */
 export function isWordedByNode(error: unknown): boolean {
   const { code, generatedMessage } = Object(error) as Partial<AssertionError>;
   return code === 'ERR_ASSERTION' && generatedMessage === true;
@@ -63,7 +69,10 @@ function stableMessageOf(error: unknown): string {
   return messageOf(error).replace(code === 'ERR_ASSERTION' ? ADDED_DIFF : ADDED_POSITION, '');
 }
 
-/** The parts of a value that differ from the other one. Unlike inspect(), it does not change with Node.js. */
+/**
+ * Formats the parts of `value` that differ from `other`. Unlike inspect(), it is stable across Node.js
+ * releases.
+ */
 function valueText(value: unknown, other: unknown, depth: number): string {
   if (typeof value === 'function' || types.isDate(value)) return typeof value;
   if (typeof value !== 'object' || value === null || types.isRegExp(value) || Buffer.isBuffer(value))
@@ -87,11 +96,12 @@ function entriesOf(value: unknown): [string, unknown][] {
 
 function partsOf({ source, error }: RunFailure, text: string, depth = ASSERTION_FRAMES): string[] {
   const message = text.slice(0, MAX_MESSAGE_LENGTH);
-  // The rest lists whatever happened to be pending.
+  // Drop the end of a hang's message, which lists whatever happened to be pending.
   if (source === 'hang') return [source, message.replace(/ did not finish.*/s, '')];
   const { name, stack } = Object(error) as Partial<Error>;
   const frames = callersIn(stack);
-  // Which of its commands a client rejects says nothing about the failure.
+  // An error thrown by a library gets no call site: which command a client rejects does not identify the
+  // failure.
   const sites = isAssertion(error)
     ? frames.filter(({ library }) => library === null)
     : frames.slice(0, 1).filter(({ library }) => library === null);
@@ -106,7 +116,10 @@ function partsOf({ source, error }: RunFailure, text: string, depth = ASSERTION_
   ];
 }
 
-/** The error of `--exec` has the output of the program. Its last stack trace with code of the user locates the assertion. */
+/**
+ * The frames that locate the failed assertion of an `--exec` program. They come from the last stack trace
+ * with user code in the program's output.
+ */
 function programSitesOf(error: unknown): Frame[] {
   const { programOutput = '' } = Object(error) as { readonly programOutput?: string };
   const stacks = (programOutput.match(STACK_TRACE) ?? []).map((stack) =>
@@ -115,7 +128,7 @@ function programSitesOf(error: unknown): Frame[] {
   return stacks.findLast((frames) => frames.length > 0)?.slice(0, ASSERTION_FRAMES) ?? [];
 }
 
-/** The text of the line, and how many equal lines come before it. */
+/** Identifies a source line without its number: by its text, and by how many equal lines precede it. */
 function codeAt({ file, line }: Frame): string {
   try {
     const lines = readFileSync(file, 'utf8').split('\n', line);

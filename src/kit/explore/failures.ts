@@ -7,15 +7,15 @@ import type { Secrets } from './secrets.js';
 import type { Run, RunFailure } from './trace.js';
 import type { FindingPattern } from './types.js';
 
-/** The entries for `accept` that a finding shows. */
+/** The maximum number of `accept` entries that a finding shows. */
 const MAX_PATTERNS = 8;
 
 /** The runs of one finding, with the diagnosis of the simplest one. */
 export interface Group extends Diagnosis {
   readonly count: number;
-  /** The last fault of each run, without which it passed. */
+  /** The kind of the last fault of each run. The run passed without that fault. */
   readonly kinds: ReadonlySet<ExploreFaultKind>;
-  /** With `kinds`, they match all its runs. */
+  /** The `accept` patterns that, together with `kinds`, match all runs of the finding. */
   readonly patterns: readonly FindingPattern[];
 }
 
@@ -24,7 +24,7 @@ interface Bucket {
   simplest: Diagnosis;
   count: number;
   readonly kinds: Set<ExploreFaultKind>;
-  /** For each cause, the one that matters most first. */
+  /** The `accept` patterns for each cause, with the main cause first. */
   readonly patterns: Map<string, readonly FindingPattern[]>;
 }
 
@@ -42,7 +42,10 @@ export class Failures {
     return this.groups.length;
   }
 
-  /** A run with several causes joins the finding of one that breaks the same assertion with fewer beside it. */
+  /**
+   * One group per finding, simplest first. A run with several causes joins the group of a run that fails the
+   * same assertion with fewer causes, if they have one in common.
+   */
   get groups(): Group[] {
     if (this.#groups !== undefined) return this.#groups;
     const groups = new Map<string, Group>();
@@ -65,7 +68,10 @@ export class Failures {
     return this.#groups;
   }
 
-  /** @param from the group that the run stands for. */
+  /**
+   * Adds a failed run.
+   * @param from the group that the run represents, whose count, faults and patterns are carried over.
+   */
   add(diagnosis: Diagnosis, from?: Group): void {
     const { run, causes } = diagnosis;
     const keys = keysOf(diagnosis);
@@ -98,7 +104,7 @@ function keysOf({ run, causes }: Diagnosis): string[] {
   return causes.map(({ key }) => `${failure} ${key}`);
 }
 
-/** A finding shows a run with a proof, if it has one. */
+/** Sorts diagnoses that an experiment has proved first, then simpler runs. A finding shows the first. */
 function byClarity(one: Diagnosis, other: Diagnosis): number {
   const lacksProof = ({ causes: [{ proof }] }: Diagnosis): number => Number(proof === null);
   return lacksProof(one) - lacksProof(other) || bySimplicity(one.run, other.run);

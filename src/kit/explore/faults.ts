@@ -2,7 +2,9 @@
 import { invalid } from '../../base/arguments.js';
 import { type ExploreFaultKind, FAULT_KINDS } from './schedule.js';
 
-/** Each set includes those before it. `default` and `all` are released and never change. */
+/**
+ * The sets of faults. Each set includes those before it. `default` and `all` are released and never change.
+ */
 const SETS = ['default', 'all', 'latest', 'by name'] as const;
 
 /** What a deployment or a scenario must have for a fault to be possible. */
@@ -15,22 +17,32 @@ export type Requirement =
   | 'own timers';
 
 interface FaultFacts {
-  /** The smallest set that has it. */
+  /** The smallest set that contains the fault. */
   readonly set: (typeof SETS)[number];
   readonly needs?: readonly Requirement[];
-  /** `before`: it happens before the command runs, so for a transaction it is tried at its MULTI. `reply`: it acts on what the node sends. */
+  /**
+   * When the fault acts. `before`: before the command runs, so for a transaction it is tried at MULTI.
+   * `command`: on the command itself. `reply`: on what the node sends.
+   */
   readonly when: 'before' | 'command' | 'reply';
-  /** It cannot hit a blocked command or a subscription from the setup. */
+  /**
+   * The fault needs a new request, so it skips commands that block or subscribe since before withFaults().
+   */
   readonly needsRequest?: true;
-  /** It also applies to what clients send to a Sentinel. */
+  /** The fault also applies to what clients send to a Sentinel. */
   readonly atSentinel?: true;
-  /** It would first end a failover that is in progress, and the connection to the old primary with it. */
+  /**
+   * The fault replaces or restarts the primary. It is not tried on an old primary, because it would first
+   * complete the running failover, which closes that connection.
+   */
   readonly changesPrimary?: true;
-  /** The client can reach no node, or not its own, for about `outageFor`. */
+  /** The fault makes all nodes, or the client's node, unreachable for about `outageFor`. */
   readonly isOutage?: true;
-  /** Its command still reaches the node, so it can overtake one that is held back. */
+  /** The command that the fault hits still reaches the node, so it can overtake a delayed command. */
   readonly mayOvertake?: true;
-  /** It lets other clients pass a command, so it starts from a run in which they go one after the other. */
+  /**
+   * The fault lets other clients overtake a command, so it needs a baseline in which clients run serially.
+   */
   readonly needsSerial?: true;
 }
 
@@ -93,7 +105,7 @@ export const FAULTS: Readonly<Record<ExploreFaultKind, FaultFacts>> = {
   'empty-restart': { set: 'by name', when: 'before', changesPrimary: true },
 };
 
-/** `migrate` is the name that simulate() has for `migration`. */
+/** The fault names that options accept. `migrate` is the name that simulate() has for `migration`. */
 export const FAULT_NAMES = [...FAULT_KINDS, 'migrate'] as const;
 type FaultName = (typeof FAULT_NAMES)[number];
 
@@ -110,7 +122,8 @@ export function kindsIn(set: (typeof SETS)[number]): ExploreFaultKind[] {
 }
 
 /**
- * A fault that the user named must be possible. Those of a set are left out if they are not.
+ * The fault kinds that the option `faults` selects. An impossible fault is an error if the user named it, and
+ * is left out if it comes from a set.
  * @param missing for each requirement, what the user would have to pass; null if it is met.
  */
 export function selectedKinds(

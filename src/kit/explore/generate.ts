@@ -15,9 +15,9 @@ import type { ExploredTopology } from './topologies.js';
 import { BLOCKS, type Exchange, isAwaitedBy, isExchange, type Run, signatureOf } from './trace.js';
 import { LOOKAHEAD, Traffic } from './traffic.js';
 
-/** A held command waits as long as the other one took to arrive, plus twice this. */
+/** A delayed command waits as long as the competing command took to arrive, plus twice this margin. */
 const WAIT_MARGIN_MS = 50;
-/** The margin grows with a longer wait, because in real time the rival's delays add up. */
+/** A wait longer than this gets a 5% margin on the excess, because the other client's real delays add up. */
 const SHORT_WAIT_MS = 1000;
 /** A client that has overtaken a held command with this many commands of one signature is taken to be in a loop. */
 const LOOP_ROUNDS = 3;
@@ -25,9 +25,9 @@ const LOOP_ROUNDS = 3;
 type Variant = Omit<PlannedFault, 'kind' | 'at'>;
 type Target = Exchange & { readonly id: CommandId };
 
-/** What a search may do. */
+/** The faults, and the variants of them, that a search tries. */
 export interface FaultChoice {
-  /** Only those that the topology allows. */
+  /** The selected fault kinds that the topology allows. */
   readonly kinds: readonly ExploreFaultKind[];
   /** A `migration` also leads to a master that has just joined. */
   readonly addsMasters: boolean;
@@ -41,9 +41,15 @@ export interface FaultChoice {
   readonly splitsTransactions: boolean;
   /** A `stale-read` also hits a single replica, and outlasts a WAIT. */
   readonly lagsOneReplica: boolean;
-  /** A `stall` also ends before and after each command that overtakes it, and waits for a rival that comes late. */
+  /**
+   * A `stall` also ends before and after each command that overtakes it, and waits for a conflicting command
+   * that comes late.
+   */
   readonly variesStalls: boolean;
-  /** A serial search also tries its other faults with commands in order of arrival, as a search of only those faults does. */
+  /**
+   * A search that runs clients serially, for `reorder` or `stall`, also tries its other faults with commands
+   * in arrival order, as a search of only those faults does.
+   */
   readonly triesArrivalOrder: boolean;
   readonly topology: Pick<ExploredTopology, 'failoverStages' | 'restartStages'>;
 }
@@ -55,9 +61,9 @@ export interface Extension {
 
 export interface Extensions {
   readonly extensions: readonly Extension[];
-  /** How many more were left out because they would show nothing new. */
+  /** How many schedules were left out because they are equivalent to others. */
   readonly equivalent: number;
-  /** How many commands have more rivals than can be tried. */
+  /** How many commands conflict with more commands of other connections than can be tried. */
   readonly dropped: number;
 }
 
@@ -125,12 +131,14 @@ function stepsAfter(multi: Exchange, { entries }: Run): number {
   return end < 0 ? later.length : end;
 }
 
-/** Faults are added in the order in which they start, so no set of faults is generated twice. */
+/**
+ * The commands and timers after the run's last fault. Adding faults only there avoids duplicate schedules.
+ */
 function targetsAfterFaults(run: Run): Target[] {
   const starts = new Set(
     run.triggered.flatMap(({ fault, exchange, overtakers, heldAfter }) => {
       if (heldAfter !== undefined) return heldAfter ?? [];
-      // A later crash is one fault, from its write until the master dies.
+      // A `lost-write` with a delayed crash spans all commands from its write until the master dies.
       return fault.stage === 'later' ? [exchange, ...overtakers] : exchange;
     }),
   );
@@ -139,16 +147,20 @@ function targetsAfterFaults(run: Run): Target[] {
   });
 }
 
-/** Whether the fault adds something at a command that was held back, or that runs while others are. */
+/**
+ * Whether the fault is worth trying at a command that an earlier fault has delayed, or that runs while other
+ * commands are delayed.
+ */
 function fitsHolds(kind: ExploreFaultKind, target: Exchange, run: Run, traffic: Traffic): boolean {
   const held = run.triggered.flatMap(({ exchange, heldAfter }) => (heldAfter === undefined ? [] : exchange));
   if (held.length === 0) return true;
-  // A longer wait is another variant of the first fault.
+  // Delaying a command twice equals one longer delay, which is already a variant of the first fault.
   if (held.includes(target) && (kind === 'reorder' || kind === 'stall')) return false;
   const history = historyOf(run);
   const waiting = held.filter((one) => history.positionOf(one) > history.positionOf(target));
   if (waiting.length === 0) return true;
-  // Two connections that only wait for each other end up in the order of a shorter wait.
+  // A second `reorder` needs a third connection: two that wait for each other repeat the order of a shorter
+  // wait.
   if (kind === 'reorder')
     return traffic.hasOthersAfter(
       target,
@@ -158,8 +170,9 @@ function fitsHolds(kind: ExploreFaultKind, target: Exchange, run: Run, traffic: 
 }
 
 /**
- * Code that reads TIME can tell that a key has expired too early, and it may read it only when the key is gone.
- * @returns the schedule that takes the place of such a run; null for any other run.
+ * Rewrites the `key-expiry` faults of a run that called TIME so that they also advance the date. Such code
+ * can tell that a key has expired too early, and may call TIME only once the key is gone.
+ * @returns the schedule to run instead; null if the run needs no change.
  */
 export function withMovingDate({ schedule, triggered, entries }: Run): Schedule | null {
   if (triggered.every(({ expired }) => expired === undefined)) return null;
@@ -172,8 +185,8 @@ export function withMovingDate({ schedule, triggered, entries }: Run): Schedule 
 }
 
 /**
- * A slow task or a stalled command first waits for all that can overtake it. That run shows how many commands these are, and
- * each smaller number is another order.
+ * Variants of the run's last `slow-task` or `stall` that let fewer commands overtake. The first run waits for
+ * all commands that can overtake, and each smaller number gives another order.
  */
 export function shorterWaitsOf(run: Run, { variesStalls }: FaultChoice, sites: CallSites): Extensions {
   const last = run.triggered.at(-1);
@@ -201,14 +214,18 @@ export function shorterWaitsOf(run: Run, { variesStalls }: FaultChoice, sites: C
   };
 }
 
-/** A client that overtakes a command may take another branch, with more commands than it had before. The next of them can go first too. */
+/**
+ * A variant of the run's last `reorder` that lets one more command overtake. The overtaking client may have
+ * taken another branch, with more commands than it sent in the run without faults.
+ */
 export function longerWaitOf(run: Run): Extensions {
   const none = { extensions: [], equivalent: 0, dropped: 0 };
   const last = run.triggered.at(-1);
   const wait = last?.fault.wait;
   if (run.failure !== null || !wait?.isLongest || last?.overtakers.length !== wait.commands) return none;
   const { fault, exchange: target, overtakers } = last;
-  // The command runs at once when it is released, so `follows` cannot tell whether the next one has waited for it.
+  // The delayed command runs at once when it is released, so `follows` cannot tell whether the next one has
+  // waited for it.
   const targets: Exchange[] = targetsOf(run);
   const sentBefore = (rival: Exchange): Exchange[] =>
     overtakers.filter(({ connection }) => connection === rival.connection);
@@ -226,8 +243,9 @@ export function longerWaitOf(run: Run): Extensions {
 }
 
 /**
- * A client repeats a command within moments, and no TTL of any length runs out in those.
- * @returns whether a command comes after an attempt that ran, and not after its retry.
+ * Finds the commands between an attempt and its retry, where `key-expiry` is not tried: a client retries too
+ * quickly for an arbitrary TTL to end.
+ * @returns a function that tells whether a command comes after an attempt that ran, and not after its retry.
  */
 function untilRetries(run: Run): (target: Exchange) => boolean {
   const history = historyOf(run);
@@ -248,7 +266,7 @@ function hasEquivalent(
   kinds: readonly ExploreFaultKind[],
 ): boolean {
   if (target.role === 'pipelined-exec') return FAULTS[kind].when === 'before';
-  // Nobody can tell whether a read ran before its connection closed.
+  // For a read, a lost request equals a lost reply: nobody can tell whether it ran.
   return (
     kind === 'lost-request' &&
     kinds.includes('lost-reply') &&
@@ -336,9 +354,10 @@ function variantsOf(
     case 'key-expiry':
       return target.expirable;
     case 'out-of-memory': {
-      // These can be refused as a whole, whatever they do. The node decides, by its release and the flags of the script.
+      // Transactions, functions and scripts with a shebang can be refused as a whole, whatever they do. The
+      // node decides, by its release and the flags of the script.
       if (target.name === 'MULTI' || target.name === 'FCALL' || target.hasShebang) return [{}];
-      // A script that has written may go on, whatever the memory.
+      // Only the first write of a script can be refused with OOM.
       const writes = traffic.endOf(target).calls.filter(({ isWrite }) => isWrite);
       return when((target.script === '' ? writes : writes.slice(0, 1)).some(({ mayGrow }) => mayGrow));
     }
@@ -348,7 +367,8 @@ function variantsOf(
       return [{ wait: { commands: ALL_COMMANDS, ms } }];
     }
     case 'stall': {
-      // The others may act differently once a lease has expired, so there is no telling how many commands they send.
+      // Wait for the maximum number of commands, because other clients may send more once a lease has
+      // expired.
       const other = traffic.firstConcurrentWith(target);
       if (other === undefined) return [{}];
       const ms = Math.min(waitMs(other.arrivedAtMs - target.arrivedAtMs), SHORT_WAIT_MS);
@@ -373,7 +393,7 @@ function stagesFor({ slot, keys, isOnReplica, isPassive }: Exchange, addsMasters
   return addsMasters ? [...stages, 'moved-new', 'ask-new'] : stages;
 }
 
-/** Each number of rivals can run first. */
+/** One `reorder` variant for each number of conflicting commands that can run before the target. */
 function waitsFor(
   target: Exchange,
   rivals: readonly Exchange[],
@@ -392,7 +412,10 @@ function waitsFor(
   );
 }
 
-/** Each later connection can also pass the command together with the rivals that come before its own. */
+/**
+ * The `reorder` variants for three or more clients: a later connection overtakes both the target and the
+ * conflicting commands of the connections in between.
+ */
 function waitsInCompany(
   target: Exchange,
   rivals: readonly Exchange[],
@@ -410,7 +433,7 @@ function waitsInCompany(
     );
 }
 
-/** The command waits until one of these rivals has run. */
+/** One `reorder` variant for each conflicting command, in which the target waits for it by its signature. */
 function waitsBySignature(
   target: Exchange,
   rivals: readonly Exchange[],

@@ -1,9 +1,9 @@
-/** Which reads can miss the write of a `stale-read`. */
+/** Decides which reads from a replica can miss the write that a `stale-read` fault delays. */
 import type { PlannedFault } from './schedule.js';
 import { type Exchange, sharesKey } from './trace.js';
 import { sharesUnnamedKey } from './unnamed-keys.js';
 
-/** The number in the label of its node. */
+/** The number of the command's node: 2 for the label `node 2`. */
 export function nodeNumberOf({ node }: Exchange): number {
   return Number(node.split(' ')[1]);
 }

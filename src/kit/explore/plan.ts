@@ -38,7 +38,7 @@ export interface Plan extends SearchLimits {
   readonly topology: ExploredTopology;
   /** Every run has the same address, so clients can live across runs. */
   readonly sharesClients: boolean;
-  /** Under the setup entry. */
+  /** The test file's addresses and clock, which the runs borrow under the setup entry. Otherwise null. */
   readonly loan: Loan | null;
   readonly accept: readonly AcceptedFinding[];
   readonly requireComplete: boolean | undefined;
@@ -58,7 +58,7 @@ export interface Plan extends SearchLimits {
   start(seed: number, defaults?: ClusterOptions): Promise<Deployment>;
 }
 
-/** The command line derives its flags from these. */
+/** The schemas of the options of explore(). The command line derives its flags from them. */
 export const exploreOptions = () => ({
   faults: optional(
     v.union([oneOf('all', 'latest'), nonEmpty(oneOf(...FAULT_NAMES))]),
@@ -88,7 +88,10 @@ type Given = ExploreSettings &
     readonly sentinel?: boolean;
   };
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT, UNSUPPORTED; before anything is started. */
+/**
+ * Validates the options and fills in their defaults.
+ * @throws RedisTestClusterError INVALID_ARGUMENT, UNSUPPORTED; before anything is started.
+ */
 export function planOf(options: unknown, isProgram = false): Plan {
   const own = {
     ...exploreOptions(),
@@ -191,7 +194,7 @@ export function planOf(options: unknown, isProgram = false): Plan {
         ...defaults,
         ...forStart,
         seed: runSeed,
-        // Otherwise every crash would age all TTLs by five more seconds.
+        // With the default sync delay, every crash would age all TTLs by five more seconds.
         config: { 'repl-diskless-sync-delay': 0, ...given.config },
       };
       return topology.start(complete);

@@ -1,21 +1,30 @@
-/** Tells polling from equal reads that different code sends. */
+/** Detects polling loops, as opposed to equal reads that come from different places in the code. */
 import { idText } from './schedule.js';
 import type { Exchange } from './trace.js';
 
-/** A command that keeps getting the same reply without changing anything is polling. Its first rounds stand for the rest. */
+/**
+ * How many rounds of a polling loop get faults. Polling means that a command keeps getting the same reply
+ * without changing anything.
+ */
 const POLLING_ROUNDS = 3;
 
-/** For the id of a command, a hash of the calls that sent it. */
+/** Maps the id of a command to a hash of the call stack that sent it. */
 export type CallSites = ReadonlyMap<string, string>;
 
-/** @param located the targets of a run that locates commands. */
+/**
+ * Collects the call site of each command.
+ * @param located the commands of a run with `locatesCommands`.
+ */
 export function callSitesOf(located: readonly Exchange[]): CallSites {
   return new Map(
     located.flatMap(({ id, site }) => (id === null || site === null ? [] : [[idText(id), site]])),
   );
 }
 
-/** The rounds beyond POLLING_ROUNDS. Where the sending code is unknown, the commands before and after a read stand for it. */
+/**
+ * The commands of polling loops after the first POLLING_ROUNDS rounds. If the call site of a read is unknown,
+ * the commands before and after it identify its loop.
+ */
 export function latePolls(tasks: readonly Exchange[], sites: CallSites): Set<Exchange> {
   const before = neighboursIn(tasks);
   const after = neighboursIn(tasks.toReversed());
@@ -25,7 +34,7 @@ export function latePolls(tasks: readonly Exchange[], sites: CallSites): Set<Exc
   );
 }
 
-/** Some command is repeated so often that it matters which code sends it. */
+/** Whether some command repeats often enough to be polling, which makes it worth finding the call sites. */
 export function mayPoll(tasks: readonly Exchange[]): boolean {
   return [...repeatedIn(tasks, () => '')].some(({ isPassive }) => !isPassive);
 }
@@ -37,7 +46,7 @@ function repeatedIn(tasks: readonly Exchange[], senderOf: (one: Exchange) => str
     tasks.filter((one) => {
       const { fingerprint, name, reply, wrote, role, isPassive } = one;
       if (wrote) writes++;
-      // A timer has no reply that could show progress.
+      // A timer has no reply, so the number of writes so far shows whether there was progress.
       const poll = `${fingerprint} ${name} ${role === 'timer' ? writes : reply} ${isPassive ? '' : senderOf(one)}`;
       const round = wrote || name === 'MULTI' ? 1 : (rounds.get(poll) ?? 0) + 1;
       rounds.set(poll, round);

@@ -3,10 +3,12 @@ import type { Extension } from './generate.js';
 import type { ExploreFaultKind } from './schedule.js';
 import { keyPatternOf } from './trace.js';
 
-/** These leave the client unsure whether its command ran, which breaks the most code. */
+/**
+ * The faults to try first. They leave the client unsure whether its command ran, which breaks the most code.
+ */
 const MAX_REVEALING: readonly ExploreFaultKind[] = ['lost-reply', 'crash', 'lost-request'];
 
-/** Most races need few commands to overtake, or all of them. */
+/** Orders in which up to this many commands overtake are tried early. Most races need few, or all. */
 const FEW_COMMANDS = 3;
 export const LAST_RANK = 7;
 
@@ -18,7 +20,7 @@ export interface Ranked extends Extension {
 }
 
 /**
- * The ranks are:
+ * Gives each candidate fault a rank, and lower ranks run first:
  * 0. one fault for each kind of write;
  * 1. each remaining kind of fault once;
  * 2. one fault for each kind of read;
@@ -43,7 +45,7 @@ export function ranked(extensions: readonly Extension[], drawLot: () => number):
     .sort((one, other) => one.read - other.read || one.order - other.order || one.lot - other.lot)
     .map(({ fault, target, lot, read, order }) => {
       if (isInBetween({ fault, target })) return { fault, target, lot, rank: LAST_RANK };
-      // The command, its script and the prefix of its key.
+      // This signature covers the command's name, its script and the prefix of its key.
       const command = `command ${target.signatures[1]}`;
       const kind = `fault ${fault.kind} ${fault.stage}`;
       const [isNewCommand, isNewKind, isNewPair] = [

@@ -1,4 +1,4 @@
-/** Runs the schedules of one exploration: their timeouts, and the repetitions that tell chance and slowness from failure. */
+/** Runs the schedules of one exploration with timeouts, and repeats runs to rule out chance and slowness. */
 import { Application } from '../virtual-time/application.js';
 import type { Removal } from './experiment.js';
 import type { Plan } from './plan.js';
@@ -11,9 +11,11 @@ const FIRST_RUN_MS = { scenario: 10_000, program: 120_000, virtual: 3_600_000 };
 const LATER_RUN_MS = 5000;
 /** A run with faults may take this many times as long as one without. */
 const SLOWDOWN = 5;
-/** For a schedule whose clients cannot be told apart. */
+/**
+ * How often a schedule is tried if clients send identical commands, so that a fault may hit the wrong one.
+ */
 export const MAX_ATTEMPTS = 12;
-/** An experiment with such clients has to pass this often. */
+/** How often an experiment has to pass if the order of its clients depends on chance. */
 const PROVING_PASSES = 3;
 
 export class Runner {
@@ -25,9 +27,12 @@ export class Runner {
   readonly #plan: Plan;
   readonly #subject: Subject;
   readonly #onStart: () => void;
-  /** With shared clients and virtual time: it has the timers and connections of the clients that live across runs. */
+  /**
+   * Owns the timers and connections of clients that live across runs. Set only for such clients in virtual
+   * time.
+   */
   readonly #application: Application | undefined;
-  /** At most one that is serial, and one that is not. */
+  /** The runs without faults: at most one with serial clients, and one in arrival order. */
   readonly #baselines: Run[] = [];
   #timeoutMs: number;
 
@@ -55,7 +60,7 @@ export class Runner {
     }
   }
 
-  /** Later runs are compared with this one, and get their timeout from its duration. */
+  /** Adds a run without faults that later runs are compared with. The first one also sets their timeout. */
   addBaseline(baseline: Run): void {
     const { virtualTime, concurrency } = this.#plan;
     if (this.#baselines.push(baseline) > 1) return;
@@ -65,12 +70,15 @@ export class Runner {
     );
   }
 
-  /** A hang counts only if it also outlasts this. */
+  /** Doubles the timeout of later runs, to confirm that a hang is not just a slow run. */
   doubleTimeout(): void {
     this.#timeoutMs *= 2;
   }
 
-  /** Tries again only if chance had a say in the order of the clients. */
+  /**
+   * Runs a schedule. If the order of its clients depends on chance, repeats it until `isDone` or
+   * MAX_ATTEMPTS.
+   */
   async runUntil(schedule: Schedule, isDone: (run: Run) => boolean, options: RunOptions = {}): Promise<Run> {
     for (let attempt = 1; ; attempt++) {
       const run = await this.run(schedule, options);
@@ -78,7 +86,10 @@ export class Runner {
     }
   }
 
-  /** If chance has a say, one failure counts for more than the runs that pass. */
+  /**
+   * Runs an experiment. If the order of its clients depends on chance, it has to pass several times, and one
+   * failure decides.
+   */
   experiment(schedule: Schedule, removals: readonly Removal[]): Promise<Run> {
     let passes = 0;
     const isDone = ({ failure, hasRemoved }: Run): boolean =>
@@ -104,7 +115,7 @@ export class Runner {
     if (virtualTime || timers !== null || sharesClients || this.#subject.isProgram) return run;
     this.#count(given);
     const options = { ...given, isVirtual: true, realTimeoutMs: LATER_RUN_MS };
-    // Some scenarios cannot run in virtual time.
+    // Ignore errors, because some scenarios cannot run in virtual time.
     const again = await runSchedule(this.#plan, this.#subject, run.schedule, ENDLESS_MS, options).catch(
       () => null,
     );
@@ -117,7 +128,7 @@ export class Runner {
     });
     if (again.failure !== null)
       return again.failure.needsMs === undefined ? run : withNeeds(again.failure.needsMs);
-    // If it is quick now, then something other than a long wait held it up.
+    // If the rerun took little virtual time, the first run did not time out because of a long wait.
     if (again.durationMs < (runTimeoutMs ?? this.#timeoutMs) / 2) return run;
     return runTimeoutMs === null
       ? { ...again, recoveredAfterMs: again.durationMs }

@@ -1,7 +1,7 @@
 /** A schedule is plain data: which faults happen at which commands. A replay string is its serialized form. */
 import { invalid, show } from '../../base/arguments.js';
 
-/** Simplest first: a finding is reported with the first kind that causes it. */
+/** All fault kinds, simplest first: a finding is reported with the first kind that causes it. */
 export const FAULT_KINDS = [
   'reorder',
   'slow-task',
@@ -68,7 +68,7 @@ export type ExploreFaultKind = (typeof FAULT_KINDS)[number];
 
 /** Identifies a command across runs: the `nth` with this signature inside withFaults(). */
 export interface CommandId {
-  /** For readers of a replay string. The signature includes it. */
+  /** The command's name, which only makes a replay string readable. The signature already covers it. */
   readonly name: string;
   readonly signature: string;
   readonly nth: number;
@@ -87,16 +87,27 @@ export type MigrationStage = 'moved' | 'ask' | 'tryagain' | 'moved-new' | 'ask-n
 export const FAILOVER_STAGES = ['promoted', 'announced', 'demoted'] as const;
 export type FailoverStage = (typeof FAILOVER_STAGES)[number];
 
-/** A `rolling-restart` without a stage restarts the data nodes. */
+/**
+ * The stage of a `rolling-restart` that restarts the Sentinels. Without a stage it restarts the data nodes.
+ */
 export type RestartStage = 'sentinels';
 
-/** `later`: the master of a `lost-write` serves further commands first. `unnamed`: a `stale-read` lasts until a read of a key that one of the two commands does not name. */
+/**
+ * The variants of faults that delay replication. `later`: the master of a `lost-write` serves further
+ * commands first. `unnamed`: a `stale-read` lasts until a read of a key that one of the two commands does not
+ * name.
+ */
 export type LagStage = 'later' | 'unnamed';
 
-/** An `app-crash`, an `empty-restart` or a `silent-connection` happens when its command has run. */
+/**
+ * The stage of an `app-crash`, `empty-restart` or `silent-connection` that happens after its command has run.
+ */
 export type AfterStage = 'after';
 
-/** A wait for this many commands lasts until its time is up. No wait outlasts more, even if other clients never stop sending. */
+/**
+ * The value of `wait.commands` that lets all commands overtake until the time is up. It also limits the wait
+ * if other clients never stop sending.
+ */
 export const ALL_COMMANDS = 500;
 
 export interface PlannedFault {
@@ -107,7 +118,7 @@ export interface PlannedFault {
   readonly nthKey?: number;
   /** For `key-expiry`, in place of `nthKey`: this many keys with the earliest deadlines are gone before the command begins. */
   readonly earliest?: number;
-  /** With `earliest`: the date moves past the last of those deadlines. */
+  /** For `key-expiry` with `earliest`: the date advances past the expiry times of those keys. */
   readonly movesDate?: true;
   /** For `lost-request` at a MULTI: which of the commands after it is lost instead, counted from 1. */
   readonly nthQueued?: number;
@@ -117,9 +128,15 @@ export interface PlannedFault {
   readonly wait?: {
     readonly commands: number;
     readonly ms: number;
-    /** Commands with this signature count instead. The keys that a script derives are unknown until it runs. */
+    /**
+     * If set, the wait counts commands with this signature instead of commands on the same key, because the
+     * keys that a script derives are unknown until it runs.
+     */
     readonly signature?: string;
-    /** For `reorder`: this many of the commands that would count first wait too, so that a later client passes them all. */
+    /**
+     * For `reorder`: this many conflicting commands are delayed too, so that a later client overtakes them
+     * all.
+     */
     readonly companions?: number;
     /** For `reorder`: no schedule waits for more commands. It guides the search, and is not part of a replay. */
     readonly isLongest?: boolean;
@@ -131,11 +148,13 @@ export interface Schedule {
   readonly faults: readonly PlannedFault[];
   /** Concurrent clients run one after the other, so that only faults interleave them. */
   readonly isSerial: boolean;
-  /** A program marks where faults may happen. */
+  /** Whether the `--exec` program sends marker commands that say where faults may happen. */
   readonly hasMarkers: boolean;
   /** Which command goes first, each time that several arrive together. */
   readonly order: readonly string[];
-  /** The signatures of the first run. Null in that run. */
+  /**
+   * The command signatures of the first run, used to recognize random keys later. Null during the first run.
+   */
   readonly known: readonly string[] | null;
 }
 
@@ -165,7 +184,7 @@ function faultsText(faults: readonly PlannedFault[]): string {
     .join('+');
 }
 
-/** Has no keys or values, and needs no quoting in a shell. */
+/** Serializes a schedule as a replay string, which has no keys or values and needs no quoting in a shell. */
 export function toReplay({ seed, faults, isSerial, hasMarkers, order, known }: Schedule): string {
   const implied = new Set(faults.map(({ at }) => at.signature));
   const others = (known ?? []).filter((signature) => !implied.has(signature));
@@ -183,7 +202,10 @@ const NUMBERED = new Map<string | undefined, keyof PlannedFault>([
   ['lost-request', 'nthQueued'],
 ]);
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT */
+/**
+ * Parses a replay string.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
 export function fromReplay(replay: string): Schedule {
   const refuse = (): never =>
     invalid('explore()', `replay must be the complete replay string of a finding, got ${show(replay)}`);

@@ -32,12 +32,12 @@ export interface SearchHost {
 export class Tally {
   schedules = 0;
   equivalent = 0;
-  /** Schedules that stand for orders of more commands than can be tried. They count as not run. */
+  /** How many schedules were left out because too many commands could be reordered. They count as not run. */
   dropped = 0;
   /** The first reason why a fault could not be carried out. */
   obstacle: string | null = null;
   hasUnseenCommands = false;
-  /** The virtual time of each run that only ran out of real time. */
+  /** The virtual duration of each run that timed out in real time, but passed in virtual time. */
   readonly slowRunsMs: number[] = [];
   #covered = 0;
   #notTriggered = 0;
@@ -47,7 +47,10 @@ export class Tally {
     this.#byFault = Object.fromEntries(selected.map((kind) => [kind, 0]));
   }
 
-  /** @returns whether the run covered the schedule. */
+  /**
+   * Adds a run to the coverage.
+   * @returns whether every fault of the schedule triggered.
+   */
   count({ faults }: Schedule, run: Run): boolean {
     this.obstacle ??= run.obstacle;
     if (run.obstacle !== null || run.triggered.length < faults.length) {
@@ -85,11 +88,11 @@ interface Candidate {
   readonly rank: number;
   readonly lot: number;
   readonly schedule: Schedule;
-  /** A run that led to it has left the order of arrival, so that order is searched from there. */
+  /** Whether this schedule, or one that it extends, is already searched in arrival order too. */
   readonly hasForked: boolean;
 }
 
-/** Keeps the schedules with the lowest ranks and lots, so that memory is bounded. */
+/** Keeps only the schedules that will run first, so that memory is bounded. */
 class Sample {
   readonly #size: number;
   #entries: Candidate[] = [];
@@ -110,7 +113,11 @@ class Sample {
   }
 }
 
-/** @param baselines runs without faults. Those after the first contribute only what their order of clients adds. */
+/**
+ * Runs schedules with one fault, then with two, up to `limits.depth`.
+ * @param baselines runs without faults. Those after the first add only the schedules that are new with their
+ * order of clients.
+ */
 export async function search(
   baselines: readonly [Run, ...Run[]],
   limits: SearchLimits,
@@ -118,7 +125,8 @@ export async function search(
   host: SearchHost,
 ): Promise<void> {
   let sample = new Sample(limits.maxRuns);
-  // Lots derive from the parent's, so the sample does not depend on which of the overlapping runs ends first.
+  // The random tie-breakers are seeded from the parent schedule, so the sample does not depend on which of
+  // the concurrent runs ends first.
   const add = (
     to: Sample,
     parent: Schedule,
@@ -130,7 +138,7 @@ export async function search(
     tally.schedules += extensions.length + dropped;
     tally.equivalent += equivalent;
     tally.dropped += dropped;
-    // Serial schedules come first, because only they have every kind of fault.
+    // Schedules that run clients serially come first, because only they allow every kind of fault.
     const firstRank = parent.isSerial ? 0 : LAST_RANK + 1;
     for (const { fault, rank, lot } of ranked(extensions, () => random.nextUint32()))
       to.add({
@@ -203,7 +211,7 @@ export async function search(
       const work = async (): Promise<void> => {
         for (const candidate of queue) if (host.mayContinue()) await tryOne(candidate);
       };
-      // Every run must have cleaned up before an error leaves.
+      // Wait for all concurrent runs to clean up before an error is rethrown.
       for (const worker of await Promise.allSettled(Array.from({ length: limits.concurrency }, work)))
         if (worker.status === 'rejected') throw worker.reason;
     }
@@ -211,13 +219,13 @@ export async function search(
   }
 }
 
-/** A command or task was held back, but the others turned out to wait for it: that order is impossible. */
+/** Whether the planned order is impossible: a command or task was delayed, but the others waited for it. */
 function hadNoRival({ faults }: Schedule, run: Run): boolean {
   const last = faults.at(-1);
   const hit = run.triggered.find(({ fault }) => fault === last);
   if (run.obstacle !== null) return false;
   if (last?.kind === 'slow-task' && hit?.overtakers.length === 0) return run.failure === null;
-  // A later hold can also take away the rival of an earlier one.
+  // Check every `reorder`, because a later one can delay the command that an earlier one waits for.
   const unmet = faults.filter(({ at }) => !run.triggered.some(({ fault }) => fault.at === at));
   const sent = new Set(unmet.length === 0 ? [] : targetsOf(run).map(({ id }) => idText(id)));
   return unmet.length > 0 && unmet.every(({ kind, at }) => kind === 'reorder' && sent.has(idText(at)));

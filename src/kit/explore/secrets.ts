@@ -2,9 +2,9 @@
 import { isSecretName, REDACTED, redactText } from '../../base/secrets.js';
 import { type ByteString, fromByteString } from '../../server/resp/byte-string.js';
 
-/** Replacing shorter ones would garble unrelated words. */
+/** The minimum length of a password to redact. Replacing shorter ones would garble unrelated words. */
 const SHORTEST = 4;
-/** In an ACL rule, or in a `sentinel` directive. */
+/** Matches the password in an ACL rule or in a `sentinel` directive. */
 const PASSWORD_IN_LINE = /(?:\s>|\b(?:auth-pass \S+|sentinel-pass) )(\S+)/g;
 
 export class Secrets {
@@ -19,7 +19,10 @@ export class Secrets {
     }
   }
 
-  /** @param redacted the result of redactArguments(), which also hides user names and ACL rules. */
+  /**
+   * Remembers the passwords among the arguments of a command.
+   * @param redacted the result of redactArguments(), which also hides user names and ACL rules.
+   */
   learn(name: string, argv: readonly ByteString[], redacted: readonly string[]): void {
     if (redacted === argv) return;
     for (const [index, word] of argv.entries()) {

@@ -18,8 +18,9 @@ export async function shrink(run: Run, rerun: Rerun): Promise<Run> {
 }
 
 /**
- * A later crash loses many writes. This loses as few as the failure needs, so that the finding names the write that matters.
- * @param known the results so far, because the search starts such a crash at each write.
+ * Shrinks a `lost-write` with a delayed crash until it loses as few writes as the failure needs, so that the
+ * finding names the write that matters.
+ * @param known a cache of results, because the search starts such a crash at each write.
  */
 export async function withFewestLost(run: Run, rerun: Rerun, known: Map<string, Run>): Promise<Run> {
   const lag = run.triggered.at(-1);
@@ -41,7 +42,8 @@ export async function withFewestLost(run: Run, rerun: Rerun, known: Map<string, 
 }
 
 function* smallerThan(faults: readonly PlannedFault[]): Generator<readonly PlannedFault[]> {
-  // The schedule without its last fault has passed, or it would not have been extended.
+  // Always keep the last fault. The schedule without its last fault has passed, or it would not have been
+  // extended.
   for (let index = 0; index < faults.length - 1; index++) {
     const before = faults.slice(0, index);
     const after = faults.slice(index + 1);
@@ -59,7 +61,7 @@ function* smallerThan(faults: readonly PlannedFault[]): Generator<readonly Plann
 export function minimalSchedule({ schedule, triggered, entries }: Run): Schedule {
   const known = new Set(schedule.faults.map(({ at }) => at.signature));
   for (const { fault } of triggered) {
-    // A general signature means "none of the more specific ones".
+    // A general signature matches only commands without a known specific one, so keep the specific ones too.
     for (const entry of entries)
       if (isExchange(entry) && entry.id !== null && entry.signatures.includes(fault.at.signature))
         known.add(entry.id.signature);
@@ -67,7 +69,7 @@ export function minimalSchedule({ schedule, triggered, entries }: Run): Schedule
   return { ...schedule, known: [...known] };
 }
 
-/** Whether what a user would replay fails again: in the same way, or with the same kind of difference. */
+/** Whether the replay of a finding fails again, with the same error or the same cause. */
 export async function repeats({ run, causes: [found] }: Diagnosis, rerun: Rerun): Promise<boolean> {
   const again = await rerun(minimalSchedule(run));
   if (again.failure === null || again.triggered.length !== run.triggered.length) return false;

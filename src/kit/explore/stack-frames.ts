@@ -8,7 +8,7 @@ const PACKAGE = /.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
 export interface Frame {
   readonly file: string;
   readonly line: number;
-  /** Null: the user's own code. */
+  /** The npm package that contains the file. Null for the user's own code. */
   readonly library: string | null;
 }
 
@@ -35,7 +35,10 @@ export function libraryOf(file: string): string | null {
   return PACKAGE.exec(file)?.[1] ?? null;
 }
 
-/** The built files are in one folder. With source maps, those that call the user's code are in run/. */
+/**
+ * Returns a function that tells whether a frame belongs to this package. The built files are in one folder.
+ * With source maps, those that call the user's code are in run/.
+ */
 function isOwnFrame(): (frame: Frame) => boolean {
   const ownFolder = dirname(framesOf(new Error('here').stack)[0]?.file ?? '');
   return ({ file }) => dirname(file) === ownFolder || dirname(dirname(file)) === ownFolder;

@@ -17,13 +17,15 @@ export interface ExploredTopology {
   /** The name of the handle in the context of a scenario, and in messages. */
   readonly handleName: string;
   readonly facts: TopologyFacts;
-  /** A `failover` is tried at each of these. None: it is over before the command runs. */
+  /** The stages at which a `failover` is tried. If empty, the failover completes before the command runs. */
   readonly failoverStages: readonly FailoverStage[];
   /** What a `rolling-restart` can restart besides the data nodes. */
   readonly restartStages: readonly RestartStage[];
-  /** promote() after a crash takes seconds, which have to be taken back. */
+  /** Whether promote() after a crash takes seconds of virtual time, so that the date has to be set back. */
   readonly promotesSlowly: boolean;
-  /** It has one master, and this many replicas by default. Undefined: as for startCluster(). */
+  /**
+   * The default node counts of a topology with a single master. If undefined, those of startCluster() apply.
+   */
   readonly fixedShape?: { readonly masters: 1; readonly replicas: number };
   /** Whether the nodes replace a dead master on their own, provided that it has a replica. */
   holdsElections(masters: number): boolean;
@@ -31,9 +33,12 @@ export interface ExploredTopology {
   recoveryMs(handle: Deployment): number;
   start(options: ClusterOptions): Promise<Deployment>;
   sentinelsOf(handle: Deployment): readonly TestNode[];
-  /** What to pass so that the Sentinels can still fail over when one is dead; null if they can. */
+  /**
+   * The options that the user must pass so that a failover works with one Sentinel dead; null if it already
+   * does.
+   */
   missingForSpareSentinel(options: Pick<SentinelOptions, 'sentinels' | 'quorum'>): string | null;
-  /** For the story of a crash. */
+  /** Describes the promotion of a replica after a crash, for the report of a finding. */
   promotionText(label: string): string;
   /** Replaces the master of the node's shard as soon as possible. `force`: that master is dead. */
   promote(
@@ -93,7 +98,7 @@ export const SENTINEL: ExploredTopology = {
     return electionLimitMs(downAfterMs, failoverTimeoutMs);
   },
   start: (options) => startSentinel(options as SentinelOptions),
-  // Only for a dead primary: run/sentinel-faults.ts has the manual failover.
+  // This handles only a dead primary. The manual failover is in run/sentinel-faults.ts.
   promote: async (handle, demoted) => {
     await handle.waitFor('ok', { timeout: 60_000 + SENTINEL.recoveryMs(handle) });
     return { promoted: (handle as SentinelGroup).primary, demoted };

@@ -6,34 +6,37 @@ import type { CommandId, PlannedFault, Schedule } from './schedule.js';
 /** The names of the commands that can wait for data. */
 export const BLOCKS = /^(?:B[LRZ]\w+|XREAD(?:GROUP)?)$/;
 
-/** What the bytes of a command reveal. MULTI and EXEC stand for their whole transaction. */
+/** The facts that follow from a command's arguments. For MULTI and EXEC they cover the whole transaction. */
 export interface CommandFacts {
-  /** In capitals, with its subcommand. */
+  /** The command's name in capitals, with its subcommand. */
   readonly name: string;
-  /** Shortened and without secrets. */
+  /** The command with its arguments for reports, shortened and without secrets. */
   readonly text: string;
-  /** The SHA1 of its script; empty without one. */
+  /** The SHA1 of the command's script; empty without one. */
   readonly script: string;
-  /** Its script begins with `#!`, so a node that is out of memory can refuse it as a whole. */
+  /** The command's script begins with `#!`, so a node that is out of memory can refuse it as a whole. */
   readonly hasShebang?: boolean;
-  /** Equal when the same command is sent again. */
+  /** A value that is equal for commands with the same arguments, and so identifies a retry. */
   readonly fingerprint: string;
-  /** Candidates for its id, most specific first. */
+  /** Hashes that can identify the command across runs, the most specific first. */
   readonly signatures: readonly string[];
-  /** Or its Pub/Sub channel. */
+  /** The command's keys, or its Pub/Sub channel. */
   readonly keys: readonly ByteString[];
   readonly slot: number | null;
   readonly mayWrite: boolean;
   readonly usesScriptCache: boolean;
   /**
-   * `queued`: between MULTI and EXEC. `pipelined-exec`: it arrived together with its MULTI.
-   * `housekeeping`: client libraries send it on their own. `push`: no command, but a message or invalidation from the node.
-   * `timer`: no command, but a timer of the application that fires.
+   * The kind of entry, if it is not an ordinary `command`:
+   * - `queued`: a command between MULTI and EXEC.
+   * - `pipelined-exec`: an EXEC that arrived together with its MULTI.
+   * - `housekeeping`: a command that client libraries send on their own.
+   * - `push`: a message or invalidation from the node.
+   * - `timer`: a timer of the application that fires.
    */
   readonly role: 'command' | 'queued' | 'pipelined-exec' | 'housekeeping' | 'push' | 'timer';
 }
 
-/** Relative to withFaults(). */
+/** When a command was sent, relative to withFaults(). */
 export type Phase = 'before' | 'during' | 'after';
 
 /** What a node executed for a command: the command itself, or one inside its script or transaction. */
@@ -41,14 +44,16 @@ export interface Call {
   readonly name: string;
   readonly keys: readonly ByteString[];
   readonly isWrite: boolean;
-  /** It is refused when the memory is full. */
+  /** Whether the call can use more memory, so that a node at `maxmemory` refuses it. */
   readonly mayGrow: boolean;
-  /** It is an XREADGROUP with NOACK. */
+  /** Whether the call is an XREADGROUP with NOACK. */
   readonly isNoAck: boolean;
   readonly hasChanged: boolean;
 }
 
-/** It stands for the keys that a command such as KEYS or FLUSHDB uses, or for the channels of PSUBSCRIBE. */
+/**
+ * A glob pattern for the keys that a command such as KEYS or FLUSHDB uses, or for the channels of PSUBSCRIBE.
+ */
 export interface KeyPattern {
   readonly glob: ByteString;
   readonly writes: boolean;
@@ -58,10 +63,10 @@ export interface KeyPattern {
 /** A key that was there, until its TTL ended or its node lost its data. */
 export interface MissingKey {
   readonly key: ByteString;
-  /** Shortened and without secrets. */
+  /** The key's name for reports, shortened and without secrets. */
   readonly text: string;
   readonly reason: 'expired' | 'restart';
-  /** The command reached it only through a pattern, or through the WATCH before it. */
+  /** The command used the key only through a pattern, or through the WATCH before it. */
   readonly isUnnamed?: true;
 }
 
@@ -69,82 +74,100 @@ export interface MissingKey {
 export interface Exchange extends CommandFacts {
   readonly phase: Phase;
   readonly connection: number;
-  /** Such as `node 2`, which unlike a port is the same in every run. */
+  /** The node's label, such as `node 2`, which unlike a port is the same in every run. */
   readonly node: string;
-  /** Its node, or the master of that node. */
+  /** The label of the master of the command's shard. */
   readonly shard: string;
   readonly isOnReplica: boolean;
   readonly isOnSentinel: boolean;
-  /** Sentinels monitor the nodes. */
+  /** Whether the node belongs to a Sentinel group. */
   readonly isInGroup: boolean;
-  /** Its node has been replaced as primary, but no Sentinel has reconfigured it yet. */
+  /** The command's node has been replaced as primary, but no Sentinel has reconfigured it yet. */
   isOnOldPrimary: boolean;
-  /** The master of its shard has a running replica. */
+  /** The master of the command's shard has a running replica. */
   readonly hasReplica: boolean;
-  /** The client sent nothing now: this is a push, a timer, or a blocked command or subscription from before withFaults(). */
+  /**
+   * Whether the entry has no new request: it is a push, a timer, or a blocked command or subscription from
+   * before withFaults().
+   */
   readonly isPassive: boolean;
-  /** The command whose reply it followed at once. */
+  /** The command whose reply came right before this one was sent, so the client probably awaited it. */
   readonly follows: Exchange | null;
   readonly arrivedAtMs: number;
-  /** How many commands and timers had run when it was sent or set, and when it ended. Infinite: it never did. */
+  /**
+   * How many commands and timers had run when this one was sent or set. `endStep` is the same count at its
+   * end, or Infinity if it never ended.
+   */
   readonly startStep: number;
   endStep: number;
-  /** Further commands had arrived behind it. */
+  /** Whether further commands had already arrived behind this one on its connection. */
   readonly isPipelined: boolean;
-  /** Null: no fault can target it. */
+  /** Identifies the command across runs. Null if no fault can target it. */
   id: CommandId | null;
-  /** Finds it in an experiment: its id, or how far it ran behind a command with one. Null outside of withFaults(). */
+  /**
+   * Identifies the command in an experiment: its id, or its distance from the last command with an id. Null
+   * outside of withFaults().
+   */
   place: string | null;
-  /** Shortened. Null: the node has not answered. */
+  /** The reply as shortened text. Null if the node has not answered. */
   reply: string | null;
   /** The whole reply to a command that may write. */
   frame: ReplyFrame | null;
   /** The node answered before withFaults() settled. */
   isAnsweredInside: boolean;
-  /** A fault delayed its reply. */
+  /** Whether a fault delayed the reply. */
   isLate: boolean;
-  /** The action threw before its late reply arrived. */
+  /** Whether the function given to withFaults() threw before the delayed reply arrived. */
   isAbandoned: boolean;
-  /** `file:line` of the call that sent it. Only a run that locates commands sets it. */
+  /** The `file:line` of the call that sent the command. Only a run with `locatesCommands` sets it. */
   source: string | null;
-  /** A hash of all the calls that led to it. It is set together with `source`. */
+  /** A hash of the call stack that sent the command. It is set together with `source`. */
   site: string | null;
   /** The first word of an error reply. */
   errorCode: string | null;
-  /** It is an EXEC, and one of its replies is NOSCRIPT. */
+  /** Whether the command is an EXEC with NOSCRIPT among its replies. */
   hasMissedScript: boolean;
-  /** The database in which it began. Null: it has not run. */
+  /** The database that was selected when the command began. Null if it has not run. */
   database: number | null;
   wrote: boolean;
   lost: 'request' | 'reply' | null;
-  /** Its reply was lost with a node that died at a later command of its pipeline. */
+  /** The reply was never sent, because the node died at a later command of the same pipeline. */
   isUnsent?: true;
   readonly calls: Call[];
-  /** The keys and channels that its calls have used, and those that an EXEC has watched, other than `keys`. */
+  /**
+   * The keys and channels that the command used besides `keys`, as in a script, or that an EXEC has watched.
+   */
   readonly derivedKeys: Set<ByteString>;
   readonly patterns: KeyPattern[];
-  /** For each key with a TTL that it used, how a fault can make that key expire. */
+  /** For each key with a TTL that the command used, how a fault can make that key expire. */
   readonly expirable: Pick<PlannedFault, 'nthKey' | 'earliest'>[];
-  /** The keys that it was the first to find gone. */
+  /** The expired or lost keys that this command was the first to miss. */
   readonly missing: MissingKey[];
 }
 
-/** What the rules about repeats need to know of a command that ran. */
+/** The fields of an executed command that are needed to judge whether its retry did harm. */
 export type Executed = Pick<Exchange, 'name' | 'text' | 'keys' | 'reply' | 'errorCode' | 'calls'>;
 
-/** One connection of a client. Positions count the entries of the run that came before. */
+/**
+ * The lifetime of a client connection. `openedAt` and the times in `closed` are indexes into `Run.entries`.
+ */
 export interface ConnectionLife {
   readonly number: number;
   readonly isOnSentinel: boolean;
   readonly isFromSetup: boolean;
   readonly openedAt: number;
-  /** `node`: also by a fault. `at` leaves out the notes just before `noticedAt`. Null: it was open when the scenario ended. */
+  /**
+   * When the connection closed and which side closed it; a fault counts as `node`. `at` is `noticedAt` minus
+   * the notes directly before it. Null if the connection was open when the scenario ended.
+   */
   closed: { readonly at: number; readonly noticedAt: number; readonly by: 'client' | 'node' } | null;
-  /** The blocking command or the subscription in which it waited when it closed. */
+  /** The blocking command or the subscription in which the connection waited when it closed. */
   waitedIn: Exchange | null;
-  /** A fault made it carry no more data. `used`: the client went on sending. */
+  /**
+   * Set if a fault made the connection drop all data: `used` if the client went on sending, otherwise `idle`.
+   */
   silence: 'idle' | 'used' | null;
-  /** The database of its last SELECT. Null: it has sent none. */
+  /** The database of the connection's last SELECT. Null if it has sent none. */
   readonly selected: number | null;
 }
 
@@ -157,9 +180,15 @@ export interface Note {
 export interface TriggeredFault {
   readonly fault: PlannedFault;
   readonly exchange: Exchange;
-  /** The commands that ran while it waited: all for a `slow-task` or a later crash, and the conflicting ones for a `reorder`. */
+  /**
+   * The commands that ran during the fault's delay: all of them for a `slow-task` or a delayed crash, and the
+   * conflicting ones for a `reorder`.
+   */
   readonly overtakers: Exchange[];
-  /** If it has held its command back: the last entry of the run at that moment, or null if there was none. */
+  /**
+   * The last entry of the run when the fault began to delay its command, or null if there was none. Undefined
+   * if the fault delayed no command.
+   */
   heldAfter?: Exchange | Note | null;
   /** For a `key-expiry`: how many keys have expired. */
   expired?: number;
@@ -168,7 +197,10 @@ export interface TriggeredFault {
 }
 
 export interface RunFailure {
-  /** `action`: the function given to withFaults() threw. `scenario`: other code of the scenario did. */
+  /**
+   * Where the failure came from. `action`: the function given to withFaults() threw. `scenario`: other code
+   * of the scenario did.
+   */
   readonly source: 'action' | 'scenario' | 'cleanup' | 'hang' | 'unhandledRejection' | 'uncaughtException';
   readonly error: unknown;
   /** For a hang: the virtual time that the scenario needs to finish. Infinite: it never does. Undefined: unknown. */
@@ -178,7 +210,10 @@ export interface RunFailure {
 }
 
 export interface Run {
-  /** Repeats this run: it has the order that was observed, and only the faults that triggered. */
+  /**
+   * The schedule that repeats this run: it has the order that was observed, and only the faults that
+   * triggered.
+   */
   readonly schedule: Schedule;
   readonly entries: readonly (Exchange | Note)[];
   readonly triggered: readonly TriggeredFault[];
@@ -196,15 +231,15 @@ export interface Run {
   readonly baseline: Run | null;
   /** Why a fault could not be carried out. Such a run says nothing about the scenario. */
   readonly obstacle: string | null;
-  /** In an experiment: its difference was removed as planned. */
+  /** Whether an experiment's removals were all carried out as planned. */
   readonly hasRemoved: boolean;
   /** Commands that look alike arrived together, so the same schedule can run their clients in another order. */
   readonly isAmbiguous: boolean;
-  /** Because the run was serial, a command ran before an older one. */
+  /** Whether running the clients serially made a command execute before one that had arrived earlier. */
   readonly leftArrivalOrder: boolean;
   /** A client used CLIENT REPLY, so no fault could hit its later commands. */
   readonly hasUnseenCommands: boolean;
-  /** It ran out of real time, but passed in this much virtual time. */
+  /** The virtual time in which the scenario passed when it was repeated after a timeout in real time. */
   readonly recoveredAfterMs?: number;
   readonly durationMs: number;
 }
@@ -232,17 +267,17 @@ export function databaseLostBefore(lives: readonly ConnectionLife[], connection:
   return lost?.selected ?? undefined;
 }
 
-/** It is an EXEC that ran nothing, because a watched key had changed. */
+/** Whether the command is an EXEC that ran nothing, because a watched key had changed. */
 export function isAborted({ name, reply }: Exchange): boolean {
   return name === 'EXEC' && reply === 'nil';
 }
 
-/** Commands with the same name and key. */
+/** A hash that is equal for commands with the same name and key. */
 export function signatureOf({ id, signatures }: Exchange): string {
   return id?.signature ?? (signatures[0] as string);
 }
 
-/** Its first key, with `#` for each word that has a digit. */
+/** The command's first key, with `#` for each word that has a digit. */
 export function keyPatternOf({ keys: [key = ''] }: Pick<CommandFacts, 'keys'>): ByteString {
   return key.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '#' : word));
 }
@@ -253,19 +288,22 @@ export function sharesKey(one: CommandFacts, other: CommandFacts): boolean {
   return other.keys.some((key) => keys.has(key));
 }
 
-/** A transaction counts once, at its EXEC. */
+/** Whether `other` can run ahead of the delayed command `held`. A transaction counts once, at its EXEC. */
 export function mayOvertake(held: Exchange, other: Exchange): boolean {
   return (
     other.id !== null && !other.isPassive && other.name !== 'MULTI' && other.connection !== held.connection
   );
 }
 
-/** Their order can matter, because of a key that both name. */
+/** Whether the order of two commands can matter: they name the same key, and at least one may write. */
 export function conflicts(held: Exchange, other: Exchange): boolean {
   return mayOvertake(held, other) && (held.mayWrite || other.mayWrite) && sharesKey(held, other);
 }
 
-/** Whether it counts for the wait of a command that is held back. @param signature as in `wait` of the fault. */
+/**
+ * Whether `other` is one of the commands that the delayed command `held` waits for.
+ * @param signature the fault's `wait.signature`.
+ */
 export function isAwaitedBy(held: Exchange, other: Exchange, signature: string | undefined): boolean {
   if (signature === undefined) return conflicts(held, other);
   return mayOvertake(held, other) && other.signatures.includes(signature);

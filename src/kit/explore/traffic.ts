@@ -1,16 +1,16 @@
-/** The tasks of a run, indexed to tell which of them could have come in another order. */
+/** The commands and timers of a run, indexed to tell which of them could have come in another order. */
 import type { ByteString } from '../../server/resp/byte-string.js';
 import { groupedBy } from './diagnosis/history.js';
 import { canMiss, nodeNumberOf } from './lagging-reads.js';
 import { conflicts, type Exchange, isAwaitedBy, mayOvertake, signatureOf } from './trace.js';
 import { hasUnnamedKeys, sharesUnnamedKey } from './unnamed-keys.js';
 
-/** How many later commands of each other connection are considered for running first. */
+/** How many later commands of each other connection may overtake a delayed command. */
 export const LOOKAHEAD = 64;
 
 export class Traffic {
   readonly #tasks: readonly Exchange[];
-  /** Those that a client sent. */
+  /** The commands that clients sent, without timers, pushes and commands that were already blocked. */
   readonly #commands: readonly Exchange[];
   readonly #positions = new Map<Exchange, number>();
   /** For each key and connection, its commands in order. */
@@ -19,14 +19,17 @@ export class Traffic {
   readonly #sent = new Map<number, { readonly all: Exchange[]; readonly unnamed: Exchange[] }>();
   readonly #lastReplicaRead = new Map<ByteString, number>();
   readonly #usedConnections = new Set<number>();
-  /** For each connection and command, the position of the connection's last command that it waited for. */
+  /**
+   * For each connection, maps any command to the position of the last command on that connection whose reply
+   * it waited for.
+   */
   readonly #awaited = new Map<number, Map<Exchange, number>>();
   /** For each node, the last command that it has answered. */
   readonly #lastAnswered = new Map<string, Exchange>();
-  /** By position: the position of the first command of the same pipeline. */
+  /** For the position of each command, the position of the first command of its pipeline. */
   readonly #pipelineStarts: number[] = [];
   #overlapping: Set<Exchange> | undefined;
-  /** When the last task began. */
+  /** When the last command or timer began. */
   readonly endMs: number;
 
   constructor(tasks: readonly Exchange[]) {
@@ -55,7 +58,7 @@ export class Traffic {
     }
   }
 
-  /** Some key is used more than once, and written. */
+  /** Whether some key is used more than once, and written. */
   get hasConflicts(): boolean {
     return [...this.#users.values()].some((users) => {
       const all = [...users.values()].flat().filter(({ name }) => name !== 'MULTI');
@@ -71,7 +74,7 @@ export class Traffic {
     return this.#lastAnswered.get(command.node) === command;
   }
 
-  /** Some connection other than these sends a command later. */
+  /** Whether a connection that is not in `connections` sends a command after `target`. */
   hasOthersAfter(target: Exchange, connections: readonly number[]): boolean {
     return [...this.#sent].some(
       ([connection, { all }]) =>
@@ -79,7 +82,10 @@ export class Traffic {
     );
   }
 
-  /** The rivals by connection, without those that cannot come while the connections before theirs are held back. */
+  /**
+   * Groups conflicting commands by connection. Leaves out those that wait for the reply to an earlier group,
+   * because they are never sent while that group is delayed.
+   */
   byConnection(rivals: readonly Exchange[]): Exchange[][] {
     const groups: Exchange[][] = [];
     for (const all of groupedBy(rivals, ({ connection }) => String(connection)).values()) {
@@ -103,7 +109,10 @@ export class Traffic {
     });
   }
 
-  /** The numbers of the replicas that it is read from. A lag of only one is new if there are several, or after a WAIT. */
+  /**
+   * The numbers of the replicas to delay one at a time: those from which the write is read later. Empty
+   * unless there are several or a WAIT follows, because otherwise it equals delaying all replicas.
+   */
   replicasToLagAfter(write: Exchange): number[] {
     if (!this.isReadFromReplicaAfter(write) && !this.isReadUnnamedFromReplicaAfter(write)) return [];
     const later = this.#commands.slice(this.#positionOf(write)).filter(({ shard }) => shard === write.shard);
@@ -112,7 +121,10 @@ export class Traffic {
     return replicas.length > 1 || later.some(({ name }) => name.startsWith('WAIT')) ? replicas : [];
   }
 
-  /** Its node gets another command before a client waits for the replicas or reads from them. */
+  /**
+   * Whether the master of the write gets another command before a client waits for the replicas or reads from
+   * them.
+   */
   isMasterUsedAfter(write: Exchange): boolean {
     for (let position = this.#positionOf(write) + 1; position < this.#commands.length; position++) {
       const { shard, role, isOnReplica, name, text } = this.#commands[position] as Exchange;
@@ -132,7 +144,7 @@ export class Traffic {
     return target;
   }
 
-  /** The first later command of another connection that did not wait for its reply. */
+  /** The first later command of another connection that did not wait for the reply to `target`. */
   firstConcurrentWith(target: Exchange): Exchange | undefined {
     const start = this.#positionOf(target);
     return this.#commands
@@ -140,7 +152,10 @@ export class Traffic {
       .find((other) => other.connection !== target.connection && !this.#waitedFor(other, target));
   }
 
-  /** Later commands that conflict with it and did not wait for its reply, in order. `hasMore`: some are beyond LOOKAHEAD. */
+  /**
+   * The later commands that conflict with `target` and did not wait for its reply, in order. `hasMore` is
+   * true if LOOKAHEAD cut the list short.
+   */
   rivalsOf(target: Exchange): { readonly rivals: Exchange[]; readonly hasMore: boolean } {
     const isRival = (other: Exchange): boolean => conflicts(target, other) && this.#mayPass(other, target);
     const rivals = new Set<Exchange>();
@@ -159,7 +174,7 @@ export class Traffic {
     };
   }
 
-  /** As rivalsOf(), for the commands that share only a key with it that one of the two does not name. */
+  /** Like rivalsOf(), but for conflicts on a key that one of the two commands uses without naming it. */
   unnamedRivalsOf(target: Exchange): { readonly rivals: Exchange[]; readonly hasMore: boolean } {
     const whole = this.endOf(target);
     const rivals: Exchange[] = [];
@@ -189,7 +204,7 @@ export class Traffic {
       .length;
   }
 
-  /** Another command or timer was under way at the same time. */
+  /** Whether another command or timer was pending at the same time as `task`. */
   overlapsAnother(task: Exchange): boolean {
     this.#overlapping ??= overlapping(this.#tasks.filter(({ name }) => name !== 'MULTI'));
     return this.#overlapping.has(task);
@@ -205,7 +220,10 @@ export class Traffic {
     return low;
   }
 
-  /** The replies to a pipeline arrive together, so the code that follows them may have needed only the first one. */
+  /**
+   * Whether `later` can overtake `target`. The replies to a pipeline arrive together, so the code that
+   * follows them may have needed only the first one.
+   */
   #mayPass(later: Exchange, target: Exchange): boolean {
     if (target.role === 'pipelined-exec') return !this.#waitedFor(later, target);
     return (

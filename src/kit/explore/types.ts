@@ -48,7 +48,7 @@ export interface ExploreSettings {
    * With `virtualTime` it is virtual: one hour at first, then at least 5 minutes. A run also ends after a real minute.
    */
   readonly runTimeout?: Duration;
-  /** Chooses the sample when not all schedules fit, and seeds the cluster. Default 1. */
+  /** Chooses which schedules run when not all of them fit the limits, and seeds the cluster. Default 1. */
   readonly seed?: number;
   /**
    * The `replay` string of a finding. The scenario runs once, with just that schedule.
@@ -143,7 +143,10 @@ export interface ExploreCoverage {
   readonly equivalent: number;
   /** For each selected fault, the covered schedules that contain it. */
   readonly byFault: Readonly<Partial<Record<ExploreFaultKind, number>>>;
-  /** There was at least one schedule, all were covered, no possible order was left out, and no client hid commands with CLIENT REPLY. */
+  /**
+   * Whether the search was complete: there was at least one schedule, all were covered, no possible order was
+   * left out, and no client hid commands with CLIENT REPLY.
+   */
   readonly complete: boolean;
 }
 
@@ -159,7 +162,7 @@ export interface ExploreResult {
   readonly unconfirmed: readonly Finding[];
   /** Failures that match the option `accept`. They are neither shrunk nor confirmed. */
   readonly accepted: readonly Finding[];
-  /** The seed of the sample and of the clusters. */
+  /** The seed that chose the schedules and seeded the clusters. */
   readonly seed: number;
   /** The coverage in a few sentences. */
   readonly summary: string;
@@ -167,11 +170,14 @@ export interface ExploreResult {
 
 /** One fault of a finding. */
 export interface FindingFault {
-  /** What happened. */
+  /** The kind of fault. */
   readonly kind: ExploreFaultKind;
-  /** The name of the command that it hit, in capitals: `INCR`. For a `slow-task` at a timer it is `TIMER`. */
+  /**
+   * The name of the command that the fault hit, in capitals: `INCR`. For a `slow-task` at a timer it is
+   * `TIMER`.
+   */
   readonly command: string;
-  /** The keys of that command. */
+  /** The keys of the command that the fault hit. */
   readonly keys: readonly string[];
 }
 
@@ -212,11 +218,13 @@ export interface FindingPattern {
   /** One of the faults of the run. */
   readonly fault?: ExploreFaultKind | 'migrate';
   /**
-   * The faults that may expose it. In a run with several faults, the last one counts.
+   * The faults that may expose the finding. In a run with several faults, the last one counts.
    * @since 0.4.0
    */
   readonly faults?: readonly (ExploreFaultKind | 'migrate')[];
-  /** In any case. EVAL and EVALSHA match each other, and a transaction is EXEC. */
+  /**
+   * The command's name, in upper or lower case. EVAL and EVALSHA match each other, and a transaction is EXEC.
+   */
   readonly command?: string;
   /** The SHA1 of the script, or its beginning. */
   readonly script?: string;
@@ -246,12 +254,16 @@ export interface FindingPattern {
 export type AcceptedFinding = FindingCause | FindingPattern;
 
 /**
- * Matches the findings of `redis-test-cluster run --explore` that have all given fields. `key` and `keys` must match every write of the place.
+ * Matches the findings of `redis-test-cluster run --explore` that have all given fields. `key` and `keys`
+ * must match every write that the finding's line of code sends.
  * @since 0.4.0
  */
 export interface RunFindingPattern
   extends Pick<FindingPattern, 'cause' | 'command' | 'script' | 'key' | 'keys'> {
-  /** The file in `Sent at`, relative to the working directory and with `/`, as a pattern of KEYS: `'node_modules/bullmq/*'`. */
+  /**
+   * The file that the finding prints after `Sent at`, relative to the working directory and with `/`, as a
+   * pattern of KEYS: `'node_modules/bullmq/*'`.
+   */
   readonly file?: string;
   /** Names one line of the file by its text, as the `Accept` entry of a finding prints it. It stays the same when lines move. */
   readonly place?: string;
@@ -263,7 +275,7 @@ export interface Finding {
   readonly cause: FindingCause;
   /** The problem in one sentence. */
   readonly title: string;
-  /** Without any one of these faults the scenario passes. */
+  /** The faults that cause the failure. Without any one of them the scenario passes. */
   readonly faults: readonly FindingFault[];
   /** What the scenario threw, unchanged. For a hang, a RedisTestClusterError with the code TIMEOUT. */
   readonly error: unknown;
@@ -278,7 +290,7 @@ export interface Finding {
   readonly proof: string | null;
   /** The usual fix for this cause. Empty if the run does not show what would help. */
   readonly remedy: string;
-  /** Pass it as the option `replay` to run just this schedule. */
+  /** The finding's schedule as a string. Pass it as the option `replay` to run just this schedule. */
   readonly replay: string;
   /** The entries for the option `accept` that match this finding. */
   readonly accept: readonly FindingPattern[];

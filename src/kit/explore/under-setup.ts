@@ -1,4 +1,7 @@
-/** explore() in a file under the setup entry: the application's own addresses lead to the nodes of each run. */
+/**
+ * Runs explore() in a test file that uses the setup entry, so that the addresses which the application is
+ * configured with lead to the nodes of each run.
+ */
 import type { TopologyKind } from '../../api/capabilities.js';
 import { outsideVirtualTime } from '../../runtime/natives.js';
 import { type Loan, setUpDeployments, setUpFile } from '../start/current-deployment.js';
@@ -9,10 +12,17 @@ import type { ExploreResult } from './types.js';
 
 const TOPOLOGY_OPTIONS = { cluster: {}, standalone: { standalone: true }, sentinel: { sentinel: true } };
 
-/** @param onCluster to be called if the scenario asks for `cluster`. It throws if the run has another topology. */
+/**
+ * Runs an exploration.
+ * @param onCluster to be called if the scenario asks for `cluster`. It throws if the run has another
+ * topology.
+ */
 type Explore = (plan: Plan, onCluster: (() => void) | null) => Promise<ExploreResult>;
 
-/** Works without the entry too. @throws RedisTestClusterError INVALID_ARGUMENT, before anything is started. */
+/**
+ * Runs an exploration with the options and addresses of the test file's nodes, or on its own if the file does
+ * not use the setup entry. @throws RedisTestClusterError INVALID_ARGUMENT, before anything is started.
+ */
 export async function exploreInFile(options: unknown, explore: Explore): Promise<ExploreResult> {
   const given = Object(options) as Readonly<Record<string, unknown>>;
   const alone = (onCluster: (() => void) | null = null): Promise<ExploreResult> => {
@@ -20,7 +30,7 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     return leaveFileScope(() => explore(plan, onCluster));
   };
   const { lender } = setUpFile;
-  // Such runs have addresses of their own.
+  // Runs with a fixed port or with concurrency cannot borrow the addresses of the test file's nodes.
   if (lender === null || given !== options || given['port'] !== undefined || Number(given['concurrency']) > 1)
     return await alone();
   const named = namedKindOf(given);
@@ -45,7 +55,8 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     return await alone(() => {
       usesCluster = true;
     }).catch((failure: unknown) => {
-      // A scenario that ignores the cluster was written for the file's nodes, so what they lack is the reason.
+      // A scenario that never used `cluster` was written for the test file's nodes, so add why the options do
+      // not fit those nodes.
       const hasMissedNodes =
         !usesCluster && failure instanceof ExplorationFailure && failure.coverage.schedules === 0;
       throw hasMissedNodes ? withLack(failure, error as Error) : failure;
@@ -56,12 +67,14 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     needsCluster = true;
     throw new Error('the scenario needs a cluster');
   };
-  // A client that is still connecting would reach the file's nodes after the loan has closed their connections.
+  // Let clients finish connecting first. Otherwise they would reach the test file's nodes after lend() has
+  // closed the connections to them.
   for (const { parts } of [...setUpDeployments]) if (!parts.isStopped) await parts.time.settle();
   const loan = await lender.lend(kind, plan.virtualTime);
   const run = (): Promise<ExploreResult> => explore(withLoan(plan, loan), isGuessed ? onCluster : null);
   try {
-    // A clock that is lent must not also be waiting for the exploration.
+    // If the runs borrow the caller's virtual clock, explore outside virtual time, so that this clock does
+    // not wait for the exploration itself.
     const isLent = loan.clock !== null && loan.clock.application === current();
     return await (isLent ? outsideVirtualTime(run) : leaveFileScope(run));
   } catch (error) {
@@ -97,7 +110,7 @@ function withLoan(plan: Plan, loan: Loan): Plan {
     loan,
     signal,
     sharesClients: true,
-    // The application lives on, so its date never goes back.
+    // The application lives across runs, so each run starts at its current date, which must not go back.
     start: (seed) => plan.start(seed, clock === null ? {} : { startTime: clock.application.clock.dateMs }),
   };
 }

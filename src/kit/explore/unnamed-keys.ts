@@ -6,7 +6,10 @@ import type { Exchange, KeyPattern } from './trace.js';
 const USES_ALL =
   /^(?:DBSIZE|RANDOMKEY|FLUSHDB|FLUSHALL|SWAPDB|FT\.(?:SEARCH|AGGREGATE|HYBRID|PROFILE|TAGVALS|DROP(?:INDEX)?)|TS\.(?:M(?:REV)?RANGE|MGET|QUERYINDEX))$/;
 
-/** Notes what one call of the command uses. @param keys those that the call names. */
+/**
+ * Records the unnamed keys and key patterns that one call of a command uses.
+ * @param keys the keys that the call names.
+ */
 export function noteUse(
   exchange: Exchange,
   { name, argv, isWrite }: { name: string; argv: readonly ByteString[]; isWrite: boolean },
@@ -64,14 +67,17 @@ export function hasUnnamedKeys({ derivedKeys, patterns }: Exchange): boolean {
   return derivedKeys.size > 0 || patterns.length > 0;
 }
 
-/** The patterns of `one` that stand for a key of `other`. A message reaches every shard, but a key is in one. */
+/**
+ * The patterns of `one` that match a key of `other`. Channel patterns match across shards, key patterns do
+ * not.
+ */
 export function patternsFor(one: Exchange, other: Exchange, key: ByteString): KeyPattern[] {
   return one.patterns.filter(
     ({ glob, isForChannels }) => (isForChannels || one.shard === other.shard) && globMatches(glob, key),
   );
 }
 
-/** Both have run and used the same key, and at least one of them did not name it. */
+/** Whether two executed commands used the same key, and at least one of them did not name it. */
 export function sharesUnnamedKey(one: Exchange, other: Exchange): boolean {
   return reaches(one, other) || reaches(other, one);
 }

@@ -1,6 +1,7 @@
 /**
- * The control for a cause without a proof: the command gets its reply, and only then does the connection close. That removes too
- * much to prove anything. But if the scenario still fails in the same way, the reconnect alone breaks it.
+ * A control experiment for an unproved cause: the command gets its reply, and only then does the connection
+ * close. That removes too much to prove anything. But if the scenario still fails in the same way, the
+ * reconnect alone breaks it.
  */
 import type { Removal } from '../experiment.js';
 import type { Run } from '../trace.js';
@@ -9,7 +10,10 @@ import { type Difference, type Evidence, evidenceOf, isOwnError } from './eviden
 import { neverRan } from './first-difference.js';
 import { proposalsOf } from './proposals.js';
 
-/** Undefined: the failure itself shows its cause, or the fault has led to no reconnect. */
+/**
+ * The removals that reduce the last fault to a mere reconnect. Undefined if the error itself shows its cause,
+ * or if the fault led to no reconnect.
+ */
 export function bareReconnect(evidence: Evidence): Removal[] | undefined {
   const { last, hit } = evidence;
   if (!isOwnError(evidence) || hit.isPassive || last.fault.kind === 'app-crash') return undefined;
@@ -22,8 +26,9 @@ export function bareReconnect(evidence: Evidence): Removal[] | undefined {
 }
 
 /**
- * The reconnect can cost the next command, or a WATCH, and then the control has a cause of its own and refutes nothing.
- * @param control it has failed.
+ * Whether no rule explains why the control run failed. If the reconnect lost the next command or a WATCH,
+ * that run has a cause of its own and refutes nothing.
+ * @param control a control run that has failed.
  */
 export function isUnexplained(control: Run): boolean {
   const evidence = evidenceOf(control);

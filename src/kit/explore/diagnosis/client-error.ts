@@ -1,4 +1,7 @@
-/** Only the words of a Redis client or of a socket are evidence. An application can say "timed out" about anything. */
+/**
+ * Recognizes errors from a Redis client or a socket. Only their messages count as evidence, because an
+ * application can say "timed out" about anything.
+ */
 
 import { isPartOfClient } from '../../../runtime/client-files.js';
 import { isAssertion } from '../failure-id.js';

@@ -22,10 +22,13 @@ import { isRefused } from './retries.js';
 const TIMED_OUT = /time[ds]?[ -]?out/i;
 const CONNECTION_ERROR = /connection|socket|ECONN|EPIPE|abort|closed|offline/i;
 const GAVE_UP = /sentinel|retries|redirections|slots cache|all the root nodes|all startup nodes/i;
-/** The client will not connect again. */
+/** Matches the errors of a client that will not connect again. */
 const ENDED = /(?:connection|client) is closed/i;
 
-/** The failure itself says what went wrong. Each rule returns what it can prove, the most specific first. */
+/**
+ * The rules for failures that point at a client, the most specific first. Each returns the causes that it
+ * finds.
+ */
 export const CLIENT_RULES: readonly ((evidence: Evidence) => Difference[])[] = [
   unhandled,
   slowRecovery,
@@ -73,7 +76,7 @@ function quotedReply({ run, history, clientText, asReleased }: Evidence): Differ
 }
 
 export function errorReply(run: Run, subject: Exchange): Difference {
-  // A transaction is aborted for the reason that one of its commands got.
+  // Report EXECABORT as OOM if a queued command was refused with OOM.
   const isFull =
     subject.errorCode === 'EXECABORT' &&
     run.entries.some((one) => isExchange(one) && one.errorCode === 'OOM');
@@ -111,12 +114,15 @@ export function partialReply({ last, hit }: Evidence): Difference {
   );
 }
 
-/** The Sentinels have replaced a primary that is dead or frozen. */
+/** Whether the Sentinels have replaced a primary that is dead or frozen. */
 function hasLostPrimary({ last, hit }: Evidence): boolean {
   return /^node-/.test(last.fault.kind) && hit.isInGroup && !hit.isOnReplica;
 }
 
-/** The client knows only the address of the old primary, so no timeout and no further retry can help it. */
+/**
+ * Detects a client that knows only the address of the old primary, so no timeout and no further retry can
+ * help it.
+ */
 function ignoredSentinels(evidence: Evidence): Difference[] {
   const { run, history, last, hit, asReleased } = evidence;
   if (asReleased || !hasLostPrimary(evidence)) return [];
@@ -131,14 +137,14 @@ function ignoredSentinels(evidence: Evidence): Difference[] {
   return [difference('no-reconnect', hit, title, REMEDIES.askSentinels, 'old primary')];
 }
 
-/** Its connection went silent, and the client never closed it. */
+/** Whether the command's connection went silent, and the client never closed it. */
 export function isKeptSilent({ connections }: Run, { connection }: Exchange): boolean {
   return connections.some(
     ({ number, silence, closed }) => number === connection && silence !== null && closed?.by !== 'client',
   );
 }
 
-/** The client needed a connection that carried nothing, and never closed it. */
+/** Detects a client that depended on a silent connection and never closed it. */
 function keptSilentConnection(evidence: Evidence): Difference[] {
   const { run, history, failure, last, hit, asReleased } = evidence;
   const isStuck = failure.source === 'hang' || isClientError(evidence, TIMED_OUT);
@@ -146,7 +152,8 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
     ({ silence, closed, waitedIn }) =>
       closed?.by !== 'client' && (silence === 'used' || (isStuck && silence !== null && waitedIn !== null)),
   );
-  // A client that waits sends nothing. It goes on waiting after the node has answered, because the reply is lost.
+  // Also look for a client that sent nothing because it was waiting, in a blocking command or for a lost
+  // reply.
   const awaited = new Set(history.sent.filter(({ lost }) => lost === 'reply').map((one) => one.connection));
   const waiting = run.connections.find(
     ({ number, silence, closed, waitedIn }) =>
@@ -165,7 +172,8 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
   }
   const found: Difference = {
     ...difference('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : ''),
-    // Nothing but the silence has happened. A client that throws when its connection closes cannot show that by passing.
+    // If silence was the only fault, the cause needs no proof. The experiment closes the connection instead,
+    // so it cannot pass with a client that throws on a close.
     isEvident: run.triggered.every(({ fault }) => fault.kind === 'silent-connection'),
     ...(needed === undefined && last.fault.kind !== 'silent-connection' && { weight: 'needs proof' }),
   };
@@ -178,7 +186,7 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
   return [testedBy(withMilderFault(last, closing, 'the connection closes instead'), found)];
 }
 
-/** The fault has cost only one write, which the client sent again when the action was over. */
+/** Whether the fault lost only one write, which the client sent again after withFaults(). */
 function hasWrittenLate({ history, hit }: Evidence): boolean {
   return (
     history.sent.every((one) => one === hit || one.lost === null) &&
@@ -273,7 +281,7 @@ function neverReconnected(evidence: Evidence): Difference[] {
   return [checkedBy(experiment, difference('no-reconnect', hit, title, REMEDIES.reconnectForever, ''))];
 }
 
-/** A client that listened to the Sentinels lost them, never came back to any, and hangs. */
+/** Detects a client that was subscribed to the Sentinels, lost them, never reconnected to any, and hangs. */
 function leftSentinels({ run, failure, hit }: Evidence): Difference[] {
   const lives = run.connections.filter(({ isOnSentinel }) => isOnSentinel);
   const isGone = lives.every(({ closed }) => closed !== null);
@@ -297,7 +305,7 @@ function outageOf(evidence: Evidence): Difference {
   const when = /^node-/.test(last.fault.kind) ? 'while its node was down' : 'during an outage';
   const title = `${hit.text} failed ${when}, and the error reached the caller`;
   return testedBy(
-    // Without the change of primary, a client that never finds the new one would pass too.
+    // The experiment must still replace the primary, or a client that never finds the new one would pass too.
     hasLostPrimary(evidence)
       ? withMilderFault(last, 'failover', 'the primary is replaced at once', 'demoted')
       : withMilderFault(last, 'lost-request', 'the client can reconnect at once'),
@@ -337,7 +345,10 @@ function unansweredCallIn(evidence: Evidence): Exchange | undefined {
   return one?.isPassive || one?.role === 'housekeeping' ? undefined : one;
 }
 
-/** The application threw an error of its own, or a program ended, while a command had no answer. The trace alone has to tell why. */
+/**
+ * Detects that the application threw its own error, or that a program ended, while a command had no reply.
+ * The error does not name the cause, so it is inferred from the trace.
+ */
 export function gaveUp(evidence: Evidence): Difference[] {
   const { history, failure, hit } = evidence;
   if (!hasThrown(evidence)) return [];

@@ -1,4 +1,7 @@
-/** Differences in what happened to the data: a write or a message was lost, a key was gone, a command never ran. */
+/**
+ * Diagnosis rules about what happened to the data: a write or a message was lost, a key was gone, a command
+ * never ran.
+ */
 
 import { counted } from '../../../base/words.js';
 import { isAssertion } from '../failure-id.js';
@@ -39,12 +42,12 @@ import { REMEDIES } from './remedies.js';
 import { lostResult, lostResults, ranTwice, takeOf } from './repeat-rules.js';
 import { isRefused } from './retries.js';
 
-/** In the text of a subscription or a message. */
+/** Matches a keyspace notification channel in the text of a subscription or a message. */
 const NOTIFICATIONS = / __(?:sub)?key/;
 
 type Rule = (evidence: Evidence) => Difference[];
 
-/** At the same command, the earlier rule is the more specific one. */
+/** The rules about data, the most specific first. The order decides if several blame the same command. */
 export const DATA_RULES: readonly Rule[] = [
   lostWrites,
   staleReads,
@@ -173,7 +176,8 @@ function lostMessages(evidence: Evidence): Difference[] {
   for (const life of closedByFaults(evidence).closed) {
     const { waitedIn, closed } = life;
     if (!waitedIn?.name.endsWith('SUBSCRIBE') || abandonedWaitOf(evidence, life) !== null) continue;
-    // A subscription to another channel can come from this client or from another one, so only an experiment can tell.
+    // Whether the subscriber may have reconnected. A subscription to another channel can come from this
+    // client or from another one, so only an experiment can tell.
     let mayBeBack = false;
     const propose = (one: Difference): void => {
       const experiment = withMessage(one.subject, waitedIn.keys[0]);
@@ -202,7 +206,8 @@ function lostMessages(evidence: Evidence): Difference[] {
         propose({ ...missed, weight: 'needs proof' });
       }
       if (channel === undefined) continue;
-      // A subscriber can have patterns and further channels. Then only the number of receivers shows it.
+      // A subscriber can have patterns and further channels, so a changed number of receivers also shows a
+      // loss.
       if (channel !== waitedIn.keys[0] && (history.counterpartOf(one)?.reply ?? one.reply) === one.reply)
         continue;
       propose(difference('lost-message', one, title, REMEDIES.useStream, keyPatternOf({ keys: [channel] })));
@@ -211,7 +216,7 @@ function lostMessages(evidence: Evidence): Difference[] {
   return found.map((one) => testedBy(one.experiment ?? withMessage(one.subject), one));
 }
 
-/** An entry was added between an XREAD with `$` that got no answer and the next one. */
+/** Detects a stream entry that was added between an XREAD with `$` that got no answer and the next one. */
 function skippedEntries({ history: { sent }, last, asReleased }: Evidence): Difference[] {
   if (asReleased) return [];
   return sent.flatMap((read, index) => {
@@ -233,7 +238,7 @@ function skippedEntries({ history: { sent }, last, asReleased }: Evidence): Diff
 
 const ENDS_WATCH = /^(?:EXEC|UNWATCH|DISCARD)$/;
 
-/** In the run without faults, a WATCH guards this transaction. */
+/** Whether a WATCH guards this transaction in the run without faults. */
 function isUsuallyWatched(history: History, exec: Exchange): boolean {
   const usual = history.counterpartOf(exec);
   const own = history.baseline?.sent.filter(({ connection }) => connection === usual?.connection) ?? [];
@@ -251,13 +256,18 @@ function lostWatches({ history, asReleased }: Evidence): Difference[] {
       .filter(({ name }) => ENDS_WATCH.test(name))
       .map((one) => [history.clientOf(one), history.positionOf(one)]),
   );
-  /** After a redirect, only an earlier attempt shows which client has sent the transaction. */
+  /**
+   * Whether the client sent any attempt of the transaction. After a redirect, only an earlier one shows it.
+   */
   const hasSent = (client: number, exec: Exchange): boolean => {
     for (let one: Exchange | undefined = exec; one !== undefined; one = history.earlier.get(one))
       if (history.clientOf(one) === client) return true;
     return false;
   };
-  /** If a client goes on to end its WATCH, that WATCH was not meant for the transaction of another client. */
+  /**
+   * Whether the WATCH may be meant for this EXEC. It is not if it comes from another client that ends it
+   * later.
+   */
   const mayGuard = (watch: Exchange, exec: Exchange): boolean =>
     asReleased ||
     hasSent(history.clientOf(watch), exec) ||
@@ -291,7 +301,7 @@ function lostWatches({ history, asReleased }: Evidence): Difference[] {
   return found.map((one) => checkedBy(withAbort(one.subject), one));
 }
 
-/** The application crashed with a part of its work done. */
+/** Detects that the application crashed with a part of its work done. */
 function interrupted({ history, last, hit, asReleased }: Evidence): Difference[] {
   if (last.fault.kind !== 'app-crash') return [];
   const isAfter = last.fault.stage === 'after';
@@ -311,18 +321,19 @@ function interrupted({ history, last, hit, asReleased }: Evidence): Difference[]
   const done = writes.at(-1);
   if (done === undefined) return [];
   const title = `The application crashed after ${done.text}, and before ${next}`;
-  // What was meant to follow is known only from the run without faults.
+  // Only the run without faults shows whether more writes would have followed the crash.
   const isWriteMissing =
     (hit.mayWrite && !isAfter) ||
     (history.baseline?.effective.filter(({ wrote }) => wrote).length ?? 0) > writes.length;
   if (!isWriteMissing && !isAfter) return taken;
   const experiment = withoutEffect(writes, 'the writes before the crash have no effect');
-  // If a missing write is what matters, the crash before that write shows it, and the finding prints that run.
+  // A crash after a write gets the advice about unfinished work. If a missing write is the problem, the
+  // finding shows the run that crashes before that write instead.
   const remedy = isAfter ? REMEDIES.workFirst : REMEDIES.oneStep;
   return [...taken, testedBy(experiment, difference('partial-update', done, title, remedy, ''))];
 }
 
-/** The client has reconnected, but no longer waits. */
+/** Detects a client that reconnected, but did not repeat its blocking command or subscription. */
 function abandonedWaits(evidence: Evidence): Difference[] {
   const { closed, missing } = closedByFaults(evidence);
   if (missing > 0 && !evidence.run.hadTimeToReconnect) return [];
@@ -346,7 +357,10 @@ function abandonedWaits(evidence: Evidence): Difference[] {
   });
 }
 
-/** If the next connection closed too before it served anything, that is what all commands dropped in this way have in common. */
+/**
+ * Adds a broader cause for a dropped command if the next connection also closed before it served anything.
+ * All commands that were dropped in this way then form one finding.
+ */
 function withFalseStart({ run, history }: Evidence, dropped: Difference): Difference[] {
   const { subject } = dropped;
   const since =
@@ -372,7 +386,10 @@ function withFalseStart({ run, history }: Evidence, dropped: Difference): Differ
   ];
 }
 
-/** The last attempt of each command, from the first fault on. The code expects the errors from before it. */
+/**
+ * The last attempt of each command, from the first fault on. Earlier errors are a normal part of the
+ * scenario.
+ */
 function lastAttempts({ run, history, asReleased }: Evidence): Exchange[] {
   const start = history.positionOf(subjectOf(run, run.triggered[0]?.exchange as Exchange));
   // A blocked command can be sent before a fault, and be refused because of it.
@@ -387,7 +404,10 @@ function lastAttempts({ run, history, asReleased }: Evidence): Exchange[] {
   return [...new Map(attempts.map((one) => [one.fingerprint, one])).values()];
 }
 
-/** A node redirects a script only for the keys that it declares, so the script fails midway at any other that has moved. */
+/**
+ * Detects a script that failed midway at an undeclared key that has migrated. A node redirects a script only
+ * for the keys that it declares.
+ */
 function movedKeys({ run, history }: Evidence): Difference[] {
   if (!run.triggered.some(({ fault }) => fault.kind === 'migration' && fault.stage === 'unnamed')) return [];
   return history.sent
@@ -402,7 +422,9 @@ function movedKeys({ run, history }: Evidence): Difference[] {
     );
 }
 
-/** The client has lost its MULTI with the connection, and has gone on with the rest of the transaction. */
+/**
+ * Detects a client that lost its MULTI with the connection, and sent the rest of the transaction without it.
+ */
 function splitTransactions({ run, history }: Evidence): Difference[] {
   return run.triggered.flatMap(({ fault, exchange: multi }) => {
     if (fault.nthQueued === undefined) return [];
@@ -436,7 +458,8 @@ function lostFunctions({ run, history, clientText, asReleased }: Evidence): Diff
 }
 
 function finalErrors(evidence: Evidence): Difference[] {
-  // In real time, a client that is still being refused may only be slow. In virtual time its pauses would have been skipped.
+  // After a timeout in real time, a client that still gets errors may only be slow, so they are not blamed.
+  // In virtual time its backoff would have been skipped.
   if (isUnfinished(evidence) && (evidence.asReleased || !evidence.failure.hasHeldClock)) return [];
   const usual = new Set(
     evidence.history.baseline?.sent.filter(isRefused).map(({ fingerprint }) => fingerprint),
@@ -447,7 +470,7 @@ function finalErrors(evidence: Evidence): Difference[] {
     .map((one) => (one.cause === 'missing-script' ? testedBy(withScripts(evidence.history), one) : one));
 }
 
-/** The node has refused a write inside a script, and the script has gone on or returned something else. */
+/** Detects a script that caught the OOM error of a write, and went on or returned something else. */
 function caughtErrors({ run, asReleased }: Evidence): Difference[] {
   if (asReleased) return [];
   return run.triggered
@@ -467,7 +490,10 @@ function caughtErrors({ run, asReleased }: Evidence): Difference[] {
     );
 }
 
-/** A script that a fault has taken away can be missed long after it, and the application can swallow the error. */
+/**
+ * Detects NOSCRIPT errors without a retry. They can come long after the fault, and the application can
+ * swallow them.
+ */
 export function missingScripts({ run, history }: Evidence): Difference[] {
   const lacksScript = ({ errorCode, phase }: Exchange): boolean =>
     errorCode === 'NOSCRIPT' && phase !== 'before';
@@ -490,7 +516,10 @@ export function missingScripts({ run, history }: Evidence): Difference[] {
   ];
 }
 
-/** Other connections went on, and an assertion failed so soon that nothing shows whether this command would be sent again. */
+/**
+ * Whether an assertion failed before this command's client could reconnect and retry, while other connections
+ * went on.
+ */
 function isCutShort(evidence: Evidence, one: Exchange): boolean {
   const { run, history, failure, asReleased } = evidence;
   if (asReleased || !isAssertion(failure.error) || run.hadTimeToReconnect) return false;
@@ -503,7 +532,8 @@ function isCutShort(evidence: Evidence, one: Exchange): boolean {
 function unanswered(evidence: Evidence): Difference[] {
   const { failure, last } = evidence;
   if (last.fault.kind === 'app-crash') return [];
-  // No experiment proves this guess, so it must not hide a client that has come back in the wrong database.
+  // A client that reconnected to the wrong database is the better explanation. This rule has no experiment,
+  // so it must not hide that cause.
   if (failure.source !== 'hang' && hasChangedDatabase(evidence)) return [];
   return lastAttempts(evidence)
     .filter(

@@ -14,46 +14,49 @@ export interface Cause extends Difference {
 }
 
 export interface Diagnosis {
-  /** It failed, with at least one fault. */
+  /** The failed run, which has at least one fault. */
   readonly run: Run;
-  /** The one that matters most, and then those that explain the failure as well. */
+  /** The main cause, followed by others that also explain the failure. */
   readonly causes: readonly [Cause, ...Cause[]];
-  /** The failure stayed without each of these. */
+  /** The proposed causes that experiments ruled out: the run still failed without each of them. */
   readonly refuted: readonly Difference[];
-  /** Another cause ends the run first. The failure of `run` is the one that an experiment without that cause has met. */
+  /**
+   * Set if another cause ends the run first. `run.failure` then comes from an experiment without that cause.
+   */
   readonly isMasked?: true;
 }
 
 export type RunExperiment = (schedule: Schedule, removals: readonly Removal[]) => Promise<Run>;
 
 /**
- * What becomes of the failure without a difference. `unclear`: the difference could not be
- * removed. `suffices`: the failure needs only one of several differences, and this is one of them. A failure: the run
- * failed in this other way.
+ * What happens to the failure when an experiment removes a difference. `unclear`: the difference could not be
+ * removed. `suffices`: the failure needs only one of several differences, and this is one of them. A
+ * RunFailure: the run failed in this other way.
  */
 type Outcome = Verdict | RunFailure;
 type Verdict = 'gone' | 'stays' | 'unclear' | 'suffices';
-/** By the key of the difference. */
+/** The verdict of each experiment, by `Difference.key`. */
 type Verdicts = ReadonlyMap<string, Verdict>;
 
 interface Results {
   readonly verdicts: Verdicts;
-  /** By the key of a difference: the other failure that it causes when all the rest are removed. */
+  /** By `Difference.key`, the other failure that a suspected cause leads to when all the rest are removed. */
   readonly masked?: ReadonlyMap<string, RunFailure>;
 }
 
 export class Diagnoser {
   readonly #runExperiment: RunExperiment | null;
-  /** Runs with the same failure and the same differences share their experiments. */
+  /** A cache of experiment results, shared by runs with the same failure and the same suspected causes. */
   readonly #known = new Map<string, Results>();
 
-  /** @param runExperiment null: the proposals stay untested, as in a replay. */
+  /** @param runExperiment runs one experiment. If null, proposed causes stay untested, as in a replay. */
   constructor(runExperiment: RunExperiment | null) {
     this.#runExperiment = runExperiment;
   }
 
   /**
-   * @param run one that failed, with at least one fault.
+   * Finds the causes of a failure.
+   * @param run a run that failed, with at least one fault.
    * @returns one diagnosis, or one for each cause that breaks the run on its own.
    */
   async diagnose(run: Run): Promise<Diagnosis[]> {
@@ -76,14 +79,16 @@ export class Diagnoser {
 
   async #resultsOn(run: Run, proposals: readonly Difference[]): Promise<Results> {
     if (this.#runExperiment === null) return { verdicts: new Map() };
-    // The same difference can have an experiment under one fault, and another one or none under the next.
+    // The cache key includes the kind of experiment, which can vary with the fault for the same difference.
     const keys = proposals.map(({ key, subject, experiment, lastResort }) => {
       const removal = (experiment ?? lastResort)?.removals[0];
-      // Some keys name no command, and all hangs have one id. What is shown at one command says nothing about another.
+      // The cache key includes the command, because a result at one command says nothing about another. Some
+      // difference keys name no command, and all hangs have the same failure id.
       return `${key} ${commandGroupOf(subject)} ${removal?.kind === 'fault' ? `milder ${removal.milder?.kind}` : removal?.kind}`;
     });
     const anyFault = [failureIdOf(run.failure as RunFailure), ...keys].join();
-    // A proof holds under every fault. A refutation does not, because a fault can bring a second cause with it.
+    // A proof is cached for all faults. A refutation is cached only for these, because a fault can add a
+    // second cause.
     const theseFaults = [anyFault, ...run.triggered.map(({ fault }) => fault.kind)].join();
     const results =
       this.#known.get(anyFault) ??
@@ -108,7 +113,7 @@ type Trial = (without: readonly Difference[]) => Promise<Outcome>;
 function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
   const verdictWithout = async (removals: readonly Removal[]): Promise<Outcome> => {
     const schedule = withMilderFaults(failed.schedule, removals);
-    // The run without faults has been that experiment.
+    // With no fault left, the experiment equals the run without faults, which has passed.
     if (schedule.faults.length === 0) return 'gone';
     const run = await runExperiment(schedule, removals);
     if (!wentAsPlanned(run, schedule, failed)) return 'unclear';
@@ -138,7 +143,10 @@ function wentAsPlanned(run: Run, { faults }: Schedule, failed: Run): boolean {
   );
 }
 
-/** Before a cause is named without a proof, the failure must need more than a reconnect. */
+/**
+ * Tests the proposed causes. If none is proved, a control run checks whether a mere reconnect causes the same
+ * failure, which refutes them all.
+ */
 async function testWithControl(
   failed: Run,
   proposals: readonly Difference[],
@@ -158,7 +166,7 @@ async function testWithControl(
   return refutes ? { verdicts: new Map(proposals.map(({ key }) => [key, 'stays'])) } : results;
 }
 
-/** Tests the difference that would be named, until one has a proof or nothing to test. */
+/** Runs the `lastResort` experiment of the best-ranked cause, until that cause is proved or has none left. */
 async function withLastResorts(
   proposals: readonly Difference[],
   results: Results,
@@ -198,7 +206,9 @@ async function test(proposals: readonly Difference[], trial: Trial): Promise<Res
   return { verdicts, masked };
 }
 
-/** Any change of the order can hide another bug, so a proof by order says less than the others. */
+/**
+ * Whether the cause is a race. Its proof counts for less, because any change of order can hide another bug.
+ */
 function isAboutOrder({ cause }: Difference): boolean {
   return cause === 'race';
 }
@@ -207,7 +217,7 @@ function isProof(verdict: Verdict | undefined): boolean {
   return verdict === 'gone' || verdict === 'suffices';
 }
 
-/** Lower is better. Infinite: it is not the cause. */
+/** Ranks a proposed cause by its evidence. Lower is better, and Infinity means that it is not the cause. */
 function rankOf(one: Difference, verdict: Verdict | undefined): number {
   if (isProof(verdict)) return !isAboutOrder(one) ? 0 : one.weight === 'needs proof' ? 2 : 1;
   if (verdict === 'stays' || one.weight === 'needs proof') return Number.POSITIVE_INFINITY;

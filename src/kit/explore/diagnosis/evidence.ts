@@ -16,21 +16,30 @@ import { type History, historyOf } from './history.js';
 export interface Difference {
   readonly cause: FindingCause;
   readonly title: string;
-  /** Empty: the run does not show what would help. */
+  /** The advice for the user. Empty if the run does not show what would help. */
   readonly remedy: string;
-  /** The command that the story must show, besides those with faults. */
+  /** The command that is blamed. The report shows it besides the commands that faults hit. */
   readonly subject: Exchange;
-  /** Equal for the same difference in another run, whatever the fault. */
+  /** Identifies the difference across runs, whichever fault caused it. */
   readonly key: string;
-  /** A line for the story, if the commands alone do not show the difference. */
+  /** An extra line for the report, if the commands alone do not show the difference. */
   readonly detail?: string;
-  /** It removes this difference. If it does not make the scenario pass, the cause is not named. */
+  /**
+   * The experiment that removes this difference. If it does not make the scenario pass, the cause is not
+   * reported.
+   */
   readonly experiment?: Experiment | undefined;
-  /** An experiment that can hide other differences too, so it runs only if this one would otherwise be named without a proof. */
+  /**
+   * An experiment that can hide other differences too, so it runs only if this cause would otherwise be
+   * reported without a proof.
+   */
   readonly lastResort?: Experiment | undefined;
-  /** The failure itself shows it, so it stands unless an experiment refutes it. */
+  /** Whether the error itself shows this cause, so that it is reported unless an experiment refutes it. */
   readonly isEvident?: boolean;
-  /** `weak`: it is often harmless, so any other difference comes first. `needs proof`: only an experiment can make it a cause. */
+  /**
+   * Lowers the rank of the difference. `weak`: it is often harmless, so any other difference comes first.
+   * `needs proof`: only an experiment can make it a cause.
+   */
   readonly weight?: 'weak' | 'needs proof';
 }
 
@@ -38,19 +47,24 @@ export interface Evidence {
   readonly run: Run;
   readonly history: History;
   readonly failure: RunFailure;
-  /** What a Redis client said, if its error ended the run. */
+  /**
+   * The name and message of the error that ended the run, if it came from a Redis client. Otherwise empty.
+   */
   readonly clientText: string;
   readonly last: TriggeredFault;
   /** The command of the last fault. */
   readonly hit: Exchange;
   /**
-   * The rules judge as in release 0.3, whose `accept` entries are being matched. It saw no key behind a pattern, and no read
-   * before a write in a pipeline, and it took a rotation for a take.
+   * Makes the rules behave as in release 0.3, to match `accept` entries from that release. It ignored keys
+   * behind a pattern and reads before a write in a pipeline, and treated a list rotation as a removal.
    */
   readonly asReleased?: true;
 }
 
-/** @param run one that failed, with at least one fault. */
+/**
+ * Collects the input of the diagnosis rules.
+ * @param run a run that failed, with at least one fault.
+ */
 export function evidenceOf(run: Run): Evidence {
   const failure = run.failure as RunFailure;
   const last = run.triggered.at(-1) as TriggeredFault;
@@ -65,7 +79,10 @@ export function evidenceOf(run: Run): Evidence {
   };
 }
 
-/** @param group what makes it the same difference. Default: the command and its key. */
+/**
+ * Creates a Difference.
+ * @param group differences with the same cause and group count as one. Default: the command and its key.
+ */
 export function difference(
   cause: FindingCause,
   subject: Exchange,
@@ -84,7 +101,9 @@ export function checkedBy(lastResort: Experiment | undefined, found: Difference)
   return { ...found, lastResort };
 }
 
-/** An assertion or an error of the application has ended the run, which says nothing about the cause. */
+/**
+ * Whether an assertion or an error of the application has ended the run, which says nothing about the cause.
+ */
 export function isOwnError({ failure: { source }, clientText }: Evidence): boolean {
   return clientText === '' && (source === 'scenario' || source === 'action');
 }
@@ -93,13 +112,13 @@ export function weak(found: Difference): Difference {
   return { ...found, weight: 'weak' };
 }
 
-/** A loop over ids is one group. */
+/** A grouping key that is equal for commands which differ only in the ids within their keys. */
 export function commandGroupOf(one: Exchange): string {
   const pattern = keyGroupOf(one, one.keys[0]);
   return `${pattern === '' ? (one.id?.signature ?? one.signatures[1]) : one.signatures[1]} ${pattern}`;
 }
 
-/** Empty if the command's key is random. */
+/** The key with `#` in place of its ids, for grouping. Empty if the command's key is random. */
 export function keyGroupOf({ id, signatures: [specific] }: Exchange, key = ''): string {
   return id !== null && id.signature !== specific ? '' : keyPatternOf({ keys: [key] });
 }
@@ -108,7 +127,7 @@ export function faultText({ fault: { kind } }: TriggeredFault): string {
   return `${/^[aeiou]/.test(kind) ? 'an' : 'a'} ${kind}`;
 }
 
-/** It ran out of real time, and may only be slow. That says nothing about a write that was sent twice. */
+/** Whether the run timed out in real time and may only be slow. A repeated write is not blamed for that. */
 export function isUnfinished({ failure }: Evidence): boolean {
   return failure.source === 'hang' && failure.needsMs === undefined;
 }

@@ -4,7 +4,7 @@ import type { ExploreFaultKind, PlannedFault } from '../schedule.js';
 import type { Exchange, Run, TriggeredFault } from '../trace.js';
 import type { History } from './history.js';
 
-/** As if these requests had been lost, whatever the client is told. */
+/** An experiment in which these commands are not executed, but get the same replies as in the failed run. */
 export function withoutEffect(commands: readonly Exchange[], condition: string): Experiment | undefined {
   const removals = commands.flatMap(({ place, frame, isPassive }): Removal[] =>
     place === null || frame === null || isPassive ? [] : [{ kind: 'effect', at: place, reply: frame }],
@@ -21,7 +21,7 @@ export function withMilderFault(
   return { removals: [{ kind: 'fault', at, milder: { kind, at, ...(stage && { stage }) } }], condition };
 }
 
-/** For a fault that has no other effect than the difference. */
+/** An experiment that leaves out a fault. It suits a fault whose only effect is the suspected cause. */
 export function withoutFault({ at }: PlannedFault, condition: string): Experiment {
   return { removals: [{ kind: 'fault', at, milder: null }], condition };
 }
@@ -39,7 +39,10 @@ export function withAbort({ place }: Exchange): Experiment | undefined {
   };
 }
 
-/** A connection cannot outlive its node, so only an outage can spare it. */
+/**
+ * An experiment that keeps the connection of a blocking command or subscription open. It is possible only in
+ * an outage, because a connection cannot outlive its node.
+ */
 export function withWait({ fault }: TriggeredFault, { signatures, text }: Exchange): Experiment | undefined {
   if (fault.kind !== 'outage' && fault.kind !== 'false-recovery') return undefined;
   return {

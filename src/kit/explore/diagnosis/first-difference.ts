@@ -4,7 +4,7 @@ import type { Evidence } from './evidence.js';
 import { groupedBy, type History } from './history.js';
 import { inversionsOf } from './order-rules.js';
 
-/** Their replies differ between any two runs. */
+/** Commands that read the clock, so that their replies differ between any two runs. */
 const READS_CLOCK = /^(?:TIME|H?P?TTL|H?P?EXPIRETIME|LASTSAVE|OBJECT)/;
 
 const NO_DIFFERENCE =
@@ -24,7 +24,10 @@ export function hasChangedDatabase({ history, asReleased }: Evidence): boolean {
   );
 }
 
-/** `isUsual`: the nodes ran the same commands with the same results, whatever reached the clients. */
+/**
+ * Describes where the run first differs from the run without faults. `isUsual` is true if the nodes ran the
+ * same commands with the same results, whatever reached the clients.
+ */
 export function firstDifference(evidence: Evidence): {
   readonly isUsual: boolean;
   readonly detail?: string;

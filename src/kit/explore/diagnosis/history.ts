@@ -1,8 +1,11 @@
-/** The commands of a run as the application meant them: which ones are retries, and which command of the run without faults each one is. */
+/**
+ * Analyses the commands of a run: finds the retries, and pairs each command with its counterpart in the run
+ * without faults.
+ */
 import { type Exchange, isExchange, type Run, signatureOf } from '../trace.js';
 import { isRefused, lateRetriesIn, retriesIn } from './retries.js';
 
-/** A chain of retries is followed this far, and then only its end counts. */
+/** How many retries of one command are listed. Beyond these, only the last attempt is included. */
 const MAX_ATTEMPTS = 16;
 
 const histories = new WeakMap<Run, History>();
@@ -13,32 +16,35 @@ export function historyOf(run: Run): History {
   return history;
 }
 
-/** A node has executed it, whether or not the client knows. */
+/** Whether a node has executed the command, whether or not the client knows. */
 export function hasRun(one: Exchange): boolean {
   return one.reply !== null && !isRefused(one);
 }
 
 export class History {
-  /** Without timers, and with each transaction as its EXEC. */
+  /** The commands and pushes of the run, with each transaction represented by its EXEC. */
   readonly sent: readonly Exchange[];
-  /** What clients sent inside withFaults() to data nodes and what ran: of each command only the last attempt. */
+  /**
+   * The commands sent inside withFaults() that data nodes executed. Of retries, only the last that ran is
+   * kept.
+   */
   readonly effective: readonly Exchange[];
   /** For each retry, the attempt before it. */
   readonly earlier = new Map<Exchange, Exchange>();
-  /** For each attempt that has one, its retry. */
+  /** Maps an attempt of a command to its retry. */
   readonly retries = new Map<Exchange, Exchange>();
   /** The SHA1 of each script, also of those inside transactions. */
   readonly scripts: readonly string[];
-  /** Null in a replay. */
+  /** The history of the run without faults. Null in a replay. */
   readonly baseline: History | null;
   readonly #positions: Map<unknown, number>;
-  /** For a connection that has replaced another one of its client, the first one. */
+  /** Maps a connection that was opened by a reconnect to the first connection of the same client. */
   readonly #clients = new Map<number, number>();
-  /** For each attempt that has a retry, the end of its chain. */
+  /** Maps each retried attempt to the last attempt of the same command. */
   readonly #lastAttempts = new Map<Exchange, Exchange>();
   #counterparts: Map<Exchange, Exchange> | undefined;
 
-  /** @param asReleased as in release 0.3, nothing after withFaults() is a retry, and a long chain lacks its end. */
+  /** @param asReleased behave like release 0.3: ignore retries after withFaults() and beyond MAX_ATTEMPTS. */
   constructor(run: Run, { asReleased = false } = {}) {
     this.#positions = new Map(run.entries.map((entry, position) => [entry, position]));
     this.baseline = run.baseline === null ? null : historyOf(run.baseline);
@@ -69,12 +75,15 @@ export class History {
     );
   }
 
-  /** Among the entries of the run. */
+  /** The index of the command in `Run.entries`, or -1. */
   positionOf(one: Exchange): number {
     return this.#positions.get(one) ?? -1;
   }
 
-  /** The same for all connections that a client has used for one command and its retries. */
+  /**
+   * Identifies the command's client by the number of its first connection, as far as retries reveal
+   * reconnects.
+   */
   clientOf({ connection }: Exchange): number {
     return this.#clients.get(connection) ?? connection;
   }
@@ -91,7 +100,10 @@ export class History {
     return last === undefined || last === later.at(-1) ? later : [...later, last];
   }
 
-  /** The command of the run without faults that it stands for: one with the same arguments, or else with the same name and key. */
+  /**
+   * The matching command in the run without faults: one with the same arguments, or else with the same name
+   * and key.
+   */
   counterpartOf(one: Exchange): Exchange | undefined {
     this.#counterparts ??= this.#pair();
     return this.#counterparts.get(one);

@@ -1,10 +1,13 @@
-/** A client has come back in database 0, because it did not repeat its SELECT. */
+/** The diagnosis rule for a client that reconnects to database 0, because it does not repeat its SELECT. */
 import { databaseLostBefore, isExchange } from '../trace.js';
 import { type Difference, difference, type Evidence } from './evidence.js';
 import { groupedBy } from './history.js';
 import { REMEDIES } from './remedies.js';
 
-/** The trace does not show which connection replaces which, so this needs a proof. */
+/**
+ * Detects a SELECT lost in a reconnect. An experiment has to prove it, because the trace does not show which
+ * connection replaces which.
+ */
 export function lostSelects({ run, history, hit }: Evidence): Difference[] {
   if (!run.connections.some(({ selected }) => selected)) return [];
   const ran = run.entries.filter(isExchange).filter((one) => one.database !== null && one.phase !== 'before');

@@ -1,4 +1,4 @@
-/** Differences that come from a key which had expired, or was lost in a restart, when a command used it. */
+/** Diagnosis rules for a key which had expired, or was lost in a restart, when a command used it. */
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { Experiment } from '../experiment.js';
 import { type Call, type Exchange, isAborted, signatureOf, subjectOf } from '../trace.js';
@@ -8,7 +8,10 @@ import { withData } from './experiments.js';
 import { REMEDIES } from './remedies.js';
 import { isRefused } from './retries.js';
 
-/** After a stall every key can be gone, and only the first ones can matter. */
+/**
+ * How many commands with missing keys are examined. After a stall all keys can be gone, but only the first
+ * matter.
+ */
 const MAX_MISSING = 64;
 /** In an experiment, a key outlives the expected end of the run by this much. */
 const MARGIN_MS = 1000;
@@ -17,11 +20,12 @@ export function missingKeys(evidence: Evidence): Difference[] {
   const { run, history, failure, last, hit } = evidence;
   const usual = new Set(history.baseline?.sent.flatMap(({ missing }) => missing.map(({ key }) => key)));
   const endMs = history.sent.reduce((latest, { arrivedAtMs }) => Math.max(latest, arrivedAtMs), 0);
-  // The failure may have cut the run short.
+  // Allow for the duration of a whole run, because the failure may have ended this one early.
   const restMs = (run.baseline?.durationMs ?? 0) + MARGIN_MS;
   const usualKinds = new Set(history.baseline?.effective.map(signatureOf));
   const isOfTime = run.triggered.some(({ fault }) => /^(?:stall|key-expiry|empty-restart)$/.test(fault.kind));
-  // While a run hangs or takes another path, keys expire that the run without faults never comes to use. That is no cause.
+  // Skip commands that the run without faults does not have. While a run hangs or takes another path, keys
+  // expire as a result of the failure, not as its cause.
   const isComparable = (one: Exchange): boolean => {
     if (history.counterpartOf(one) !== undefined) return true;
     if (failure.source === 'hang') return history.baseline === null && isOfTime;
@@ -39,7 +43,7 @@ export function missingKeys(evidence: Evidence): Difference[] {
         const group = keyGroupOf(one, key);
         const counterpart = history.counterpartOf(one);
         if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];
-        // The experiment keeps the whole group, so it does not show which of its keys matters.
+        // The experiment restores all keys of one pattern, so the text cannot single out one of them.
         const others = (sizes.get(group) ?? 1) - 1;
         const subject =
           others === 0 ? text : `${text} and ${others} similar ${others === 1 ? 'key' : 'keys'}`;
@@ -72,7 +76,10 @@ function groupSizesOf(one: Exchange): Map<string, number> {
   return sizes;
 }
 
-/** Data can span keys, such as a job and its queue. The failed run stops at the first, so it does not show which ones matter. */
+/**
+ * Proposes the loss of all data in a restart as the cause. Data can span keys, such as a job and its queue,
+ * and the failed run stops at the first missing key, so it does not show which ones matter.
+ */
 export function lostKeys({ run }: Evidence): Difference[] {
   const restart = run.triggered.find(({ fault }) => fault.kind === 'empty-restart');
   if (restart === undefined) return [];
@@ -87,7 +94,10 @@ export function lostKeys({ run }: Evidence): Difference[] {
   return [{ ...testedBy(withData(), found), weight: 'needs proof' }];
 }
 
-/** It never asks for a script where the code has one. @param one the command that found the key gone. */
+/**
+ * Chooses the advice for an expired key. It never suggests a script where the code already uses one. @param
+ * one the command that found the key gone.
+ */
 function expiryRemedy({ run, history }: Evidence, one: Exchange, key: ByteString): string {
   if (run.keysWithoutTtl.has(key)) return REMEDIES.renewTtl;
   if (isAborted(one)) return REMEDIES.retryAborted;
@@ -100,7 +110,7 @@ function expiryRemedy({ run, history }: Evidence, one: Exchange, key: ByteString
   const later = history.effective.filter((other) => history.positionOf(other) > history.positionOf(one));
   const hasUnguardedWrite = later.some((other) => writesOthers(other) && !other.calls.some(isOnKey));
   if (isRepeat && (writesOthers(one) || !hasUnguardedWrite)) return REMEDIES.outlastRepeats;
-  // A key that has been claimed twice is a lease.
+  // A key that was acquired twice, as with SET NX, is treated as a lock with a TTL.
   const claims = writers.filter(({ text }) => /^SETNX |^SET .* NX\b|^EVAL.*\bSET\b/i.test(text));
   const isPlainUse = (other: Exchange): boolean => !isAtomicStep(other) && isOnKey(other);
   if (claims.length > 1 && (hasUnguardedWrite || later.some((other) => other.wrote && isPlainUse(other))))

@@ -1,4 +1,4 @@
-/** Differences in the order in which commands used a key. */
+/** Diagnosis rules for races: changes in the order in which commands used a key. */
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { Experiment, Removal } from '../experiment.js';
 import type { PlannedFault } from '../schedule.js';
@@ -16,7 +16,7 @@ interface Access {
   readonly writes: boolean;
 }
 
-/** Without faults, `overtaken` ran before `by`. */
+/** Two accesses to a key that swapped their order: without faults, `overtaken` ran before `by`. */
 export interface Inversion {
   readonly overtaken: Access;
   readonly by: Access;
@@ -28,7 +28,7 @@ const PATIENCE_MS = 1500;
 
 const accessesByHistory = new WeakMap<History, Map<ByteString, Access[]>>();
 
-/** By key, in the order of the run. */
+/** The reads and writes of each key, in execution order. */
 function accessesOf({ history, asReleased }: Evidence): Map<ByteString, Access[]> {
   if (asReleased) return findAccesses(history);
   const known = accessesByHistory.get(history) ?? withPatterns(history, findAccesses(history, true));
@@ -41,7 +41,7 @@ function findAccesses(history: History, seesWatches = false): Map<ByteString, Ac
     if (one.name === 'WATCH' || one.errorCode !== null) return [];
     if (seesWatches && isAborted(one))
       return [...one.derivedKeys].map((key) => ({ one, key, reads: true, writes: false }));
-    // SUBSCRIBE has a channel, but its call has no key.
+    // For a plain command, use its own keys: they include the channel of SUBSCRIBE, which `calls` lacks.
     if (one.script === '' && one.name !== 'EXEC' && one.name !== 'FCALL')
       return one.keys.map((key) => ({ one, key, reads: !one.mayWrite, writes: one.mayWrite }));
     const uses = one.calls.flatMap(({ keys, isWrite }) => keys.map((key) => ({ key, isWrite })));
@@ -55,7 +55,7 @@ function findAccesses(history: History, seesWatches = false): Map<ByteString, Ac
   return groupedBy(accesses, ({ key }) => key);
 }
 
-/** A command such as KEYS or FLUSHDB uses each key of the others that its pattern matches. */
+/** Adds a command such as KEYS or FLUSHDB to the accesses of each key that its pattern matches. */
 function withPatterns(history: History, byKey: Map<ByteString, Access[]>): Map<ByteString, Access[]> {
   const broad = history.effective.filter(({ patterns }) => patterns.length > 0);
   for (const [key, accesses] of broad.length === 0 ? [] : byKey) {
@@ -71,7 +71,7 @@ function withPatterns(history: History, byKey: Map<ByteString, Access[]>): Map<B
   return byKey;
 }
 
-/** The first one. */
+/** The first pair of accesses that ran in another order than without faults, or null. */
 function inversionIn(history: History, accesses: readonly Access[]): Inversion | null {
   const usualPosition = (access: Access | undefined): number => {
     const counterpart = access && history.counterpartOf(access.one);
@@ -90,20 +90,23 @@ function inversionIn(history: History, accesses: readonly Access[]): Inversion |
   return null;
 }
 
-/** One per key. */
+/** For each key, the first pair of accesses that ran in another order than without faults. */
 export function inversionsOf(evidence: Evidence): Inversion[] {
   return [...accessesOf(evidence).values()].flatMap(
     (accesses) => inversionIn(evidence.history, accesses) ?? [],
   );
 }
 
-/** A client read the key, somebody else wrote it, and then the client wrote it without having looked again. */
+/**
+ * Detects lost updates: a client read a key, another wrote it, and the first wrote it without reading it
+ * again.
+ */
 export function lostUpdates(evidence: Evidence): Difference[] {
   const { run, history, asReleased } = evidence;
   const hasSlowTask = run.triggered.some(({ fault }) => fault.kind === 'slow-task');
   return [...accessesOf(evidence).values()].flatMap((accesses) => {
     if (history.baseline !== null && inversionIn(history, accesses) === null) return [];
-    // Tasks that share a connection cannot be told apart, except that they have changed their order.
+    // Tasks that share a connection can race too, but only a changed order of commands reveals them.
     const mayShare = history.baseline !== null || hasSlowTask;
     const writesSinceRead = new Map<number, Access[]>();
     /** For a conditional write that had no effect, the write that got ahead of it. */
@@ -119,7 +122,8 @@ export function lostUpdates(evidence: Evidence): Difference[] {
         );
       if (!asReleased && isDeclined(access) && rival?.one.wrote) winners.set(access, rival);
       const winner = rival && winners.get(rival);
-      // The winner goes on, as by releasing its lock. That overwrites nothing, so the race was at the other write.
+      // A further write by the client that won a conditional write, such as releasing its lock, overwrites
+      // nothing. Blame the conditional write that lost.
       if (isBlind && rival !== undefined && winner !== undefined && history.clientOf(winner.one) === client)
         refused ??= race(evidence, rival, winner, REMEDIES.atomicUpdate);
       else if (isBlind && rival !== undefined)
@@ -136,12 +140,15 @@ export function lostUpdates(evidence: Evidence): Difference[] {
   });
 }
 
-/** A write such as SET NX whose condition did not hold. */
+/** Whether the access is a write such as SET NX whose condition did not hold. */
 function isDeclined({ one, writes }: Access): boolean {
   return writes && !one.wrote && !DELETES.test(one.name);
 }
 
-/** Two writes on one connection come from different tasks if they are the same step of the code, or have changed places. */
+/**
+ * Whether two writes on one connection come from different tasks. That is assumed if they have the same name
+ * and key, or have swapped their order.
+ */
 function isShared(history: History, first: Exchange, second: Exchange): boolean {
   if (history.baseline === null || first.signatures[0] === second.signatures[0]) return true;
   const [one, other] = [history.counterpartOf(first), history.counterpartOf(second)];
@@ -163,7 +170,10 @@ export function raceOf(evidence: Evidence, { overtaken, by }: Inversion): Differ
   );
 }
 
-/** In a replay there is no run without faults to compare with, but a `reorder` triggers only if its command is overtaken. */
+/**
+ * Proposes a race for each `reorder` fault. In a replay there is no run without faults to compare with, but a
+ * `reorder` triggers only if its command is overtaken.
+ */
 export function reorderedByFault({ run }: Evidence): Difference[] {
   return run.triggered
     .filter(({ fault }) => fault.kind === 'reorder')
@@ -182,7 +192,7 @@ export function reorderedByFault({ run }: Evidence): Difference[] {
     );
 }
 
-/** Both sides of a race are one difference. */
+/** Describes a race on a key. It is grouped by the key, so it is one finding whichever side wins. */
 function race(evidence: Evidence, { one, key }: Access, rival: Access, remedy: string): Difference {
   const { history } = evidence;
   const who = history.clientOf(one) === history.clientOf(rival.one) ? 'task' : 'connection';
@@ -232,7 +242,10 @@ function inUsualOrder(evidence: Evidence, key: ByteString): Experiment | undefin
   };
 }
 
-/** @param commands how many may still overtake. */
+/**
+ * An experiment that ends the fault's delay earlier.
+ * @param commands how many commands may still overtake.
+ */
 function withShorterDelay({ fault }: TriggeredFault, commands: number, condition: string): Experiment {
   const milder =
     commands === 0 ? null : { ...fault, wait: { ...fault.wait, commands, ms: fault.wait?.ms ?? 0 } };
@@ -248,8 +261,8 @@ function withoutOvertaking({ wait }: PlannedFault): Removal {
 }
 
 /**
- * A shorter delay also undoes every later change of the order. So the race that decides is the last one without which the
- * scenario passes, and later races come first. Other differences keep their places.
+ * Sorts the races so that later ones are tested first, and leaves other differences in place. A shorter delay
+ * also undoes all later reordering, so the deciding race is the last one without which the scenario passes.
  */
 export function inDecidingOrder(differences: readonly Difference[]): Difference[] {
   const overtakers = ({ experiment }: Difference): number => {
@@ -262,7 +275,10 @@ export function inDecidingOrder(differences: readonly Difference[]): Difference[
   return differences.map((one) => (one.cause === 'race' ? (races.shift() as Difference) : one));
 }
 
-/** The commands have kept their order, but some ran between a reply or a timer and the code that awaits it. */
+/**
+ * Detects a race in which the commands kept their order, but some ran between a reply or a timer and the code
+ * that awaits it.
+ */
 export function overtakenCode({ last: { fault, overtakers }, hit }: Evidence): Difference[] {
   if (fault.kind !== 'slow-task' || overtakers.length === 0) return [];
   const experiment: Experiment = {

@@ -1,6 +1,6 @@
 /**
- * Proposes causes for a failed run from how it differs from the run without faults. The fault is no evidence: a cause is
- * proposed only if the commands, replies and connections show its premise.
+ * Proposes causes for a failed run from how it differs from the run without faults. The kind of fault is not
+ * enough: a cause is proposed only if the commands, replies and connections support it.
  */
 import { CLIENT_RULES, gaveUp, gaveUpInOutage, partialReply, wroteAfterOutage } from './client-rules.js';
 import { DATA_RULES, missingScripts } from './data-rules.js';
@@ -20,12 +20,16 @@ import {
 import { REMEDIES } from './remedies.js';
 import { sawOwnWrite, suspectedRepeats } from './repeat-rules.js';
 
-/** A run with more is beyond explaining by one of them. */
+/** The maximum number of causes proposed at a time. If a run has more, no single one explains it. */
 const MAX_DIFFERENCES = 16;
 
-/** In rounds. The next one counts only if nothing of this one stands, and the last one always does. */
+/**
+ * Yields the proposed causes in batches. A batch is needed only if all earlier causes were ruled out. The
+ * last batch cannot be ruled out.
+ */
 export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
-  // The application can fail for any reason while a client misbehaves, so such a guess must not hide a cause with a proof.
+  // Untestable guesses about the client are deferred, so that they do not hide a provable cause. The
+  // application can fail for any reason while a client misbehaves.
   const guesses: Difference[] = [];
   for (const rule of CLIENT_RULES) {
     const ofClient = distinct(evidence, rule(evidence));
@@ -46,7 +50,7 @@ export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
   yield distinct(evidence, [
     ...found,
     ...further.map((one): Difference => ({ ...one, weight: 'needs proof' })),
-    // Its experiment also undoes all that has happened during the outage, so the narrower ones go first.
+    // This rule comes last, because its experiment undoes everything that happened during the outage.
     ...gaveUpInOutage(evidence),
   ]);
   yield distinct(evidence, lostKeys(evidence));
@@ -56,7 +60,10 @@ export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
   yield distinct(evidence, [unexplained(evidence)]);
 }
 
-/** What the rules say without experiments, the most likely first. Release 0.3 reported these, and `accept` entries name them. */
+/**
+ * The causes that the rules propose without experiments, the most likely first. Release 0.3 reported these,
+ * and `accept` entries name them.
+ */
 export function guessesOf(evidence: Evidence): Difference[] {
   for (const rule of [...CLIENT_RULES, inData]) {
     const found = rule(evidence);
@@ -65,7 +72,9 @@ export function guessesOf(evidence: Evidence): Difference[] {
   return distinct(evidence, [...onlyCut(evidence), unexplained(evidence), ...racesIn(evidence)]);
 }
 
-/** The first one of each key, with an experiment that removes them all. */
+/**
+ * Merges differences with the same `key` into the first of them, with an experiment that removes them all.
+ */
 function distinct({ failure }: Evidence, differences: readonly Difference[]): Difference[] {
   const mayBeSlow = failure.source === 'hang' && failure.needsMs === undefined;
   const advice = failure.hasHeldClock ? REMEDIES.releaseClock : REMEDIES.maybeSlow;
@@ -90,9 +99,10 @@ function inData(evidence: Evidence): Difference[] {
     rules
       .flatMap((rule) => rule(evidence))
       .sort((one, other) => history.positionOf(one.subject) - history.positionOf(other.subject));
-  // A retry that returns something else has harmed no data, so it comes last.
+  // A retry that only got a different reply has harmed no data, so that cause comes last.
   const found = [...earliestFirst([...DATA_RULES, lostUpdates]), ...earliestFirst([sawOwnWrite])];
-  // Any delay changes the order of a worker that polls. That is a likely cause only if nothing but the order was changed.
+  // Propose races only after faults that change nothing but the order, because any delay reorders a polling
+  // worker.
   if (!run.triggered.some(({ fault }) => fault.kind === 'reorder' || fault.kind === 'slow-task'))
     return found;
   const races = racesIn(evidence);
@@ -104,27 +114,34 @@ function racesIn(evidence: Evidence): Difference[] {
 }
 
 /**
- * Here the cut is tested first. The experiment that delivers a lost message also removes its cut, and a hang would be blamed on
- * the unanswered command without any experiment.
+ * Proposes a truncated reply ahead of other causes, for a push or a hang. The experiment for a lost message
+ * would also undo the truncation, and a hang would be blamed on the unanswered command without any
+ * experiment.
  */
 function likelyCut(evidence: Evidence): Difference[] {
   return evidence.hit.role === 'push' || evidence.failure.source === 'hang' ? cutReply(evidence) : [];
 }
 
-/** The client got the usual replies, and one and a half of one of them. */
+/** Proposes a truncated reply as the cause if all commands and replies were otherwise as without faults. */
 function onlyCut(evidence: Evidence): Difference[] {
   const isCut = evidence.last.fault.kind === 'cut-reply' && evidence.failure.source !== 'hang';
   return isCut && firstDifference(evidence).isUsual ? [partialReply(evidence)] : [];
 }
 
-/** A client that keeps half of a reply can also hang, or send other commands. Only the experiment shows that. */
+/**
+ * Proposes a truncated reply as a cause that needs a proof. A client that keeps half of a reply can also
+ * hang, or send other commands. Only the experiment shows that.
+ */
 function cutReply(evidence: Evidence): Difference[] {
   return evidence.last.fault.kind === 'cut-reply'
     ? [{ ...partialReply(evidence), weight: 'needs proof' }]
     : [];
 }
 
-/** All runs with one unexplained failure are one finding, wherever their faults hit. */
+/**
+ * The fallback if no rule explains a failure. All runs with that failure form one finding, whatever their
+ * faults.
+ */
 function unexplained(evidence: Evidence): Difference {
   const { failure, last, hit } = evidence;
   const { detail, subject = hit } = firstDifference(evidence);

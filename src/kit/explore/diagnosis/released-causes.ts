@@ -21,7 +21,7 @@ interface Facts {
   readonly run: Run;
   readonly sent: readonly Exchange[];
   readonly last: TriggeredFault;
-  /** The command of the last fault, and those after it. */
+  /** The command that the last fault hit. `later` has the commands after it. */
   readonly hit: Exchange;
   readonly later: readonly Exchange[];
   readonly source: string | undefined;
@@ -34,7 +34,10 @@ const OVERWRITES = /^(?:[MH]?SET|HMSET|P?SETEX|LSET|P?EXPIRE(?:AT)?|GETEX|SETBIT
 const REFUSALS = /^(?:MOVED|ASK|TRYAGAIN|CLUSTERDOWN|READONLY|UNBLOCKED|EXECABORT|NOSCRIPT|NOREPLICAS)$/;
 const CLOSED = /connection|socket|ECONN|EPIPE|abort|closed|offline/i;
 
-/** @param run one that failed, with at least one fault. */
+/**
+ * The cause and the command that release 0.2 reported.
+ * @param run a run that failed, with at least one fault.
+ */
 export function releasedCauseOf(run: Run): Guess {
   const sent = run.entries
     .filter(isExchange)

@@ -1,4 +1,4 @@
-/** The advice of findings. The rule that gives one has checked its premise. */
+/** The advice that findings print. The diagnosis rule that picks a text has checked that it applies. */
 export const REMEDIES = {
   idempotence:
     'Make the write idempotent: give the operation an id, and check and record it in the same script as the write.',

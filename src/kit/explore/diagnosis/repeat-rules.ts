@@ -1,4 +1,4 @@
-/** Differences that come from a command which ran without its client getting the reply. */
+/** Diagnosis rules for a command which ran without its client getting the reply. */
 import type { Experiment, Removal } from '../experiment.js';
 import type { Call, Exchange, Executed } from '../trace.js';
 import { isKeptSilent } from './client-rules.js';
@@ -8,30 +8,32 @@ import { hasRun } from './history.js';
 import { inversionsOf } from './order-rules.js';
 import { REMEDIES } from './remedies.js';
 
-/** These remove what they return. */
+/** Commands that consume the data that they return. */
 const TAKES = /POP|^B?LMOVE$|^GETDEL$|^XREADGROUP$/;
-/** In a script that has read the key and returns data, these take it too. */
+/**
+ * Commands that remove data. They count as consuming it in a script that has read the key and returns data.
+ */
 const REMOVES = /^(?:DEL|UNLINK|[LSZ]REM|HDEL|LTRIM|XDEL|ZREMRANGEBY\w+)$/;
 const TAKES_FROM_LIST = /^(?:B?(?:LM?|R)POP|LREM|LTRIM)$/;
 const MOVES = /^B?(?:LMOVE|RPOPLPUSH)$/;
-/** After these, an item that was pending or in a processing list cannot be recovered. */
+/** Commands after which an item that was pending or in a processing list cannot be recovered. */
 const FINISHES = /^(?:XACK|XACKDEL|XDEL|XDELEX|LREM|[LR]POP|DEL|UNLINK)$/;
-/** Running these twice in a row leaves the same data. */
+/** Idempotent writes: running one twice in a row leaves the same data. */
 const OVERWRITES = /^(?:[MH]?SET|HMSET|P?SETEX|LSET|H?P?EXPIRE(?:AT)?|GETEX|SETBIT|SETRANGE|JSON\.SET)$/;
-/** A node counts each of these as a change, even if it leaves the same libraries. */
+/** FUNCTION subcommands that a node counts as a change, even if the libraries stay the same. */
 const SETS_FUNCTIONS = /^FUNCTION (?:LOAD|RESTORE|FLUSH)$/;
 const SETS_TTL = /^(?:H?P?EXPIRE(?:AT)?|H?PERSIST|GETEX)$/;
 const READS_TTL = /^H?P?(?:TTL|EXPIRETIME)$/;
-/** In the text of a reply. */
+/** Matches a formatted reply that contains a string value. */
 const DATA = /"|bytes>/;
 /** A reply of XREADGROUP that names its streams, but has no entry. */
 const NO_ENTRIES = /^(?!.*, \[\[).*, \[\]+$/;
-/** A read is looked for among this many commands before a write. */
+/** How many commands before a write are searched for a read of the same pipeline. */
 const LONGEST_PIPELINE = 1000;
-/** BullMQ pops these only to wake a worker. They hold no data. */
+/** BullMQ's marker keys, which it pops only to wake a worker. They hold no data. */
 const WAKE_UP_KEY = /:marker$/;
 
-/** What a repeat has done, and what helps. */
+/** The harm that a retried command has done, and the advice for it. */
 export type Verdict = Pick<Difference, 'cause' | 'title' | 'remedy'>;
 
 /** A read that came before a write in its pipeline, and got another reply when the client sent both again. */
@@ -40,7 +42,7 @@ export interface Reread {
   readonly again: Pick<Executed, 'text' | 'reply'>;
 }
 
-/** Whether the write has changed what such a read returns. */
+/** Whether the write has changed what the read returns. */
 export function isSeenBy(read: Pick<Executed, 'name' | 'keys'>, { calls }: Executed): boolean {
   return calls.some(
     ({ name, keys, hasChanged }) =>
@@ -50,7 +52,7 @@ export function isSeenBy(read: Pick<Executed, 'name' | 'keys'>, { calls }: Execu
   );
 }
 
-/** It puts the item back into the list that it came from. */
+/** Whether the command moves an item back into the list that it came from. */
 function rotates({ name, keys }: Pick<Call, 'name' | 'keys'>): boolean {
   return MOVES.test(name) && new Set(keys).size === 1;
 }
@@ -63,7 +65,7 @@ export function takeOf(
   if (reply === null || errorCode !== null || !DATA.test(reply)) return undefined;
   if (!asReleased && rotates({ name, keys })) return undefined;
   if (!asReleased && name === 'XREADGROUP' && NO_ENTRIES.test(reply)) return undefined;
-  // A blocked command that is served later may have no call.
+  // Check the command's own name first, because a blocked command that is served later may have no `calls`.
   if (TAKES.test(name)) return WAKE_UP_KEY.test(keys[0] ?? '') ? undefined : { name };
   const isRead = (key: string | undefined): boolean =>
     calls.some((call) => !call.isWrite && call.keys[0] === key);
@@ -76,12 +78,18 @@ export function takeOf(
   );
 }
 
-/** It reads for a consumer group, and leaves no pending entry. A command that has blocked since the setup may have no call. */
+/**
+ * Whether the command runs XREADGROUP with NOACK, which leaves no pending entry. A command that blocked
+ * before withFaults() may have no `calls`, so its text is checked.
+ */
 export function readsWithNoAck({ calls, text }: Executed): boolean {
   return calls.length === 0 ? /^XREADGROUP .* NOACK /i.test(text) : calls.some(({ isNoAck }) => isNoAck);
 }
 
-/** @param later the writes between the command and a crash of the application. */
+/**
+ * Chooses the advice for data that a command consumed and the application never processed.
+ * @param later the writes between the command and a crash of the application.
+ */
 function remedyOfTake(one: Executed, { name }: Pick<Call, 'name'>, later: readonly Executed[] = []): string {
   if (readsWithNoAck(one)) return REMEDIES.acknowledge;
   if (name === 'XREADGROUP' || MOVES.test(name)) {
@@ -120,8 +128,9 @@ export function lostResults({ run, history, asReleased }: Evidence): Difference[
     )
       return [];
     const found = lostResult(one, take, neverReached(one));
-    // A node has had such a command since the setup, so only the fault can keep it from taking the data.
-    // On a connection that stays silent, the client would never come back for the data that is left.
+    // Two cases need a milder fault as their experiment. A command that blocked before withFaults() is
+    // already on the node, so it cannot be skipped. On a silent connection, the client would never come back
+    // for the data.
     const waited = run.triggered.find(
       ({ exchange }) => exchange === one && (one.isPassive || isKeptSilent(run, one)),
     );
@@ -133,7 +142,7 @@ export function lostResults({ run, history, asReleased }: Evidence): Difference[
   });
 }
 
-/** Each first attempt that had an effect, with the next one that ran. */
+/** Pairs each attempt of a command that had an effect with its next retry that ran. */
 function repetitions(evidence: Evidence): (readonly [Exchange, Exchange])[] {
   const { history } = evidence;
   if (isUnfinished(evidence)) return [];
@@ -161,7 +170,9 @@ function rereadBefore({ history }: Evidence, write: Exchange): Reread | undefine
   return undefined;
 }
 
-/** The command then has its effect once, as after a lost request. */
+/**
+ * An experiment that skips the first attempt, so that the command takes effect once, as after a lost request.
+ */
 function withoutFirst({ history }: Evidence, first: Exchange): Experiment | undefined {
   const isEqual = (one: Exchange): boolean => one.fingerprint === first.fingerprint && hasRun(one);
   const equal = history.sent.filter(isEqual);
@@ -177,7 +188,10 @@ export function hasEffect({ name, keys: [key = ''], hasChanged }: Call): boolean
   return name.endsWith('PUBLISH') || (hasChanged && !WAKE_UP_KEY.test(key));
 }
 
-/** A script can store what it has computed from the stored value, so even its SET adds up. */
+/**
+ * Whether a retry adds to the effect of the first attempt. Even a SET does if a script computes its value
+ * from the stored one.
+ */
 function addsUp({ calls, reply }: Executed, first: Executed, asReleased: boolean): boolean {
   const stores = asReleased ? /SET$/ : /SET(?:EX|RANGE|BIT)?$/;
   const isComputed = ({ keys: [key] }: Call): boolean =>
@@ -192,7 +206,11 @@ function addsUp({ calls, reply }: Executed, first: Executed, asReleased: boolean
   );
 }
 
-/** @param first it had an effect, and its reply was lost. @returns null if the retry did no harm. */
+/**
+ * Judges the harm of a command that ran twice.
+ * @param first the attempt that had an effect and whose reply was lost. @returns null if the retry did no
+ * harm.
+ */
 export function verdictOnRepeat(first: Executed, again: Executed, reread?: Reread): Verdict | null {
   const own = swaps(first)
     ? verdictOnSwap(first, again)
