@@ -1,4 +1,4 @@
-/** The parser is a file of its own in the package, which is loaded on first use. */
+/** Wraps the unbash parser. It is built as a separate file, which is loaded on first use. */
 import { forEachChild, type ParsedScript, parse, type SyntaxNode } from 'unbash';
 
 export function parseBash(text: string): ParsedScript {

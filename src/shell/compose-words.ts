@@ -1,4 +1,4 @@
-/** Splits a `command` or `entrypoint` that is one text, as `docker compose config` does. No shell reads it. */
+/** Splits a Compose `command` or `entrypoint` string into words, as Compose does without running a shell. */
 import { show } from '../base/arguments.js';
 import { UnsupportedContainer } from './unsupported.js';
 
@@ -7,11 +7,14 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t' };
 
 export interface Split {
   readonly words: string[];
-  /** An operator of the shell, from which on Compose drops the text. */
+  /** The shell operator, such as `;` or `|`, at which Compose discards the rest of the command. */
   readonly endsAt?: string;
 }
 
-/** @throws UnsupportedContainer */
+/**
+ * Splits a Compose command into words. It throws UnsupportedContainer for an unclosed quote or other bad
+ * syntax.
+ */
 export function splitCommand(text: string, field: string): Split {
   const matches = [...text.matchAll(WORD)];
   const rest = text.slice(matches.reduce((length, [match]) => length + match.length, 0));

@@ -1,7 +1,7 @@
-/** The scripts that run in the real container of the option `engine`. */
+/** The shell scripts that control Redis in a real container, when the option `engine` selects one. */
 import { quote } from './quote.js';
 
-/** Images have one of these programs, or both. */
+/** A shell expression for the path of the server. An image has valkey-server, redis-server or both. */
 const SERVER = '$(command -v valkey-server || command -v redis-server)';
 
 /** The container's main process, which prints a line and waits for SIGTERM. */
@@ -9,8 +9,9 @@ export const IDLE = 'trap exit TERM; echo ready; while :; do sleep 3600 & wait $
 export const PRINT_VERSION = `${SERVER} --version`;
 
 /**
- * The server gets the modules that the entrypoints of redis:8 and valkey-bundle load, unless its configuration has them already.
- * The entrypoints themselves would change the user and the owner of the mounted files.
+ * Returns the script that starts a server with the modules that the entrypoints of redis:8 and valkey-bundle
+ * load, unless its configuration has them already. The entrypoints themselves would change the user and the
+ * owner of the mounted files.
  */
 export function startScript(folder: string, configFile: string, flags: readonly string[]): string {
   return `cd ${quote(folder)} && for module in /usr/local/lib/redis/modules/*.so /usr/lib/valkey/*.so; do
@@ -22,7 +23,7 @@ export function signalScript(signal: string, pidFile: string): string {
   return `kill -${signal.replace('SIG', '')} "$(cat ${quote(pidFile)})"`;
 }
 
-/** It waits up to half a second for the server to end. */
+/** Returns a script that kills the server, and waits up to half a second for it to exit. */
 export function killScript(pidFile: string): string {
   return `pid=$(cat ${quote(pidFile)}); rm -f ${quote(pidFile)}; kill -KILL $pid
       for look in 1 2 3 4 5 6 7 8 9 10; do kill -0 $pid || exit 0; sleep 0.05; done`;

@@ -2,25 +2,27 @@
 import type { WordPart } from 'unbash';
 import { quote } from './quote.js';
 
-/** It inserts text into an argument of the command line, or new arguments behind it. */
+/** A change to a command line: text inserted into the argument at index `arg`, or new arguments after it. */
 export type Edit =
   | { readonly arg: number; readonly offset: number; readonly text: string }
   | { readonly arg: number; readonly added: readonly string[] };
 
-/** Inserts literal text at an offset of a value. It gives no edit if that place is not on the command line. */
+/**
+ * Returns the edits that insert literal text into a value, or none if the value is not on the command line.
+ */
 export type Insert = (offset: number, text: string) => Edit[];
 
 export const READ_ONLY: Insert = () => [];
 
-/** An expanded word with its position. */
+/** A shell word after expansion, with functions that edit it on the original command line. */
 export interface Field {
   readonly value: string;
-  /** As it was written. */
+  /** The source text of the word, before expansion. */
   readonly text: string;
-  /** It has no variable and no command substitution. */
+  /** Whether the word contains no variable and no command substitution. */
   readonly isLiteral: boolean;
   readonly insert: Insert;
-  /** Adds words of the form NAME=value behind it. */
+  /** Returns the edits that add NAME=value words after this word. */
   assign(variables: Readonly<Record<string, string>>): Edit[];
 }
 
@@ -36,21 +38,25 @@ export function fixedField(value: string): Field {
   return { value, text: value, isLiteral: true, insert: READ_ONLY, assign: () => [] };
 }
 
-/** With a space before each. */
+/** Formats variables as quoted NAME=value words, each with a leading space. */
 export function assignmentsOf(variables: Readonly<Record<string, string>>): string {
   return Object.entries(variables)
     .map(([name, value]) => ` ${name}=${quote(value)}`)
     .join('');
 }
 
-/** The parts of a word without their double quotes, each with the quote that is open around its text. */
+/** Flattens the double-quoted parts of a word, and pairs each part with its enclosing quote, or with ''. */
 export function leavesOf(parts: readonly WordPart[], open = ''): (readonly [WordPart, string])[] {
   return parts.flatMap((part) =>
     part.type === 'DoubleQuoted' ? leavesOf(part.parts, '"') : [[part, open] as const],
   );
 }
 
-/** @param script inserts into the script that has the word. @param lengthOf the length of the value of a part. */
+/**
+ * Returns a function that inserts text into a word at an offset of its expanded value.
+ * @param script inserts text into the script that contains the word.
+ * @param lengthOf returns the expanded length of a part.
+ */
 export function insertInto(
   parts: readonly WordPart[],
   script: Insert,
@@ -71,13 +77,15 @@ export function insertInto(
   };
 }
 
-/** How long the first `count` characters of a literal are with their backslashes. */
+/** Returns the source length of the first `count` characters of a literal, including escaping backslashes. */
 function writtenLength(text: string, count: number, open: string): number {
   const characters = text.match(open === '' ? /(?:\\\n)*\\?./gs : /(?:\\\n)*(?:\\["$`\\]|.)/gs) ?? [];
   return characters.slice(0, count).join('').length;
 }
 
-/** An edit within a loop is found in each round, and is applied once. */
+/**
+ * Applies edits to a command line. Duplicates, which come from the iterations of a loop, are applied once.
+ */
 export function withEdits(args: readonly string[], edits: readonly Edit[]): string[] {
   const unique = [...new Map(edits.map((edit) => [JSON.stringify(edit), edit])).values()];
   return args.flatMap((given, index) => {

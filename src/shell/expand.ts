@@ -19,13 +19,16 @@ export interface Scope {
   readonly hasBraces: boolean;
   get(name: string): string | undefined;
   set(name: string, value: string): void;
-  /** The value of a variable that is not set. @param isRequired as in `${NAME?}`. */
+  /** Returns the value to use for an unset variable. `isRequired` is true for `${NAME?}`. */
   missing(name: string, isRequired: boolean): string;
-  /** The value of a form that is not implemented. */
+  /** Returns the value to use for a kind of expansion that is not implemented. */
   unsupported(part: WordPart): string;
 }
 
-/** `isSplit`: white space in it separates words. Null separates the words of "$@". */
+/**
+ * A fragment of an expanded word. With `isSplit`, white space in it separates arguments. A null fragment
+ * separates the arguments of "$@".
+ */
 type Piece = { readonly text: string; readonly isSplit: boolean } | null;
 
 const MAX_RANGE = 100;
@@ -42,9 +45,9 @@ export function partsOf(word: Word): readonly WordPart[] {
   return parts ?? [{ type: 'Literal', text, value, pos, end }];
 }
 
-/** The arguments that a word stands for. */
+/** Expands a shell word into the arguments that it stands for. */
 export function* fieldsOf(word: Word, scope: Scope): Expansion<string[]> {
-  /** The last one is continued. It is null until a word has begun. */
+  /** The arguments so far. Text is appended to the last entry, which is null until an argument has begun. */
   const fields: (string | null)[] = [];
   for (const parts of scope.hasBraces ? alternativesOf(partsOf(word)) : [partsOf(word)])
     for (const piece of [null, ...(yield* piecesOf(parts, scope, false))]) {
@@ -70,7 +73,7 @@ export function* documentOf({ operator, delimiter, body }: HereDoc, scope: Scope
   return operator === '<<-' ? text.replace(/^\t+/gm, '') : text;
 }
 
-/** It matches the whole of a text, as a pattern of `case` does. */
+/** Converts a shell pattern, as in `case`, to a regular expression that matches a whole string. */
 export function* patternOf(word: Word, scope: Scope): Expansion<RegExp> {
   let source = '';
   for (const part of partsOf(word))
@@ -83,7 +86,7 @@ export function* patternOf(word: Word, scope: Scope): Expansion<RegExp> {
   return new RegExp(`^${source}$`, 's');
 }
 
-/** Null if it is empty or too long. */
+/** Returns the numbers from `first` to `last`, or null if the range is empty or longer than MAX_RANGE. */
 export function rangeOf(first: number, last: number): string[] | null {
   const length = last - first + 1;
   return length > 0 && length <= MAX_RANGE
@@ -91,7 +94,7 @@ export function rangeOf(first: number, last: number): string[] | null {
     : null;
 }
 
-/** Only the first pair of braces is expanded. */
+/** Performs brace expansion, such as `{a,b}` or `{1..3}`, on the first pair of braces in a word. */
 function alternativesOf(parts: readonly WordPart[]): (readonly WordPart[])[] {
   const braces = parts.find(({ type }) => type === 'BraceExpansion');
   const [, first, last, list] =
@@ -110,7 +113,7 @@ function* piecesOf(parts: readonly WordPart[], scope: Scope, isQuoted: boolean):
   for (const part of parts)
     switch (part.type) {
       case 'Literal':
-        // Only the default of a variable can have white space that is not quoted.
+        // Unescaped literal text is split, which matters only in a default value such as `${NAME:-a b}`.
         add(part.value, !isQuoted && part.text === part.value);
         break;
       case 'SingleQuoted':
@@ -183,7 +186,10 @@ function variableOf(name: string, scope: Scope): string | undefined {
   return /^[1-9]/.test(name) ? scope.args[Number(name) - 1] : scope.get(name);
 }
 
-/** `#` removes a prefix and `%` a suffix: the shortest, or if doubled the longest. */
+/**
+ * Implements `${NAME#prefix}` and `${NAME%suffix}`. They remove the shortest match, `##` and `%%` the
+ * longest.
+ */
 function without(value: string, pattern: RegExp, operator: string): string {
   for (let count = 0; count <= value.length; count++) {
     const at = operator === '#' || operator === '%%' ? count : value.length - count;
@@ -194,7 +200,7 @@ function without(value: string, pattern: RegExp, operator: string): string {
   return value;
 }
 
-/** NaN for anything but the four basic operations and the remainder, on decimal numbers and variables. */
+/** Evaluates shell arithmetic with + - * / % on decimal numbers and variables. Anything else gives NaN. */
 function numberOf(node: ArithmeticExpression | undefined, scope: Scope): number {
   if (node?.type === 'ArithmeticGroup') return numberOf(node.expression, scope);
   if (node?.type === 'ArithmeticBinary')

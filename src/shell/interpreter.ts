@@ -23,22 +23,25 @@ import { type Files, type Program, type Streams, TOOLS, write } from './tools.js
 import { UnsupportedContainer } from './unsupported.js';
 
 const SHELLS = /^(sh|bash|ash|dash)$/;
-/** They run the words that follow. */
+/** Matches the commands that only run the rest of their arguments as another command. */
 const PREFIXES = /^(exec|env|tini|docker-entrypoint\.sh|--)$/;
 const SERVER = /-(server|sentinel)$/;
 const BUILT_IN = /^(break|cd|continue|exit|export|return|set|shift|unset)$/;
-/** A pattern for files. Those for keys, such as `~*` or `user:*`, match no file and stay as they are. */
+/** Matches a word that looks like a file glob. Key patterns such as `~*` or `user:*` are left as they are. */
 const FILE_PATTERN = /^(\.{0,2}\/[\w./-]*\*|[\w./-]*\*\.\w)[\w./*-]*$/;
-/** Scripts that start scripts. */
+/** The maximum nesting of scripts and function calls. */
 const MAX_DEPTH = 8;
-/** The rounds of all loops of one script. They pass no time, so a longer wait would never end. */
+/**
+ * The limit on the loop iterations of one script. No time passes in a loop, so a polling loop might never
+ * end.
+ */
 const MAX_ROUNDS = 1000;
 /** The options of `set` that change a result, by their letters. */
 const OPTIONS: Readonly<Record<string, string>> = { a: 'allexport', e: 'errexit', u: 'nounset' };
-/** Docker, the shell or the image sets them. */
+/** Matches the variables that Docker, the shell or the image always sets, so that `set -u` accepts them. */
 const ALWAYS_SET = /^(0|HOME|HOSTNAME|PATH|PWD|RANDOM|(REDIS|VALKEY)_VERSION)$/;
 
-/** Leaves a script, a function, a loop or its round. */
+/** Thrown to implement the shell's `exit`, `return`, `break` and `continue`. */
 class Jump {
   readonly kind: string;
   readonly code: number;
@@ -49,7 +52,7 @@ class Jump {
   }
 }
 
-/** `isTested`: the exit code is a condition, so `set -e` does not apply. */
+/** The streams of a command. With `isTested`, its exit code is a condition, so `set -e` does not apply. */
 type Context = Streams & { readonly isTested?: boolean };
 
 export class Shell {
@@ -63,12 +66,12 @@ export class Shell {
   #depth: number;
   #status = 0;
   #rounds = 0;
-  /** The exit code of the last `$(…)` in this step. */
+  /** The exit code of the last `$(…)` in the current command. */
   #substituted = 0;
   readonly #isBash: boolean;
   #options = new Set<string>();
 
-  /** @param programs by name, in addition to the usual tools. */
+  /** @param programs the programs that scripts can run besides the standard tools, keyed by name. */
   constructor(
     files: Files,
     variables: Iterable<readonly [string, string]>,
@@ -90,7 +93,7 @@ export class Shell {
     this.#programs = { ...TOOLS, ...programs };
   }
 
-  /** Those that its programs get. */
+  /** The exported variables, which form the environment of the programs that this shell runs. */
   get variables(): Map<string, string> {
     return new Map([...this.#variables].filter(([name]) => this.#exported.has(name)));
   }
@@ -116,7 +119,10 @@ export class Shell {
     }
   }
 
-  /** @returns the exit code. @throws UnsupportedContainer */
+  /**
+   * Runs a program and returns its exit code. It throws UnsupportedContainer for an unknown program or
+   * syntax.
+   */
   async run([program = ':', ...args]: readonly string[], streams: Streams): Promise<number> {
     const name = posix.basename(program);
     const own = this.files.read(this.pathOf(program));
@@ -150,7 +156,9 @@ export class Shell {
     return this.#depth + 1;
   }
 
-  /** @returns the words behind the options; null if the arguments of the script stay. */
+  /**
+   * Applies the options of `set`, and returns the new positional parameters, or null if they are unchanged.
+   */
   #set(args: readonly string[]): readonly string[] | null {
     for (const [index, arg] of args.entries()) {
       if (arg === '--') return args.slice(index + 1);
@@ -250,7 +258,9 @@ export class Shell {
     return isNegated(node) ? Number(status === 0) : status;
   }
 
-  /** A subshell cannot change its script, or end it. */
+  /**
+   * Calls `run` as in a subshell: its changes to the shell's state are undone, and `exit` ends only `run`.
+   */
   async #inSubshell(run: () => Promise<number>): Promise<number> {
     const before = [
       new Map(this.#variables),
@@ -286,7 +296,8 @@ export class Shell {
     if (node.type === 'While')
       while ((await this.#holds(node.clause, context)) === (node.kind === 'while')) await runRound();
     else {
-      // A stand-in has one server, so it must not serve only the first of several.
+      // A loop that starts servers is refused, because an emulated container could run only the first of
+      // them.
       if (checked(node.body).some((one) => one.type === 'Command' && SERVER.test(one.name?.value ?? '')))
         throw lacksSyntax('for');
       for (const value of node.wordlist === undefined
@@ -320,7 +331,7 @@ export class Shell {
 
   async #runCommand(node: Command, context: Context): Promise<number> {
     this.#substituted = 0;
-    // The words of a program do not see the assignments before it.
+    // Arguments are expanded before assignments take effect, so `A=1 echo $A` prints the old value.
     const [program, ...args] = await this.#fieldsOf(wordsOf(node), context);
     const streams = await this.#redirected(node.redirects, context);
     if (streams === null) return 1;
@@ -376,7 +387,7 @@ export class Shell {
     return isMissing ? 2 : 0;
   }
 
-  /** @returns null if a file cannot be opened. */
+  /** Returns the context with a command's I/O redirections applied, or null if a file cannot be opened. */
   async #redirected(redirections: readonly Redirection[], context: Context): Promise<Context | null> {
     const streams = { ...context };
     for (const one of redirections) {
@@ -389,7 +400,7 @@ export class Shell {
     return streams;
   }
 
-  /** @returns false if a file cannot be opened. */
+  /** Applies one I/O redirection to `streams`, and returns false if its file cannot be opened. */
   #redirect(streams: Streams, operator: string, text: string): boolean {
     const path = this.pathOf(text);
     if (operator.startsWith('<')) {
@@ -469,7 +480,9 @@ export class Shell {
   }
 }
 
-/** @returns the exit code of `run`, or of the jump that ends it. */
+/**
+ * Calls `run` and returns its exit code. It catches a Jump of the given kind, such as `break` or `return`.
+ */
 async function until(kind: string, run: () => Promise<number>): Promise<number> {
   try {
     return await run();

@@ -41,7 +41,7 @@ function ruleIn(line: string): Rule | undefined {
     : { targets: targets.match(/\S+/g) ?? [], prerequisites: prerequisites.match(/\S+/g) ?? [] };
 }
 
-/** The goals and their prerequisites. @returns null if the text does not show them all. */
+/** Returns the goals and all their prerequisites, or null if the Makefile's text does not show them all. */
 function neededTargets(lines: readonly string[], goals: readonly string[]): Set<string> | null {
   const rules = lines.flatMap((line) => ruleIn(line) ?? []);
   const all = rules.flatMap(({ targets }) => targets).filter((target) => !/^\.|%/.test(target));

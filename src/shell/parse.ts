@@ -2,14 +2,14 @@
 import type { ParsedScript, Word } from 'unbash';
 import { parseBash } from './bash-parser.js';
 
-/** One program with its arguments, as in most scripts of package.json. */
+/** Matches a script that is one program with plain arguments, like most scripts in package.json. */
 const PLAIN_WORDS = /^(?!coproc )[\w@./-]+( [\w@%+:,./= -]*)?$/;
-/** The arguments of these are assignments. */
+/** Matches the shell built-ins whose arguments are assignments. */
 export const DECLARATION = /^(export|local|readonly|declare|typeset)( |$)/;
 
 export function parseScript(text: string): ParsedScript {
   if (!PLAIN_WORDS.test(text) || DECLARATION.test(text)) return parseBash(text);
-  // Loading the parser would add 10 ms to every such spawn.
+  // The tree of a plain command is built here, because loading the parser would add 10 ms to the spawn.
   const [name, ...args] = [...text.matchAll(/\S+/g)].map(
     ({ 0: value, index: pos }): Word => ({ type: 'Word', text: value, value, pos, end: pos + value.length }),
   );
@@ -23,7 +23,10 @@ export function parseScript(text: string): ParsedScript {
   };
 }
 
-/** The script, or the name of its file, follows the flags. @param args those of a shell. */
+/**
+ * Returns the leading flags in a shell's arguments, and whether an inline script (-c) follows instead of a
+ * file.
+ */
 export function invocationOf(args: readonly string[]): {
   readonly flags: readonly string[];
   readonly isInline: boolean;

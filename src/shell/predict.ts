@@ -1,4 +1,7 @@
-/** Lists the steps that a command line may run, as far as its text shows them. It reads every branch, and runs nothing. */
+/**
+ * Predicts the program calls (steps) of a command line from its text. It reads every branch, and runs
+ * nothing.
+ */
 
 import { dirname, resolve } from 'node:path';
 import type { Assignment as AssignmentNode, Case, Command, SyntaxNode, Word, WordPart } from 'unbash';
@@ -29,7 +32,7 @@ import {
 
 type Variables = Record<string, string | undefined>;
 
-/** A script that a step runs, and that is not on the command line. */
+/** A script that a command runs, but whose text is not on the command line. */
 export interface Script extends Pick<Setting, 'origin' | 'file'> {
   readonly text: string;
   readonly isCmd?: boolean;
@@ -38,7 +41,9 @@ export interface Script extends Pick<Setting, 'origin' | 'file'> {
 export interface Surroundings {
   readonly variables: Readonly<Variables>;
   readonly folder: string;
-  /** @param file the file that the step gives to a shell, if it does. */
+  /**
+   * Returns the scripts that a command runs. `file` is the script file, if the command passes one to a shell.
+   */
   scriptsOf(step: Step, file: Field | undefined): readonly Script[];
   /** The output of a command substitution with these steps, if the caller knows it. */
   outputOf?(steps: readonly Step[]): string | undefined;
@@ -54,22 +59,29 @@ interface State {
 interface Context {
   readonly state: State;
   readonly setting: Setting;
-  /** Into the text of the present script. */
+  /** Creates the edits that insert text into the script that is being read. */
   readonly insert: Insert;
   readonly depth: number;
 }
 
 const SHELL = /^(sh|bash|dash|zsh|ash|ksh)$/;
-/** They do not run their arguments, or not on this machine. */
+/** Matches the programs that do not run their arguments as a command, or not on this machine. */
 const RUNS_NOTHING = /^(echo|printf|grep|sed|docker|podman|ssh|kubectl|node)$/;
-/** Of scripts and functions within each other. */
+/** The maximum nesting of scripts and function calls that the prediction follows. */
 const MAX_DEPTH = 6;
-/** Beyond this many nodes, loops are read once, and scripts and functions are not entered. */
+/**
+ * After this many syntax nodes, loop bodies are read only once, and scripts and functions are not entered.
+ */
 const MAX_NODES = 5000;
-/** A longer value counts as unknown, since a loop can double one in each round. */
+/**
+ * The length at which a variable's value counts as unknown, because a loop can double it in each iteration.
+ */
 const MAX_VALUE = 32_768;
 
-/** @param argv the program and its arguments. The edits of the steps count from there. */
+/**
+ * Returns the program calls that a command line may make.
+ * @param argv the program and its arguments. The `arg` of each edit is an index into this array.
+ */
 export function predictSteps(argv: readonly string[], surroundings: Surroundings): Step[] {
   return new Prediction(surroundings).read(argv);
 }
@@ -103,14 +115,15 @@ class Prediction {
     return this.#steps;
   }
 
-  /** @returns what it prints. */
+  /** Records the program calls in a syntax node, and returns the node's predicted output. */
   #walk(node: SyntaxNode, context: Context): string {
     const all = (nodes: readonly SyntaxNode[], within = context): string =>
       nodes.map((one) => this.#walk(one, within)).join('');
     this.#nodes++;
     switch (node.type) {
       case 'Script':
-        // What the parser has not understood may be any program.
+        // A syntax error counts as a call of an unknown program, because the unparsed text could run
+        // anything.
         if (node.errors?.length) this.#call([{ ...fixedField(UNKNOWN), text: 'sh' }], [], context);
         return all(node.commands, node.source === undefined ? context : { ...context, insert: READ_ONLY });
       case 'Statement':
@@ -147,7 +160,7 @@ class Prediction {
       }
       case 'While':
       case 'ArithmeticFor':
-        // The number of rounds is unknown.
+        // The loop is read like a conditional branch, because the number of its iterations is unknown.
         for (const one of childrenOf(node)) this.#branch(one, context);
         return UNKNOWN;
       case 'Function':
@@ -165,7 +178,7 @@ class Prediction {
     }
   }
 
-  /** What a branch assigns is unknown behind it. */
+  /** Reads code that may or may not run. The variables that it assigns are unknown afterwards. */
   #branch(node: SyntaxNode, context: Context): void {
     const inner = inSubshell(context, context.setting.file === undefined ? {} : { isConditional: true });
     this.#walk(node, inner);
@@ -213,7 +226,7 @@ class Prediction {
     const step: Step = {
       ...call,
       ...setting,
-      // A function is no program.
+      // A call of a shell function gets no words, so that it is not mistaken for a program.
       words: defined === undefined ? words : [],
       name: name.includes(UNKNOWN) ? nameOfProgram(call.fields[0]?.text ?? '') : name,
       folder: state.folder,
@@ -376,7 +389,7 @@ class Prediction {
       set(name, value) {
         state.variables[name] = value;
       },
-      // A file that the script has loaded may have set it.
+      // An unset variable is unknown instead of empty, because a sourced file may have set it.
       missing: () => UNKNOWN,
       unsupported: (part) => {
         this.#walk(part, context);
@@ -401,7 +414,7 @@ function inSubshell(context: Context, setting: Partial<Setting>): Context {
   };
 }
 
-/** Of the programs with which scripts compute paths and ports. */
+/** Predicts the output of the programs with which scripts compute paths and ports, such as pwd and seq. */
 function outputOf({ name, words: [, ...args], folder }: Step): string {
   const last = args.at(-1) ?? '';
   if (name === 'pwd') return `${folder}\n`;

@@ -1,9 +1,9 @@
-/** One word of sh that has exactly this value. */
+/** Quotes a string as one shell word. */
 export function quote(value: string): string {
   return `'${value.replaceAll("'", "'\\''")}'`;
 }
 
-/** The word of sh for an argument of the script. @param index from 0. */
+/** Returns the quoted shell reference to a positional parameter, such as "${1}" for index 0. */
 export function argumentAt(index: number): string {
   return `"\${${index + 1}}"`;
 }

@@ -1,29 +1,35 @@
-/** One call of a program in a command line or a script. */
+/** A step is one call of a program in a command line or a script. */
 import { type Edit, type Field, fixedField } from './edits.js';
 
-/** In a value, it stands for text that is known only when the script runs. */
+/** A placeholder character for text that is known only when the script runs. */
 export const UNKNOWN = '\uffff';
 
 /**
- * From near to far: the `command` line or the script that it gives to a shell; an `inner` script that a step runs at once; an
- * `indirect` one in a file or behind a package manager; and a `guess`, such as a recipe in a Makefile.
+ * Where a program call was found, from the most to the least direct:
+ * - `command`: on the command line, or in the script that it passes to a shell.
+ * - `inner`: in a nested script that a command runs at once.
+ * - `indirect`: in a script file, or in a script that a package manager runs.
+ * - `guess`: in text that may not run, such as a recipe in a Makefile.
  */
 export const ORIGINS = ['command', 'inner', 'indirect', 'guess'] as const;
 
-/** What a step has from the script around it. */
+/** The properties that a command inherits from the enclosing script. */
 export interface Setting {
   readonly origin: (typeof ORIGINS)[number];
-  /** The file in which it is written. */
+  /** The script file that contains the command, if any. */
   readonly file?: string | undefined;
-  /** It is in a branch of a script file, or in a function that nothing is seen to call. */
+  /**
+   * Whether the command may not run: it is in a branch of a script file, or in a function with no known
+   * caller.
+   */
   readonly isConditional?: boolean;
   readonly isInPipeline?: boolean;
   readonly isInBackground?: boolean;
-  /** Its output becomes a word of another step. */
+  /** Whether the command runs in a substitution such as `$(…)`. */
   readonly isSubstituted?: boolean;
 }
 
-/** Its field has the value, without the name. */
+/** A NAME=value assignment. The inherited properties describe only its value. */
 export interface Assignment extends Field {
   readonly name: string;
 }
@@ -31,33 +37,36 @@ export interface Assignment extends Field {
 export interface Call {
   /** The program and its arguments. It is empty if the step only assigns variables. */
   readonly fields: readonly Field[];
-  /** Those before the program, and the arguments of `env` and `export`. */
+  /** The variable assignments before the program, and those in the arguments of `env` and `export`. */
   readonly assignments: readonly Assignment[];
-  /** Programs such as `nohup` and `timeout`, which run the rest. */
+  /** The names of the wrapper commands before the program, such as `nohup` and `timeout`. */
   readonly prefixes: readonly string[];
-  /** The variables that `env` removes, and the last of its flags. */
+  /** The variables that `env -u` or `env -i` removes. `end` is the last word of those flags. */
   readonly removal?: { readonly names: 'all' | readonly string[]; readonly end: Field } | undefined;
 }
 
 export interface Step extends Call, Setting {
-  /** The values of the fields. */
+  /** The program and its arguments as expanded strings. */
   readonly words: readonly string[];
-  /** That of the program, without its folder. */
+  /** The name of the program, without its folder. */
   readonly name: string;
   readonly folder: string;
-  /** Its PATH; undefined after `env -i`. Behind sudo and in a login shell, a folder of the system comes first. */
+  /**
+   * The command's PATH, or undefined after `env -i`. Under sudo or a login shell, a system folder comes
+   * first.
+   */
   readonly path: string | undefined;
-  /** The steps of its inner script follow it. */
+  /** Whether the command runs a nested script, as `sh -c` does, whose steps follow it in the list. */
   hasInner: boolean;
-  /** The steps of all scripts that it runs, as far as they have been read. */
+  /** The commands in all scripts that this command runs, as far as those scripts have been read. */
   descendants: readonly Step[];
-  /** Gives the program further variables. */
+  /** Returns the edits that put NAME=value assignments before the command. */
   assignBefore(variables: Readonly<Record<string, string>>): Edit[];
-  /** Exports variables when it has run. */
+  /** Returns the edits that export variables after the command has run. */
   exportAfter(variables: Readonly<Record<string, string>>): Edit[];
 }
 
-/** They run the words that follow, after their own flags and numbers. */
+/** Matches the wrapper commands that run another command, which follows their own flags and numbers. */
 const PREFIX = /^(exec|env|nohup|nice|ionice|stdbuf|taskset|setsid|time|timeout)$/;
 const OPTION = /^(-|[\d.]+[smh]?$)/;
 
@@ -75,7 +84,7 @@ export function assignmentIn(field: Field): Assignment[] {
   ];
 }
 
-/** Finds the program behind its prefixes. */
+/** Separates a program and its arguments from leading wrapper commands such as `env` and `nohup`. */
 export function callOf(given: readonly Field[], before: readonly Assignment[]): Call {
   const [fields, assignments, prefixes] = [[...given], [...before], [] as string[]];
   const next = (): string => fields[0]?.value ?? '';

@@ -5,7 +5,10 @@ import { show } from '../base/arguments.js';
 import { childrenOf } from './bash-parser.js';
 import { UnsupportedContainer } from './unsupported.js';
 
-/** Refuses a script before its first command, which may be the server. @returns its nodes, without the parts of words. */
+/**
+ * Throws for unsupported syntax before a script runs, because its first command may start the server.
+ * @returns all syntax nodes of the script, except words and their parts.
+ */
 export function checked(node: SyntaxNode): SyntaxNode[] {
   const [error] = (node.type === 'Script' && node.errors) || [];
   if (error !== undefined)
@@ -18,7 +21,7 @@ export function checked(node: SyntaxNode): SyntaxNode[] {
   return node.type === 'Word' ? [] : [node, ...childrenOf(node).flatMap(checked)];
 }
 
-/** Such as `>>` or `2>&1`. */
+/** Returns the full operator of a redirection, such as `>>` or `2>&1`. */
 export function operatorOf(node: Redirection): string {
   const { descriptor } = node;
   const from = descriptor?.type === 'FileDescriptor' ? descriptor.value : (descriptor?.name ?? '');

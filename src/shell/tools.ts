@@ -1,19 +1,21 @@
-/** The programs of a container that its scripts commonly use, as far as they use them. */
+/**
+ * Minimal implementations of the Unix tools that container scripts commonly use, such as cat, grep and sed.
+ */
 import { posix } from 'node:path';
 import { show } from '../base/arguments.js';
 import { UnsupportedContainer } from './unsupported.js';
 
-/** By absolute paths in the container. */
+/** The file system of an emulated container. Paths are absolute paths in the container. */
 export interface Files {
   read(path: string): string | null;
   write(path: string, text: string): void;
   /** Removes a file, or a folder with its content. */
   remove(path: string): void;
-  /** Without these three, every folder exists and can be written. */
+  /** Whether a folder exists. Without this method and the next two, every folder exists and is writable. */
   hasFolder?(path: string): boolean;
   makeFolder?(path: string): void;
   isReadOnly?(path: string): boolean;
-  /** False only for a file that is known to lack the permission. */
+  /** Whether a file is executable. It returns false only if the file is known to lack that permission. */
   isExecutable?(path: string): boolean;
 }
 
@@ -34,7 +36,7 @@ export interface Surroundings {
   run(argv: readonly string[], streams: Streams): Promise<number>;
 }
 
-/** @returns the exit code. */
+/** An emulated program, which returns its exit code. */
 export type Program = (
   args: readonly string[],
   streams: Streams,

@@ -1,4 +1,7 @@
-/** Decides which addresses are those of Redis, and which node each stands for. It is plain data, so that a child can get a copy. */
+/**
+ * The address book records which addresses are redirected, and to which node. Its state is plain data, so
+ * that a child process can get a copy.
+ */
 
 import {
   type Address,
@@ -13,19 +16,22 @@ import { type OwnChange, OwnServers, type OwnTable } from './own-servers.js';
 import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
 
 /**
- * A node by the name of a list and its index there. An index past the end counts round, and an empty list refuses. `source` is
- * `option`, `port`, or the name of an environment variable behind a dollar sign.
+ * The target of a redirect: the name of a list of nodes, and an index into that list. An index past the end
+ * wraps around, and an empty list refuses connections. `source` says why the address is redirected: `option`,
+ * `port`, or `$NAME` for an environment variable.
  */
 export type Place = readonly [list: string, index: number, source: string];
 
-/** The list for port 6379 and for addresses from the environment. */
+/**
+ * The name of the default list of nodes, which serves port 6379 and the addresses in environment variables.
+ */
 export const USUAL = 'usual';
 export const SENTINELS = 'sentinels';
 export const NOWHERE = 'nowhere';
-/** The addresses of the option passThrough, which stay real. */
+/** The name of the list for the addresses in the option `passThrough`, which are not redirected. */
 export const REAL = 'real';
 
-/** How an option names a Unix socket. */
+/** Matches an address in the options that is the path of a Unix socket. */
 export const SOCKET_PATH = /^\.{0,2}\/[^/]/;
 
 export type BookChange =
@@ -34,11 +40,11 @@ export type BookChange =
   | OwnChange;
 
 export interface AddressBookData {
-  /** By `host:port` or `*:port`. */
+  /** The target of each redirected address, keyed by `host:port` or `*:port`. */
   readonly places: Record<string, Place>;
   /** The ports of this machine and the Unix sockets at which the suite has listened, by `host:port`. */
   readonly own: OwnTable;
-  /** The IP addresses that lookups have given to redirected names. */
+  /** The synthetic IP address that DNS lookups return for each redirected hostname. */
   readonly aliases: Record<string, string>;
   hasSentinels: boolean;
   /** The option `strict` of the setup entry: a Redis at any other address is refused. */
@@ -52,12 +58,18 @@ export function keyOf({ host, port }: Address): string {
 export class AddressBook {
   readonly data: Omit<AddressBookData, 'own'> = { places: {}, aliases: {}, hasSentinels: false };
   readonly own = new OwnServers((change) => this.#submit(change));
-  /** Set while processes share the book. It passes a change to apply() in all of them, in one order. */
+  /**
+   * Passes a change to apply() in every process that shares this address book, in the same order everywhere.
+   * It is null while the book is not shared.
+   */
   broadcast: ((change: BookChange) => void) | null = null;
   readonly #seen = new Map<string, NamedAddress>();
   readonly #environments: () => readonly Variables[];
 
-  /** @param environments they are read at each connection, because a .env file is loaded after the setup. */
+  /**
+   * @param environments returns the environments to search for addresses. It is called for each connection,
+   * because a .env file may be loaded after the setup entry.
+   */
   constructor(environments: () => readonly Variables[], data?: AddressBookData) {
     this.#environments = environments;
     if (data !== undefined) this.load(data);
@@ -72,7 +84,10 @@ export class AddressBook {
     this.own.load(own);
   }
 
-  /** Nodes and aliases are counted here, because two processes may submit different addresses at the same time. */
+  /**
+   * Applies a change to the address book. Node indexes and IP aliases are assigned here instead of by the
+   * sender, because two processes may submit different addresses at the same time.
+   */
   apply(change: BookChange): void {
     const { places, aliases } = this.data;
     if (change.kind === 'own') this.own.apply(change);
@@ -84,14 +99,17 @@ export class AddressBook {
       aliases[change.key] = madeUpAddress((block) => 77 + block, Object.keys(aliases).length);
   }
 
-  /** The addresses in the environment, and those that it had when this was last read. A client may connect after a test has restored it. */
+  /**
+   * The Redis addresses in environment variables, including those seen in earlier reads, because a client may
+   * connect after a test has restored the environment.
+   */
   get named(): NamedAddress[] {
     for (const address of this.#environments().flatMap(addressesIn))
       if (!this.#seen.has(keyOf(address))) this.#seen.set(keyOf(address), address);
     return [...this.#seen.values()];
   }
 
-  /** Gives each address the next node of a list. */
+  /** Redirects each address to the next node in the named list of nodes. */
   list(addresses: readonly string[] | undefined, list: string): void {
     for (const address of addresses ?? []) {
       const colon = address.lastIndexOf(':');
@@ -101,10 +119,13 @@ export class AddressBook {
     }
   }
 
-  /** @param named in place of the environment. @returns undefined for an address that is not redirected. */
+  /**
+   * Returns the redirect target of an address, or undefined if the address is not redirected.
+   * @param named the addresses to consider instead of those in environment variables.
+   */
   placeOf(address: Address, named?: readonly NamedAddress[]): Place | undefined {
     const { port } = address;
-    // A proxy, a deployment or a real server that the suite has started.
+    // A proxy, deployment or real server that the suite has started keeps its address.
     const own = this.own.stateOf(address);
     if (own === 'open' || own === 'server') return undefined;
     const known = this.#known(address);
@@ -117,23 +138,32 @@ export class AddressBook {
     return this.#add(address, isOfSentinel ? SENTINELS : USUAL, `$${found.variable}`);
   }
 
-  /** Undefined until the address has a place. */
+  /**
+   * Returns the name of the list of nodes that an address is assigned to, or undefined if it has none yet.
+   */
   listOf(address: Address): string | undefined {
     return this.#known(address)?.[0];
   }
 
-  /** Keeps the addresses of an environment that is about to end, or that a child does not get. */
+  /**
+   * Records addresses from environment variables, so that they stay redirected after that environment is
+   * gone, and in a child process that lacks the variables.
+   */
   remember(named: readonly NamedAddress[]): void {
     for (const address of named) this.placeOf(address, [address]);
   }
 
-  /** Whether an address is not redirected, or only because a variable names it. */
+  /**
+   * Whether an address is either not redirected, or redirected only because an environment variable names it.
+   */
   isOnlyNamed(address: Address): boolean {
     const [, , source] = this.#known(address) ?? [];
     return source?.startsWith('$') ?? (address.port !== REDIS_PORT && address.port !== SENTINEL_PORT);
   }
 
-  /** Whether the user means this address to be real. */
+  /**
+   * Whether the address belongs to a server that the suite has started, or is in the option `passThrough`.
+   */
   isMeantAsReal(address: Address): boolean {
     return this.own.stateOf(address) !== undefined || this.#known(address)?.[0] === REAL;
   }
@@ -146,7 +176,10 @@ export class AddressBook {
     return this.named.some((address) => address.host === name && !this.isMeantAsReal(address));
   }
 
-  /** The IP address of a redirected name. @param relocation the number of the reschedule() that has given the name a new one. */
+  /**
+   * Returns the synthetic IP address of a redirected hostname.
+   * @param relocation the sequence number of the reschedule() call that gave the name a new address, or 0.
+   */
   aliasOf(name: string, relocation = 0): string {
     const { aliases } = this.data;
     const key = relocation === 0 ? name : `${name} ${relocation}`;
@@ -154,12 +187,15 @@ export class AddressBook {
     return aliases[key] as string;
   }
 
-  /** The name that an IP address stands for, or else the host itself. */
+  /** Returns the hostname that a synthetic IP address stands for. Any other host is returned unchanged. */
   nameOf(host: string): string {
     return this.#aliasKeyOf(host)?.[0] ?? host;
   }
 
-  /** The argument of aliasOf() that has given this IP address; undefined for any other host. */
+  /**
+   * Returns the sequence number of the reschedule() call that assigned a synthetic IP address: 0 for the
+   * original address of a hostname, and undefined for any other host.
+   */
   relocationOf(host: string): number | undefined {
     const key = this.#aliasKeyOf(host);
     return key && Number(key[1] ?? 0);
@@ -195,7 +231,7 @@ export function nodeAt<Node>([, index]: Place, list: readonly (Node | null)[] = 
   return list[index % list.length] ?? 'refused';
 }
 
-/** Completes "because". */
+/** Returns the reason why an address is redirected, as a clause that follows "because" in a message. */
 export function reasonFor([list, , source]: Place, port: number): string {
   if (source === 'option')
     return list === NOWHERE ? 'the option unreachable lists it' : 'the options list it';

@@ -8,14 +8,14 @@ import {
   withUrlsReplaced,
 } from './urls.js';
 
-/** The options that the next word belongs to, in Redis up to 8 and in Valkey. */
+/** Matches the options of redis-cli that take a value, in Redis up to 8 and in Valkey. */
 const WITH_VALUE =
   /^(-[hpsuanridDXt]|--(user|pass|name|rdb|functions-rdb|pipe-timeout|pattern|quoted-pattern|count|cursor|top|eval|lru-test|intrinsic-latency|(memkeys|keystats)-samples|show-pushes|sni|cacert|cacertdir|cert|key|tls-ciphers|tls-ciphersuites|vset-recall(-\w+)?))$/;
 const WITH_VALUE_IN_BENCHMARK =
   /^(-[hpsuacndkrPt]|--(user|dbnum|threads|precision|seed|rps|rfr|warmup|duration|num-functions|num-keys-in-fcall|sni|cacert|cacertdir|cert|key|tls-ciphers|tls-ciphersuites))$/;
 const WITHOUT_SERVER = /^(-v|--version|--help|--intrinsic-latency)$/;
 
-/** A word as it was given, by its index, or a new one. */
+/** An argument of the rewritten command line: the index of an original argument, or a new string. */
 export type Word = number | string;
 
 export function withCliAddressReplaced(
@@ -28,7 +28,7 @@ export function withCliAddressReplaced(
   const unchanged = args.map((_, index) => index);
   const names = options.map(({ name }) => name);
   if (names.some((name) => WITHOUT_SERVER.test(name)) || args.join() === '-h') return unchanged;
-  // The cluster manager takes its nodes as arguments of its own.
+  // With --cluster, redis-cli takes the addresses of the nodes as positional arguments.
   if (!isBenchmark && names.includes('--cluster'))
     return args.map((word, index) => {
       const replaced = withHostsAndPortsReplaced(word, replace);
@@ -55,7 +55,7 @@ interface Option {
   readonly words: readonly number[];
 }
 
-/** They end at the command. */
+/** Parses the command-line options that precede the Redis command. */
 function optionsIn(args: readonly string[], withValue: RegExp): Option[] {
   const options: Option[] = [];
   for (let index = 0; args[index]?.startsWith('-'); index++) {
@@ -66,7 +66,9 @@ function optionsIn(args: readonly string[], withValue: RegExp): Option[] {
   return options;
 }
 
-/** The last option counts, and a socket before all others. */
+/**
+ * Returns the address that redis-cli connects to. Later options win, and a Unix socket (-s) overrides all.
+ */
 function addressIn(options: readonly Option[]): Address {
   let address = { host: 'localhost', port: REDIS_PORT };
   for (const { name, value } of options)

@@ -28,7 +28,10 @@ export type Variables = Record<string, string | undefined>;
 
 export interface NamedAddress extends WrittenAddress {
   readonly variable: string;
-  /** It is written as a `redis://` URL, as another URL with a password, or as a pair such as REDIS_HOST and REDIS_PORT. Its login is then required. */
+  /**
+   * Whether the address is unambiguous: a `redis://` URL, another URL with a password, or a pair such as
+   * REDIS_HOST and REDIS_PORT. The nodes then require the credentials that come with it.
+   */
   readonly isCertain: boolean;
 }
 
@@ -37,15 +40,18 @@ interface Variable extends VariableRole {
   readonly value: string;
 }
 
-/** The password beside such a pair is required. */
+/**
+ * Matches variable names such as REDIS_HOST and REDIS_PORT, and captures their prefix. The nodes require the
+ * password in the variable with the same prefix, such as REDIS_PASSWORD.
+ */
 const PLAIN_PAIR = /^(?!.*SENTINEL)([A-Z\d_]*(?:REDIS|VALKEY)[A-Z\d_]*?)(?:HOST|HOSTNAME|PORT)$/;
 const ABSOLUTE_SOCKET = /^\/[^:]+\.sock(et)?$/;
 const HTTP_URL = /\b(?:http|ws)s?:\/\/(?:[^\s/]*@)?(\[[\da-f:.]+\]|[\w.-]+):(\d+)/gi;
-/** Hosts and ports that have no partner are combined with all others, up to this many addresses. */
+/** The limit on the addresses that result from combining host variables with port variables. */
 const MAX_COMBINATIONS = 10_000;
 
 export function addressesIn(variables: Variables): NamedAddress[] {
-  // Each read of process.env calls into the system.
+  // The variables are copied once, because each read of process.env is a native call.
   const texts = textsOf(variables);
   const urls = texts
     .filter(([, value]) => value.includes(':') || value.includes('\\u'))
@@ -67,7 +73,8 @@ export function addressesIn(variables: Variables): NamedAddress[] {
       isCertain: address.isCertain === true && !one.isOfSentinel,
     })),
   );
-  // REDIS_PROXY_PORT=8079 beside a URL http://localhost:8079 is no address of Redis.
+  // A port that also appears in an HTTP URL is not a Redis port, as with REDIS_PROXY_PORT=8079 and
+  // http://localhost:8079.
   const http = texts.flatMap(([, value]) =>
     value.includes('://')
       ? [...value.matchAll(HTTP_URL)].map(([, host = '', port]) => ({ host, port: Number(port) }))
@@ -116,7 +123,7 @@ export function withAddressesReplaced(variables: Variables, replace: Replacement
   const result: Variables = { ...variables };
   const named = variablesOfRedis(variables).filter((one) => !isOfHttp(one));
   for (const [name, value] of textsOf(variables)) result[name] = withUrlsReplaced(value, replace);
-  // In a variable such as REDIS_QUEUE, `jobs:1` is the name of a key.
+  // Vaguely named variables get a stricter check: in REDIS_QUEUE, `jobs:1` is a key and not `host:port`.
   const replaceEvident: Replacement = (address) => (isEvidentAddress(address) ? replace(address) : undefined);
   for (const { name, role, value } of named) {
     if (role === 'username' || role === 'password') continue;
@@ -137,7 +144,7 @@ export function withAddressesReplaced(variables: Variables, replace: Replacement
       continue;
     const real = replace({ host: canonicalHost(hostText), port: number });
     if (real === undefined) continue;
-    // A URL without a port has got that of the node above.
+    // A URL without a port variable is skipped, because the node's address was written into it above.
     if (host === undefined) result[partnerOf(port as Variable, 'HOST')] = real.host;
     else if (port !== undefined || !host.value.includes('://'))
       result[host.name] = host.value
@@ -157,7 +164,7 @@ function isEvidentAddress({ host, port }: Address): boolean {
   );
 }
 
-/** JSON may escape its slashes, and may write any character by its code. */
+/** Decodes the JSON escapes that can hide a URL: `\/` and `\uXXXX`. */
 function withoutJsonEscapes(value: string): string {
   const text = value.replaceAll('\\/', '/');
   if (!/^\s*[[{"]/.test(text)) return text;
@@ -182,7 +189,7 @@ function variablesOfRedis(variables: Variables, texts = textsOf(variables)): Var
   });
 }
 
-/** Those that one variable gives without a scheme of Redis. */
+/** Returns the addresses in one variable that are not written as Redis URLs. */
 function addressesOfValue(variable: Variable): (WrittenAddress & { readonly isCertain?: boolean })[] {
   const { role, value } = variable;
   if (role === 'username' || role === 'password') return [];
@@ -192,12 +199,12 @@ function addressesOfValue(variable: Variable): (WrittenAddress & { readonly isCe
     isWhole && !/^\s*(rediss?|valkeys?)\b.{0,12}:\/\//i.test(value)
       ? addressOfClient(unquoted(value))
       : undefined;
-  // Such as `local:cache:6380:0`, a form of Redis Commander.
+  // Redis Commander puts a label before each address, as in `local:cache:6380:0`.
   const labelled = [...value.matchAll(/(?:^|,)[\w-]+:([\w.-]+:\d+)/g)].flatMap(([, rest = '']) =>
     addressesWithoutScheme(rest),
   );
   const isCertain = Boolean(whole?.login?.password);
-  // A name such as REDIS_CLUSTER may also have a switch or a list.
+  // A variable such as REDIS_CLUSTER may hold a flag or a list, which must not be taken for a host.
   const isAddress =
     whole !== undefined && (isCertain || whole.port !== REDIS_PORT) && !/^\s*\d\s*$/.test(value);
   return [
@@ -210,7 +217,7 @@ function addressesOfValue(variable: Variable): (WrittenAddress & { readonly isCe
 
 function groupsOf(named: readonly Variable[]): { hosts: Variable[]; ports: Variable[] }[] {
   const groups = new Map<string, { hosts: Variable[]; ports: Variable[] }>();
-  // A variable that is only for the host comes last.
+  // Host variables are added after URL variables, because the last host of a group takes precedence.
   for (const role of ['location', 'host', 'port'])
     for (const variable of named) {
       if (variable.role !== role || (role === 'port' ? portsIn : hostsIn)(variable).length === 0) continue;
@@ -249,14 +256,15 @@ function pairsIn(named: readonly Variable[], variables: Variables): NamedAddress
   };
   for (const { hosts, ports } of groups) {
     const [host, port] = [hosts.at(-1), ports.at(-1)];
-    // As REDIS_TLS_PORT uses REDIS_HOST, and REDIS_READ_HOST uses REDIS_PORT.
+    // An unpaired variable is combined with the others: REDIS_TLS_PORT uses REDIS_HOST, and REDIS_READ_HOST
+    // uses REDIS_PORT.
     const allHosts = (): string[] =>
       named.filter(({ role }) => role !== 'password' && role !== 'username').flatMap(hostsIn);
     if (port !== undefined) {
-      // An application that has a URL may still take localhost for its port.
+      // Without a host variable, the application may use the port on localhost, even if it also has a URL.
       const local = host?.role === 'host' ? [] : ['localhost'];
       add(pairs, port, [...hosts.flatMap(hostsIn), ...local], ports.flatMap(portsIn));
-      // A URL without a port keeps its login at this one.
+      // The credentials in a URL also apply to the same host at the port from the port variable.
       for (const url of hosts.flatMap(({ value }) => addressesOfUrls(value)))
         if (url.login !== null && !port.isOfSentinel)
           for (const number of ports.flatMap(portsIn))
@@ -272,7 +280,7 @@ function pairsIn(named: readonly Variable[], variables: Variables): NamedAddress
   return [...pairs, ...guesses];
 }
 
-/** The hosts in a variable that have no port there, as they are written. */
+/** Returns the hosts that a variable lists without a port, in their original spelling. */
 function hostsIn({ role, value }: Variable): string[] {
   return unquoted(value.replace(/\s#.*/s, ''))
     .split(/[\s,;]+/)
@@ -285,7 +293,10 @@ function hostsIn({ role, value }: Variable): string[] {
     .filter((host) => role === 'host' || !/^(\d+|true|false|yes|no|on|off)$/i.test(host));
 }
 
-/** As parseInt() reads them. Kubernetes sets REDIS_PORT to `tcp://10.0.0.1:6379`, which is an address of its own. */
+/**
+ * Returns the ports in a variable, as parseInt() reads them. It skips a whole address, such as the
+ * `tcp://10.0.0.1:6379` that Kubernetes puts in REDIS_PORT.
+ */
 function portsIn({ value }: Variable): number[] {
   const words = unquoted(value.replace(/\s#.*/s, '')).split(/[\s,;[\]]+/);
   return words
@@ -298,7 +309,7 @@ function defaultPortOf(host: Variable | undefined): number {
   return host?.isOfSentinel === true ? SENTINEL_PORT : REDIS_PORT;
 }
 
-/** The name of the variable that is missing from a pair. */
+/** Returns the name of the other variable of a host and port pair, such as REDIS_PORT for REDIS_HOST. */
 function partnerOf({ name }: Variable, word: 'HOST' | 'PORT'): string {
   return name.replace(/(.*)(?:HOSTNAMES?|HOSTS?|PORTS?|IP)/i, (all, start: string) =>
     all === all.toUpperCase() ? start + word : start + word.toLowerCase(),

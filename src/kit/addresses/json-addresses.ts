@@ -2,7 +2,7 @@
 import { canonicalHost } from '../routing/hosts.js';
 import { type Login, loginWith, type Replacement, type WrittenAddress } from './urls.js';
 
-/** Such as `[{ "host": "cache", "port": 7000 }]`. */
+/** Returns the addresses in a JSON text such as `[{ "host": "cache", "port": 7000 }]`. */
 export function addressesInJson(text: string): WrittenAddress[] {
   return objectsIn(text).flatMap((object) => {
     const { host = '', port } = object;
@@ -12,7 +12,9 @@ export function addressesInJson(text: string): WrittenAddress[] {
   });
 }
 
-/** The logins that have no port beside them, as in the options of node-redis, of a cluster or of Sentinels. */
+/**
+ * Returns the credentials in JSON objects that have no port, as in node-redis, cluster or Sentinel options.
+ */
 export function separateLoginsInJson(text: string): Login[] {
   return objectsIn(text).flatMap((object) => {
     const { port, sentinelUsername: username, sentinelPassword: password } = object;
@@ -37,7 +39,7 @@ function objectsIn(text: string): Record<string, unknown>[] {
       return value;
     });
   } catch {
-    // It is no JSON.
+    // A text that is not valid JSON contains no objects.
   }
   return found;
 }

@@ -1,4 +1,4 @@
-/** Notes the servers that listen in this thread. */
+/** Records the addresses of the servers that listen in this thread, so that they are not redirected. */
 
 import { subscribe } from 'node:diagnostics_channel';
 import type { Server, Socket } from 'node:net';
@@ -23,21 +23,26 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
     const note = (): void => {
       const address = addressOf(listener, isChosen);
       if (address === undefined) return;
-      // An address that the environment has already is redirected again after a check that its port is free.
+      // An address from the environment is recorded first, so that its redirect resumes if this listener only
+      // checks that the port is free.
       if (isChosen) book.remember(book.named.filter((named) => isSame(named, address)));
       const wasServer = book.own.stateOf(address) === 'server';
       book.own.listening(address);
       listener.once('close', () => book.own.closed(address, wasServer || served.has(listener)));
     };
     const result = real.apply(self, args);
-    // Without a host to look up, the port is bound already, and a client may connect before the event.
+    // If listen() needed no DNS lookup, the port is bound already, and a client may connect before
+    // 'listening' is emitted.
     if (isChosen && listener.listening) note();
     else listener.prependOnceListener('listening', note);
     return result;
   });
 }
 
-/** @param isChosen the caller has asked for this port. @returns undefined if a client of that address could reach another server. */
+/**
+ * Returns the address of a listener, or undefined if a client of that address could reach another server.
+ * @param isChosen whether the caller asked for a specific port.
+ */
 function addressOf(listener: Server, isChosen: boolean): Address | undefined {
   const bound = listener.address();
   if (bound === null) return undefined;

@@ -1,15 +1,18 @@
-/** What the guard needs from the nodes that it leads to, which run in this thread or in an ancestor. */
+/** The interface between the redirects and their target nodes, which run in this thread or in an ancestor. */
 import type { Address } from '../routing/hosts.js';
 import type { Answer, Route, RoutedNode, Rule, TlsShortcut } from '../routing/rule.js';
 import type { Place } from './address-book.js';
 import type { Variables } from './environment.js';
 
-/** The nodes as plain data, for a child. */
+/** A serializable description of the nodes, which is passed to child processes. */
 export interface NodesData {
-  /** By the names in the address book. Null refuses. */
+  /**
+   * The real addresses of the nodes, keyed by the address book's list names. A null entry refuses
+   * connections.
+   */
   readonly lists: Record<string, readonly (Address | null)[]>;
   readonly deployments: readonly { readonly ca: string | null; readonly ports: readonly number[] }[];
-  /** The addresses of `mapAddresses`, which override those of the book. */
+  /** The redirect targets of the addresses from the option `mapAddresses`. They override the address book. */
   readonly announced: Record<string, Place>;
 }
 
@@ -24,44 +27,55 @@ export interface NameTableData {
   ])[];
 }
 
-/** What tests have done to hostnames, as plain data for a child. */
+/** A serializable description of the test's DNS records and network faults, for child processes. */
 export interface NamesData {
-  /** In the order in which clients ask them. */
+  /** The DNS tables of the deployments, in the order in which lookups consult them. */
   readonly tables: readonly NameTableData[];
   /** The real ports of the nodes whose certificates have names that the test has chosen. */
   readonly checkedPorts: readonly number[];
   /** The real ports of the nodes whose packets to or from clients are lost. */
   readonly darkPorts: readonly number[];
-  /** By the real port of a rescheduled node: the number of its last reschedule(), and of the last one that lookups show. */
+  /**
+   * For the real port of each rescheduled node: the sequence number of its latest reschedule() call, and that
+   * of the latest call that DNS lookups already reflect.
+   */
   readonly relocations: Record<number, { readonly latest: number; readonly published: number }>;
 }
 
 export const NO_NODES: NodesData = { lists: {}, deployments: [], announced: {} };
 
 export interface Nodes {
-  /** Their hostnames, which come before the redirects. */
+  /** The routing rules for the nodes' hostnames, which take precedence over the redirects. */
   readonly rules: readonly Rule[];
-  /** They cannot answer while this thread waits for a child. */
+  /** Whether the nodes run in this thread, and so cannot answer while it blocks on a child process. */
   readonly runInThisThread: boolean;
-  /** The number of the last reschedule() that lookups of a redirected name show; 0 if there is none. */
+  /**
+   * Returns the sequence number of the latest reschedule() call that DNS lookups of a hostname reflect, or 0.
+   */
   relocationOf?(name: string): number;
   /**
-   * Called for a connection that begins.
-   * @param relocation what relocationOf() gave when the client looked the name up. Default: it does so now.
-   * @param variables those of the client, whose login the node accepts from now on.
-   * @returns undefined for an address that is not redirected.
+   * Returns the route for a new connection, or undefined if the address is not redirected.
+   * @param relocation the result of relocationOf() when the client resolved the name. Default: the current
+   * one.
+   * @param variables the client's environment, whose credentials the node accepts from now on.
    */
   routeOf(
     address: Address,
     relocation?: number,
     variables?: Variables,
   ): { readonly route: Route; readonly why: string } | undefined;
-  /** Whether they announce this name. */
+  /** Whether the nodes announce this hostname to clients. */
   announces(name: string): boolean;
   tlsAt(host: string, port: number): TlsShortcut | undefined;
-  /** @param environment that of the child, whose logins they accept from now on. */
+  /**
+   * Describes the nodes for a child process.
+   * @param environment the child's environment, whose credentials the nodes accept from now on.
+   */
   describe(environment?: Variables): NodesData;
   describeNames?(): NamesData;
-  /** Other nodes stand in for them for now, which only the children that start meanwhile are to use. */
+  /**
+   * Whether other nodes temporarily replace these. Only child processes that start during that time use the
+   * replacements.
+   */
   readonly isLent?: boolean;
 }

@@ -7,32 +7,38 @@ import { perThread } from '../../runtime/thread.js';
 import { type Address, UNIX } from '../routing/hosts.js';
 
 /**
- * `open` and `closed`: a Node.js server listens or has listened there, perhaps only to see that the port is free.
- * `server`: it has had a client, or it is another program.
+ * The state of an address that the suite uses for a server of its own.
+ * - `open`, `closed`: a Node.js server listens or has listened there, perhaps only to check the port.
+ * - `server`: the server has had a client, or is another program.
  */
 type Ownership = 'open' | 'closed' | 'server';
 
-/** By `host:port`, the newest last. `possible`: a script starts a server there if a condition holds. */
+/**
+ * The state of each address of the suite's own servers, keyed by `host:port`, with the newest last.
+ * `possible` means that a conditional branch of a script starts a server there.
+ */
 export type OwnTable = Record<string, Ownership | 'possible'>;
 
 export interface OwnChange {
   readonly kind: 'own';
   readonly key: string;
   readonly state: OwnTable[string] | null;
-  /** A Redis server has the address from now on. */
+  /** Whether this change reports that a Redis server has started at the address. */
   readonly isTaken: boolean;
 }
 
 /** The host of a server that listens at every address of 127.0.0.0/8. */
 export const EVERY_LOOPBACK = '127.*';
-/** A child's variable has room for this many of the ports that the suite has closed again. */
+/**
+ * The limit on closed ports that are passed to a child process, so that they fit in an environment variable.
+ */
 const MAX_CLOSED_PORTS = 200;
 
-/** A string is `host:port`. */
+/** An address, as an object or as a `host:port` string. */
 type Where = Address | string;
 
 export class OwnServers {
-  /** Called in every process when it learns of opened(). */
+  /** Called in every process when it learns that the suite has started a Redis server at this `host:port`. */
   onTaken: ((key: string) => void) | undefined;
   #table: OwnTable = {};
   readonly #submit: (change: OwnChange) => void;
@@ -48,8 +54,9 @@ export class OwnServers {
   }
 
   /**
-   * Another program is about to bind this address. A `possible` one stays redirected until something listens there.
-   * @returns a function that takes it back; null if another server has the address, so that the start will fail.
+   * Records that another program is about to bind an address. With `possible`, the address stays redirected
+   * until something listens there.
+   * @returns a function that undoes the record, or null if the address is in use, so that the bind will fail.
    */
   expect(address: Address, how: 'likely' | 'possible'): (() => void) | null {
     const before = this.#table[keyAt(address)] ?? null;
@@ -58,22 +65,33 @@ export class OwnServers {
     return () => this.#set(address, before);
   }
 
-  /** A Redis server has been started, so the clients that were redirected from its address are closed. @param state `open` for a stand-in. */
+  /**
+   * Records that a Redis server has started at an address, which closes the connections that were redirected
+   * from it.
+   * @param state `open` if a built-in node stands in for the server.
+   */
   opened(address: Where, state: 'open' | 'server' = 'server'): void {
     this.#set(address, state, true);
   }
 
-  /** A Node.js server of any kind listens there. */
+  /** Records that a Node.js server of any protocol listens at an address. */
   listening(address: Where): void {
     this.#set(address, 'open');
   }
 
-  /** @param hasServed false after a mere check that the port is free. Otherwise the address is never redirected again. */
+  /**
+   * Records that a server has stopped listening.
+   * @param hasServed false if it only checked that the port is free. If true, the address is never redirected
+   * again.
+   */
   closed(address: Where, hasServed = true): void {
     this.#set(address, hasServed ? 'server' : 'closed');
   }
 
-  /** Call it before a connection. Only the port tells whether a script has taken the branch that starts its server. */
+  /**
+   * Refreshes the state of an address before a connection to it. Probing the port is the only way to tell
+   * whether a script has taken the branch that starts its server.
+   */
   lookAt(address: Address): void {
     const state = this.#table[keyAt(address)];
     if (state === 'possible' && !isFree(address)) this.opened(address);
@@ -82,18 +100,23 @@ export class OwnServers {
       this.#set(address, 'server');
   }
 
-  /** Each process enters the real ports of the nodes itself. */
+  /**
+   * Marks the real ports of the nodes as open. The change is not broadcast, because every process makes it.
+   */
   addNodes(deployments: readonly { readonly ports: readonly number[] }[]): void {
     for (const { ports } of deployments)
       for (const port of ports) this.#table[`localhost:${port}`] ??= 'open';
   }
 
-  /** Servers outlive the test file that has started them. */
+  /** Takes over the server table of the previous test file, because servers can outlive their file. */
   continueFrom(earlier: OwnServers): void {
     this.#table = earlier.#table;
   }
 
-  /** A suite with an HTTP server for each request has listened at thousands of ports, so the oldest are left out. */
+  /**
+   * Returns the server table for a child process. The oldest closed ports are omitted, because a suite that
+   * starts an HTTP server for each request uses thousands of ports.
+   */
   describe(): OwnTable {
     const all = Object.entries(this.#table);
     const closed = all.filter(([, state]) => state !== 'open').slice(-MAX_CLOSED_PORTS);
@@ -119,15 +142,17 @@ function keyAt(address: Where): string {
   return typeof address === 'string' ? address : `${address.host}:${address.port}`;
 }
 
-/** Those who hold a port only while the suite has no use for it. */
+/** Callbacks that release a port held by this package, because a server of the suite is about to bind it. */
 export const beforeBind = perThread('before-bind', (realm) => new realm.Set<(port: number) => void>());
 
-/** Call it before a server of the suite binds this port. */
+/** Releases a port if this package holds it. Call it before a server of the suite binds the port. */
 export function vacatePort(port: number): void {
   for (const vacate of beforeBind) vacate(port);
 }
 
-/** It finds that out by listening, so no real server sees a connection. */
+/**
+ * Whether nothing listens at an address. It binds the port to find out, so no real server sees a connection.
+ */
 export function isFree({ host, port }: Address): boolean {
   if (port === 0) return !existsSync(host.slice(UNIX.length));
   return isIP(host) === 0 ? !isLocalPortInUse(port) : !isPortInUse(host, port);

@@ -1,5 +1,5 @@
 /** Reads and rewrites the addresses of Redis in a text. The URL parsers of ioredis and node-redis are the reference. */
-// The global URL can be that of jsdom, whose older releases lack canParse().
+// URL is imported because the global one may be jsdom's, whose older releases lack canParse().
 import { URL } from 'node:url';
 import { type Address, canonicalHost, socketAt, textOf } from '../routing/hosts.js';
 
@@ -13,32 +13,39 @@ export interface Login {
 
 export interface WrittenAddress extends Address {
   readonly login: Login | null;
-  /** Its scheme is one such as `redis+sentinel://`. */
+  /** Whether the address is a Sentinel's, as in a `redis+sentinel://` URL. */
   readonly isOfSentinel?: boolean;
 }
 
-/** Where a program that knows nothing of redirects has to connect instead; undefined to leave the address. */
+/**
+ * Maps a redirected address to the real address of its node, for programs whose sockets cannot be
+ * intercepted. It returns undefined for an address that stays unchanged.
+ */
 export type Replacement = (address: Address) => (Address & { readonly isSecure: boolean }) | undefined;
 
 const HOST = String.raw`(?:\[[\da-f:.]+\]|[\p{L}\p{N}_.%-]+)`;
 const SCHEME = String.raw`(redis|valkey)s?([+-][a-z]{1,12})?:\/\/`;
-/** Scheme, credentials and hosts. A text may hold several URLs, or one inside JSON, and a URL may list several hosts. */
+/**
+ * Matches the scheme, credentials and hosts of a Redis URL anywhere in a text. A URL may list several hosts.
+ */
 const URL_START = new RegExp(
   String.raw`\b${SCHEME}(?:([^\s/?"]*)@)?(${HOST}(?::\d+)?(?:,${HOST}:\d+)*)`,
   'giu',
 );
 const ESCAPED_URL_START = /\b(?:redis|valkey)[\w+-]{0,20}:\\\/\\\/[^\s"]*/gi;
 const WHOLE_URL = new RegExp(String.raw`^\s*${SCHEME}(?![^]*:\/\/)`, 'i');
-/** `host:port` on its own, or behind credentials or a scheme of plain sockets. */
+/** Matches `host:port`, optionally preceded by credentials or by `tcp://`, `tls://` or `ssl://`. */
 const HOST_AND_PORT = new RegExp(
   String.raw`(?<=^|[\s,;|"'=(\[])((?:(?:tcp|tls|ssl):)?\/\/)?([^\s,;/"'@]{0,1000}@)?(${HOST}|(?<=^|,)):(\d{1,5})(?![\w:.@])`,
   'giu',
 );
 
-/** An application passes such a value as the option `path`. */
+/**
+ * Matches the relative path of a Unix socket, which an application passes to its client as the option `path`.
+ */
 const RELATIVE_SOCKET = /^(\.\.?\/[^:]+|[^:]+\.sock(et)?)$/;
 
-/** Those of URLs with a scheme of Redis or Valkey. */
+/** Returns the addresses of the Redis and Valkey URLs in a text. */
 export function addressesOfUrls(text: string): WrittenAddress[] {
   if (!text.includes('://') || !/redis|valkey/i.test(text)) return [];
   const whole = wholeUrlIn(text);
@@ -50,7 +57,7 @@ export function addressesOfUrls(text: string): WrittenAddress[] {
   });
 }
 
-/** Those that are written as `host:port`, alone or in a list. */
+/** Returns the addresses in a text that are written as `host:port`, alone or in a list. */
 export function addressesWithoutScheme(text: string): WrittenAddress[] {
   return [...text.matchAll(HOST_AND_PORT)].map(([, , credentials = '', host = '', port]) => ({
     host: canonicalHost(host),
@@ -59,7 +66,10 @@ export function addressesWithoutScheme(text: string): WrittenAddress[] {
   }));
 }
 
-/** Where `new Redis(text)` of ioredis connects, which also takes a port, a host, the path of a socket, and options in a query. */
+/**
+ * Returns the address that ioredis connects to for `new Redis(given)`. Besides a URL, ioredis accepts a port,
+ * a host, a socket path, and options in a query string.
+ */
 export function addressOfClient(given: string): WrittenAddress | undefined {
   const text = given.trim();
   if (/^\d+$/.test(text)) return { host: 'localhost', port: Number(text), login: null };
@@ -134,10 +144,14 @@ export function withHostsAndPortsReplaced(text: string, replace: Replacement): s
   });
 }
 
-/** The nodes have no Unix socket, so a URL becomes one for TCP, and a path leads nowhere. @returns undefined for any other text. */
+/**
+ * Rewrites the address of a redirected Unix socket. The nodes have no Unix socket, so a URL becomes a TCP
+ * URL, and a plain path becomes one that does not exist.
+ * @returns undefined for any other text.
+ */
 export function withSocketReplaced(variable: string, text: string, replace: Replacement): string | undefined {
   const [, scheme, credentials = ''] = /^((?:redis\+)?unix:\/\/)?([^/]*@)?\//.exec(text) ?? [];
-  // Any other path, as in REDIS_PATH, may be that of a program or a folder.
+  // A path counts only if it or its variable is named like a socket. REDIS_PATH may be a program or folder.
   const isPath =
     /^[^:]+\.sock(et)?$/.test(text) || (text.startsWith('/') && /SOCK(ET)?(_?PATH)?$/i.test(variable));
   const address = scheme !== undefined || isPath ? addressOfClient(text) : undefined;
@@ -154,7 +168,9 @@ export function loginWith(
   return password ? { username: username || 'default', password } : null;
 }
 
-/** A text that is one URL is read as clients read it. A list of hosts, or further words, make it none. */
+/**
+ * Parses a text that is exactly one URL, as clients do. Returns undefined for a host list or any other text.
+ */
 function wholeUrlIn(text: string): WrittenAddress | undefined {
   const address = WHOLE_URL.test(text) ? addressOfClient(text) : undefined;
   return address === undefined || /[,;"']/.test(address.host) ? undefined : address;
@@ -180,7 +196,7 @@ function splitHost(text: string, isOfSentinel: boolean): Address {
 function loginOf(credentials: string): Login | null {
   const [username = '', ...rest] = credentials.split(':');
   const password = decoded(rest.join(':'));
-  // For a name alone, ioredis and node-redis send AUTH with an empty password.
+  // For a username without a password, ioredis and node-redis send AUTH with an empty password.
   if (username !== '' && username !== 'default') return { username: decoded(username), password };
   return loginWith(username, password);
 }

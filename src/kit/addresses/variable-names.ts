@@ -1,25 +1,36 @@
 /** What the name of an environment variable says about its value. */
 
-/** `location` may be a URL, a host, `host:port` or a list. `other` may still hold `host:port`. */
+/**
+ * The kind of value that a variable holds, judging by its name. A `location` is a URL, a host, `host:port` or
+ * a list of them. A variable with the role `other` may still hold `host:port`.
+ */
 export type Role = 'host' | 'location' | 'port' | 'username' | 'password' | 'other';
 
 export interface VariableRole {
   readonly role: Role;
-  /** The other words of the name, which a host shares with its port and a password with its user. */
+  /**
+   * The variable's name without the word for its role. It pairs a host with its port, and a password with its
+   * user.
+   */
   readonly group: string;
   readonly isOfSentinel: boolean;
 }
 
 const PRODUCT = /REDIS(?!TRI[BC])|VALKEY/;
-/** At the end of a name, these words say that the value is no address. */
+/** Matches the last word of a variable name whose value is not an address, as in REDIS_IMAGE. */
 const NO_ADDRESS = /^(IMAGE|VERSION|TAG|PREFIX|TOKEN|SECRET)$/;
 /** Hosted services and redis.conf give these names to a password. */
 const SECRET = /(TOKEN|SECRET|KEY|PASSPHRASE|CREDENTIALS?|(REQUIRE|AUTH)PASS|MASTERAUTH)$/i;
 /** At the end of a name such as REDIS_PASSWORD_FILE, these words say that the value is not the password itself. */
 const ABOUT_PASSWORD = /(FILE|PATH|ENABLED?|DISABLED?|REQUIRED|TYPE|MODE|METHOD|TTL|TIMEOUT)$/;
-/** Behind the product and before the role, these words name a program that speaks HTTP. */
+/**
+ * Matches variable names that refer to an HTTP service, such as REDIS_UI_PORT, once the role word is removed.
+ */
 const OF_HTTP = /(REDIS|VALKEY)(HTTPS?|REST|G?UI|WEB|DASHBOARD|INSIGHT|COMMANDER|EXPORTER)$/;
-/** A word that ends a name may be joined to the one before it, as in REDIS_CACHEHOST. */
+/**
+ * The words in a variable name that indicate each role. `ending` matches a last word that is joined to the
+ * one before it, as in REDIS_CACHEHOST.
+ */
 const ROLES: readonly (readonly [Role, RegExp, ending?: RegExp])[] = [
   ['password', /^(PASSWORD|PASSWD|PASS|PWD|PW|AUTH)$/, /PASSWORD$/],
   ['username', /^(USERNAME|USER)$/, /USER(NAME)?$/],
@@ -31,7 +42,10 @@ const ROLES: readonly (readonly [Role, RegExp, ending?: RegExp])[] = [
   ],
 ];
 
-/** Another program gets such a variable unchanged. In Node.js its address is redirected unless an HTTP client connects. */
+/**
+ * Whether a variable refers to an HTTP service, as REDIS_UI_PORT does. Programs other than Node.js get it
+ * unchanged. In Node.js, its address is redirected unless an HTTP client connects.
+ */
 export function isOfHttp({ group }: VariableRole): boolean {
   return OF_HTTP.test(group);
 }
@@ -40,17 +54,22 @@ export function isPassword(name: string, role: Role): boolean {
   return role === 'password' && !ABOUT_PASSWORD.test(name.toUpperCase());
 }
 
-/** Such a variable may hold a password, but also the name of a key. So its value is accepted, and never required. */
+/**
+ * Whether a variable has a name such as REDIS_KEY, which may hold a password or something else. The nodes
+ * accept its value as a password, but never require it.
+ */
 export function mayBePassword(name: string): boolean {
   return SECRET.test(name) && PRODUCT.test(name.toUpperCase());
 }
 
-/** The package reads these itself. */
+/** Whether a variable configures redis-test-cluster itself. */
 export function isOwnVariable(name: string): boolean {
   return name.toUpperCase().startsWith('REDIS_TEST_CLUSTER_');
 }
 
-/** @returns undefined unless the name has REDIS or VALKEY, in any case. */
+/**
+ * Derives the role of a variable from its name. Returns undefined unless the name contains REDIS or VALKEY.
+ */
 export function meaningOf(name: string): VariableRole | undefined {
   if (!PRODUCT.test(name.toUpperCase()) || isOwnVariable(name)) return undefined;
   const words = name
@@ -63,13 +82,14 @@ export function meaningOf(name: string): VariableRole | undefined {
   if (NO_ADDRESS.test(words.at(-1) as string)) return undefined;
   const isOfSentinel = /SENTINEL(?!.*(MASTER|PRIMARY))/.test(words.join());
   const last = words.length - 1;
-  // The word nearest to the end decides, so that USER_REDIS_HOST is a host. A location yields to the others, as in REDIS_PORT_NODE_1.
+  // The last role word of the name decides, so USER_REDIS_HOST is a host. Location words have the lowest
+  // priority, so REDIS_PORT_NODE_1 is a port.
   for (const roles of [ROLES.slice(0, -1), ROLES.slice(-1)])
     for (let index = last; index >= 0; index--)
       for (const [role, whole, ending] of roles) {
         const word = words[index] as string;
         const pattern = whole.test(word) ? whole : index === last && ending?.test(word) ? ending : undefined;
-        // In AUTH_REDIS_URL and USER_REDIS_URL, the first word names a service.
+        // A word before REDIS names a service and not a role, as in AUTH_REDIS_URL and USER_REDIS_URL.
         if (pattern === undefined || (index < product && product < last)) continue;
         return { role, group: words.with(index, word.replace(pattern, '')).join(''), isOfSentinel };
       }

@@ -1,4 +1,7 @@
-/** Keeps the guard in place when a mocking library that was loaded before it puts back the functions that it had found. */
+/**
+ * Keeps connections away from real Redis servers when a mocking library that was loaded earlier restores the
+ * original socket functions, and so removes the redirects.
+ */
 import type { Socket } from 'node:net';
 import { errnoOf, socketOf } from '../../runtime/internals/tcp-handles.js';
 import type { Patches } from '../../runtime/patches.js';
@@ -7,11 +10,14 @@ import type { AddressBook } from '../addresses/address-book.js';
 import { canonicalHost, textOf } from '../routing/hosts.js';
 import { renewRouter } from '../routing/router.js';
 
-/** @returns the set to which the router adds each socket that it lets through. */
+/**
+ * Refuses connections to redirected addresses that have bypassed the router.
+ * @returns the set to which the router must add each socket that it lets through.
+ */
 export function patchBackstop(patches: Patches, bookOf: () => AddressBook | undefined): WeakSet<Socket> {
   const routed = new WeakSet<Socket>();
   const created = new WeakSet<Socket>();
-  // The constructor of a socket listens for 'end', which is the last moment before its connect() is looked up.
+  // The Socket constructor calls on('end'), which is the last chance to reinstall the patch of connect().
   patches.intercept('net.Socket.prototype.on', (real, self, args) => {
     if (args[0] === 'end') {
       if (!(self as Socket).connecting) created.add(self as Socket);
@@ -26,7 +32,8 @@ export function patchBackstop(patches: Patches, bookOf: () => AddressBook | unde
       const book = routed.has(socket) ? undefined : bookOf();
       const address = book && { host: book.nameOf(canonicalHost(String(args[1]))), port: Number(args[2]) };
       if (address === undefined || book?.placeOf(address) === undefined) return real.apply(self, args);
-      // A socket from before the guard has missed it too, and proves nothing about the wrapper.
+      // A socket created before the patches bypasses the router anyway, so only a newer socket proves that
+      // the patch was removed.
       renewRouter(created.has(socket));
       warnOnce(
         `A connection to ${textOf(address)} was refused, because it began before the setup entry was loaded, or because a library had removed the redirects from net.Socket. Load the entry before every other setup file. ${USE_RUN}`,

@@ -20,9 +20,12 @@ import { RedirectedSockets } from './redirected-sockets.js';
 import { refuseWithoutNodes } from './unlisted.js';
 import { warnOfMissingSentinels } from './wrong-topology.js';
 
-/** How often a child looks whether the nodes have started. */
+/** The interval at which a child process checks whether its parent's nodes have started. */
 const POLL_MS = 10;
-/** A parent that was killed leaves its journal behind. Containers take the longest to start. */
+/**
+ * How long a child process waits for its parent's nodes. The limit is needed because a killed parent leaves
+ * its journal file behind, and it is long because containers start slowly.
+ */
 const PATIENCE_MS = 120_000;
 
 export class Boundary implements Rule, Parent {
@@ -33,25 +36,32 @@ export class Boundary implements Rule, Parent {
   onEarlyClients = warnOfEarlyClients;
   readonly #environments: () => Variables[];
   #secureLists: readonly string[];
-  /** Null while they are starting, and after close(). */
+  /** The nodes that connections are redirected to. It is null while they are starting, and after close(). */
   #nodes: Nodes | null = null;
   #isClosed = false;
   readonly #redirected = new RedirectedSockets();
   readonly #inherited: Inheritance | null;
   readonly #waiting: (() => void)[] = [];
   readonly #connecting = new Set<Socket>();
-  /** In a test file, these two last from the first child until its tests have ended. */
+  /**
+   * The publishing side of the journal. In a test file, it and #family exist from the start of the first
+   * child process until the tests have ended.
+   */
   #head: JournalHead | null = null;
   #family: FamilyJournal | null = null;
   #member: JournalMember | null = null;
   #describeNodes = (): NodesData | undefined => (this.#nodes?.isLent ? undefined : this.#nodes?.describe());
 
-  /** @param owner the `process` of the test file. Jest gives each file a copy, which must not keep the file in memory. */
+  /**
+   * @param owner the `process` object of the test file. It is held weakly, because Jest gives each file a
+   * copy that would keep the file in memory.
+   */
   constructor(owner: { readonly env: Variables }, inherited: Inheritance | null = null) {
     const reference = new WeakRef(owner);
     this.#environments = () => [...new Set([reference.deref()?.env ?? process.env, process.env])];
     this.book = new AddressBook(this.#environments, inherited?.book);
-    // Without redirects, a client made at import would have tried again until the suite's server was up.
+    // Redirected clients are closed when the suite starts a server at their address. Without redirects, they
+    // would have retried until that server was up.
     this.book.own.onTaken = (address) => this.#redirected.closeAt(address) && this.onEarlyClients(address);
     this.#inherited = inherited;
     this.#secureLists = inherited?.starting?.secureLists ?? [];
@@ -62,13 +72,16 @@ export class Boundary implements Rule, Parent {
       this.#inherit(inherited.nodes);
   }
 
-  /** Becomes the head of a journal. @param describeNodes gives the nodes to publish. */
+  /**
+   * Starts publishing the address book and the nodes to other processes through a journal.
+   * @param describeNodes returns the nodes to publish.
+   */
   lead(journal: SharedJournal, describeNodes = this.#describeNodes): void {
     this.#head = new JournalHead(journal, this.book, () => this.#nodes);
     this.#describeNodes = describeNodes;
   }
 
-  /** Becomes a member of a journal. */
+  /** Subscribes to the address book and the nodes that another process publishes in a journal. */
   follow(journal: SharedJournal): JournalMember {
     const member = new JournalMember(journal, this.book);
     this.#member = member;
@@ -79,7 +92,7 @@ export class Boundary implements Rule, Parent {
     return member;
   }
 
-  /** Learns what the other processes have written. */
+  /** Reads the new journal entries of the other processes. */
   catchUp(): void {
     (this.#head ?? this.#member)?.journal.catchUp();
     if (this.#isStarting && this.#member !== null && this.#family?.isRemoved) this.#inherit(NO_NODES);
@@ -90,12 +103,14 @@ export class Boundary implements Rule, Parent {
     return [...(this.#nodes?.rules ?? []), this];
   }
 
-  /** Null unless its nodes run in another process or thread. */
+  /**
+   * The subscription to the parent's journal. It is null unless the nodes run in another process or thread.
+   */
   get member(): JournalMember | null {
     return this.#member;
   }
 
-  /** Those of the descendants. */
+  /** The socket states that descendant processes report, such as their keep-alive settings. */
   get socketNotes(): JournalHead['sockets'] | undefined {
     return this.#head?.sockets;
   }
@@ -113,13 +128,13 @@ export class Boundary implements Rule, Parent {
     return this.#connecting.size > 0;
   }
 
-  /** Servers that the suite has started outlive a file. */
+  /** Takes over the suite's own servers from the previous test file, because they can outlive it. */
   keepServersOf(earlier: Boundary): void {
     earlier.catchUp();
     this.book.own.continueFrom(earlier.book.own);
   }
 
-  /** @param lists those whose nodes will have TLS. */
+  /** Declares which lists of nodes will use TLS, for clients that connect while the nodes are starting. */
   expectTls(...lists: string[]): void {
     this.#secureLists = lists;
   }
@@ -131,7 +146,7 @@ export class Boundary implements Rule, Parent {
     this.#wake();
   }
 
-  /** Tells the descendants, if there are any, of the present roles and members. */
+  /** Publishes the current nodes and their roles to any descendant processes. */
   announceNodes(): void {
     this.#head?.publish('nodes', this.#describeNodes());
     this.announceNames();
@@ -142,7 +157,10 @@ export class Boundary implements Rule, Parent {
     this.#head?.publish('names', this.#nodes?.describeNames?.());
   }
 
-  /** It keeps every address that it has known, and nothing of the nodes. */
+  /**
+   * Detaches the nodes. All known addresses stay intercepted, and connections to them are refused from now
+   * on.
+   */
   close(): void {
     const { book } = this;
     this.releaseChildren();
@@ -155,7 +173,10 @@ export class Boundary implements Rule, Parent {
     this.#wake();
   }
 
-  /** Removes the file through which the children stay informed, since a runner may kill its worker. They keep their redirects. */
+  /**
+   * Removes the journal file that updates child processes, which keep their current redirects. This is done
+   * before exit, because a test runner may kill its worker.
+   */
   readonly releaseChildren = (): void => {
     if (this.#head === null) return;
     process.off('exit', this.releaseChildren);
@@ -182,7 +203,11 @@ export class Boundary implements Rule, Parent {
     if (!this.#isClosed) this.#connecting.add(socket.once('connect', forget).once('close', forget));
   }
 
-  /** @param environment that of the child. @param isSynchronous this thread waits for the child. */
+  /**
+   * Returns the redirects to pass to a new child process or thread.
+   * @param environment the child's environment variables.
+   * @param isSynchronous whether this thread blocks until the child ends.
+   */
   handOver(environment: Variables, isSynchronous: boolean): Inheritance {
     const { book } = this;
     this.catchUp();
@@ -191,7 +216,8 @@ export class Boundary implements Rule, Parent {
     if (this.#inherited === null && !this.#isClosed && this.#head === null) this.#startFamily();
     const runsHere = this.#nodes?.runInThisThread ?? (this.#inherited === null && !this.#isClosed);
     const isBlocked = this.#inherited?.isBlocked === true || (isSynchronous && runsHere);
-    // The nodes take the first password for correct, and a test may give its child a wrong one.
+    // The parent's password is registered first, because the nodes treat the first one as correct, and a test
+    // may give its child a wrong one.
     if (sharesLogin(environment, process.env)) this.#nodes?.describe(process.env);
     const nodes = this.#nodes?.describe(environment) ?? NO_NODES;
     this.announceNodes();
@@ -207,7 +233,7 @@ export class Boundary implements Rule, Parent {
     return { ...inheritance, starting: { secureLists: this.#secureLists } };
   }
 
-  // Rule
+  // The following methods implement the interface Rule.
 
   lookUp(name: string, isOfRedis: boolean): Answer | undefined {
     if (isPlaceholder(name)) return { error: 'ENOTFOUND' };
@@ -220,10 +246,11 @@ export class Boundary implements Rule, Parent {
     if (isPlaceholder(given)) return { error: 'ENOTFOUND' };
     const { book } = this;
     const host = book.nameOf(given);
-    // REDIS_ADMIN_PORT may be the port of a web server.
+    // HTTP clients are not redirected by a variable alone: REDIS_ADMIN_PORT may be the port of a web server.
     if (book.isOnlyNamed({ host, port }) && isCalledByHttpClient())
       return this.lookUp(host, false) && { realHost: host };
-    // The made-up addresses of nodes and containers are on loopback too.
+    // The synthetic addresses of nodes and containers are loopback addresses too, but are not the suite's
+    // servers.
     if (!host.startsWith('127.') || !this.#nodes?.announces(host)) book.own.lookAt({ host, port });
     const found =
       this.#nodes === null
@@ -270,7 +297,8 @@ export class Boundary implements Rule, Parent {
   ): ReturnType<Nodes['routeOf']> | Extract<Outcome, { isSecure: boolean }> {
     const place = this.book.placeOf(address);
     if (this.#isStarting) {
-      // The nodes may be going to announce its address. A TLS client cannot wait without knowing.
+      // A Redis client with an unknown address waits too, because the nodes may announce that address. A TLS
+      // client cannot wait, because it must know now whether its node uses TLS.
       const mayBeAnnounced =
         place === undefined && !isTls && !this.book.isMeantAsReal(address) && isCalledByRedisClient();
       if (place === undefined && !mayBeAnnounced) return undefined;

@@ -1,4 +1,7 @@
-/** The program behind the wrappers of redis-cli and redis-benchmark. It gets their name and arguments, and prints the words of a shell that take their place. */
+/**
+ * The program that the wrapper scripts of redis-cli and redis-benchmark call. It takes the tool's name and
+ * arguments, and prints the arguments with redirected addresses, quoted for the shell.
+ */
 
 import { argumentAt, quote } from '../../shell/quote.js';
 import { withCliAddressReplaced } from '../addresses/cli-arguments.js';
@@ -7,7 +10,7 @@ import { presentReplacement } from './guard.js';
 async function main([program, ...args]: readonly string[]): Promise<void> {
   const replace = await presentReplacement();
   const words = withCliAddressReplaced(args, replace, program).map((word) =>
-    // The shell keeps the bytes of its own arguments, which need not be UTF-8.
+    // An unchanged argument is printed as a reference such as "${1}", because it may not be valid UTF-8.
     typeof word === 'number' ? argumentAt(word) : quote(word),
   );
   process.stdout.write(words.join(' '));

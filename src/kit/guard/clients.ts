@@ -1,11 +1,11 @@
-/** Recognises a client by its code, or by the first bytes that it sends. */
+/** Recognises Redis and HTTP clients by the call stack, or by the first bytes that they send. */
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { isClientFile } from '../../runtime/client-files.js';
 
 const HTTP_CLIENT = /^node:(_http_|https?$|internal\/(http|deps\/undici))|[\\/]node_modules[\\/]undici[\\/]/;
-/** The frames between a client and this function: those of this package, of its built files, and of Node.js's sockets. */
+/** Matches the stack frames to skip in the search for the calling client: this package's and node:net's. */
 const PLUMBING = /^$|^node:net$|[\\/](src[\\/](kit|runtime|thread)|\.build)[\\/]/;
-/** Enough to get from the router through tls.connect() and the wrappers of other tools. */
+/** The number of stack frames to capture: enough to see past tls.connect() and other tools' wrappers. */
 const FRAMES = 24;
 
 /** The files of Redis clients that are on the stack. */
@@ -19,14 +19,20 @@ export function isCalledByRedisClient(): boolean {
   return callingClientFiles().length > 0;
 }
 
-/** Only the direct caller counts, or a request's own createConnection(), since the handler of a request may connect to Redis. */
+/**
+ * Whether an HTTP client is opening the connection. Only the direct caller or a request's createConnection()
+ * counts, because a request handler deeper in the stack may connect to Redis.
+ */
 export function isCalledByHttpClient(): boolean {
   const files = captureCallSites(isCalledByHttpClient, FRAMES).map((site) => site.getFileName() ?? '');
   const [caller = '', next = ''] = files.filter((file) => !PLUMBING.test(file));
   return HTTP_CLIENT.test(caller) || /^node:(_http_|internal\/http\/)(client|agent)$/.test(next);
 }
 
-/** Words that no other protocol begins with. Those of memcached are in lower case, and HTTP has a version behind its GET. */
+/**
+ * Matches inline Redis commands that no other protocol begins with. The commands of memcached are in lower
+ * case, and an HTTP GET ends with a version.
+ */
 const INLINE_COMMAND =
   /^(PING|DBSIZE|INFO( \w+)?|AUTH (?!TLS|SSL|PLAIN|LOGIN).+|HELLO [23].*|SELECT \d+|(DEL|EVAL|EXPIRE|HSET|INCR|KEYS|[LR]PUSH|MSET|PUBLISH|SADD|SET|SUBSCRIBE|XADD|ZADD|CONFIG [GS]ET) .+|GET [^\s/]\S*|MULTI|MONITOR)\r?\n/;
 const INLINE_IN_ANY_CASE = /^(flushall|flushdb)\b|^(ping|config set .+)\r\n/i;

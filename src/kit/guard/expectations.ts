@@ -1,4 +1,7 @@
-/** What a client expects at an address. A connection that fails carries no command, so only the client itself can tell. */
+/**
+ * Finds out which topology a client expects at an address. A failed connection carries no command, so the
+ * client object has to be inspected.
+ */
 import { LIBRARIES } from '../../runtime/libraries.js';
 import type { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
@@ -8,7 +11,7 @@ import { callingClientFiles } from './clients.js';
 
 export interface Expectation {
   readonly topology: 'server' | 'cluster' | 'sentinel';
-  /** All that the client was given, as far as they are known. */
+  /** All addresses that the client was configured with, as far as they are known. */
   readonly addresses: readonly Address[];
   /** The name of the primary that a Sentinel client asks for. */
   readonly name?: string | undefined;
@@ -20,12 +23,15 @@ interface Ioredis {
   readonly options?: { readonly sentinels?: unknown; readonly name?: string };
 }
 
-/** A cluster has a further client for each of its nodes. */
+/** How many recent ioredis clients are tracked. A Cluster client creates one more client for each node. */
 const MAX_CLIENTS = 100;
-/** The newest comes first. */
+/** The recently created ioredis clients, newest first. */
 const clients = perThread('ioredis clients', (realm) => new realm.Array<WeakRef<Ioredis>>());
 
-/** ioredis connects in a later tick, when the stack no longer shows which class wants the connection. */
+/**
+ * Tracks ioredis clients as they are constructed. They connect in a later tick, when the stack no longer
+ * shows whether a Cluster or a Redis object wants the connection.
+ */
 export function noteClients(patches: Patches): void {
   patches.intercept('events.init', (real, self, args) => {
     if ('defineCommand' in Object(self) && clients.unshift(new WeakRef(self as Ioredis)) > MAX_CLIENTS)
@@ -34,7 +40,10 @@ export function noteClients(patches: Patches): void {
   });
 }
 
-/** Call it within the call that connects. @returns null if the caller is no Redis client. */
+/**
+ * Returns the topology that the connecting client expects, or null if the caller is not a Redis client. It
+ * reads the stack, so call it synchronously within connect().
+ */
 export function expectationAt(address: Address): Expectation | null {
   for (const client of clients) {
     const found = expectationOf(client.deref() ?? {});
@@ -56,7 +65,7 @@ function expectationOf({ [LIBRARIES.ioredis.seeds]: seeds, options }: Ioredis): 
     : { topology: 'cluster', addresses: addressesOf(seeds, REDIS_PORT) };
 }
 
-/** Each node is an object, a port, or a URL with or without its scheme. */
+/** Parses a node list of ioredis, where each node is an object, a port, or a URL with or without a scheme. */
 function addressesOf(nodes: unknown, usualPort: number): Address[] {
   return (Array.isArray(nodes) ? nodes : []).map((node: unknown) => {
     const { host, port } = Object(

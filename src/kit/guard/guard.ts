@@ -1,6 +1,7 @@
 /**
- * Stands between a thread and the addresses of Redis, from the first load of the setup entry until the thread ends. The package loads
- * this file outside the sandboxes of test runners, so it outlives their files and keeps none of them in memory.
+ * The guard intercepts a thread's connections to Redis addresses, from the first load of the setup entry
+ * until the thread ends. The package loads this file outside the sandboxes of test runners, so it outlives
+ * the test files and keeps none of them in memory.
  */
 
 import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
@@ -38,13 +39,13 @@ interface Guard {
   readonly patches: Patches;
 }
 
-/** A thread's part in the process tree of a launcher. */
+/** The redirects and callbacks of a thread that runs under `redis-test-cluster run`. */
 export interface Membership {
-  /** It applies wherever no test file has a boundary of its own. */
+  /** The launcher's redirects, which apply unless a test file has its own. */
   readonly boundary: Boundary;
   readonly linkOf: LinkSource;
   readonly refusalOf: RefusalSource;
-  /** A client is about to connect without a socket of Node.js. */
+  /** Called before a native client, such as valkey-glide, connects without a Node.js socket. */
   onNativeClient(expected: Expectation): void;
 }
 
@@ -53,20 +54,25 @@ const state = perThread('guard', () => ({
   membership: null as Membership | null,
 }));
 
-/** From now on, no connection of this thread reaches a Redis server that the launcher does not know of. @returns the guard's patches. */
+/**
+ * Installs the guard under `redis-test-cluster run`, so that this thread reaches only the Redis servers that
+ * the launcher knows of.
+ * @returns the guard's patches.
+ */
 export function guardThread(membership: Membership): Patches {
   state.membership = membership;
   return installed().patches;
 }
 
 /**
- * Call it before any `await`. From now on, connections to the addresses of Redis wait for the nodes of this file.
- * @param globals those of the test file.
+ * Installs the redirects of a test file, so that connections to Redis addresses wait for the file's nodes.
+ * Call it before any `await`.
+ * @param globals the global object of the test file.
  */
 export function guardFile(globals: typeof globalThis): Boundary {
   const { files } = installed();
   const boundary = new Boundary(globals.process);
-  // The nodes of a parent are no servers of this suite.
+  // An inherited server table is not carried over, because it lists the parent's nodes as servers.
   const { latest } = files;
   if (latest?.isInherited === false) boundary.keepServersOf(latest);
   files.add(globals, boundary);
@@ -74,9 +80,10 @@ export function guardFile(globals: typeof globalThis): Boundary {
 }
 
 /**
- * In a Node.js child of a test, or in its worker thread: leads the addresses of Redis to the nodes of the parent.
- * @param join the preload gives it, to join a launcher. A process that only a launcher has started is no child of a test.
- * @returns false if no test has started this process or thread, and 'missed' if one has, but could not pass the redirects on.
+ * Redirects Redis addresses to the parent's nodes, in a child process or worker thread of a test.
+ * @param join connects to the launcher of `run`. Only the preload script passes it.
+ * @returns false if no test has started this process or thread (the launcher does not count as a test), and
+ * 'missed' if a test has started it but could not pass the redirects on.
  */
 export function followParent(join?: (link: LauncherLink) => void): boolean | 'missed' {
   if (state.guard?.files.latest?.isInherited === true) return true;
@@ -97,7 +104,8 @@ export function followParent(join?: (link: LauncherLink) => void): boolean | 'mi
   const boundary = shared ?? new Boundary(process, inheritance);
   if (shared === undefined) files.add(globalThis, boundary);
   warnOfOpenSockets(boundary.book);
-  // The thread of module.register() is started without the class Worker, and runs the preload too.
+  // The redirects are stored for the loader thread of module.register(), which runs the preload script too,
+  // but is not started through the patched Worker class.
   const launcher = inheritance.launcher && { ...inheritance.launcher, token: null, variables: {} };
   const nodeOptions = process.env['NODE_OPTIONS'] ?? null;
   setEnvironmentData(INHERITED, JSON.stringify({ ...inheritance, nodeOptions, launcher }));
@@ -110,7 +118,7 @@ export function followParent(join?: (link: LauncherLink) => void): boolean | 'mi
   return shared === undefined;
 }
 
-/** For a program that asks the rules by itself. */
+/** Returns the current mapping from redirected to real addresses, for the wrapper of redis-cli. */
 export async function presentReplacement(): Promise<Replacement> {
   const boundary = presentBoundary();
   return boundary === undefined ? () => undefined : await nativeReplacement(boundary, refusalOf);
@@ -129,8 +137,9 @@ function presentBoundary(): Boundary | undefined {
 }
 
 /**
- * The child's own code sees the environment and the flags that it was given, and its children get the guard from the guard. Only a
- * process under `run` keeps the preload and the wrappers, because a task runner may start its tasks from native code.
+ * Removes this package's variables and flags, so that a child sees the environment that it was given. They
+ * are added again when it spawns. A process under `run` keeps the preload and the PATH wrappers, because a
+ * task runner may start its tasks from native code.
  */
 function hideTraces({ nodeOptions = null, launcher }: Inheritance): void {
   const { env, execArgv } = process;
@@ -140,7 +149,8 @@ function hideTraces({ nodeOptions = null, launcher }: Inheritance): void {
   for (const [name, value] of Object.entries(launcher?.variables ?? {}))
     if (env[name] === value) delete env[name];
   if (execArgv[1] === PRELOAD) execArgv.splice(0, 2);
-  // A shell in between may have changed it. A thread may lack the flags of the process.
+  // NODE_OPTIONS is read again because an intermediate shell may have changed it. A thread restores the saved
+  // value instead, since its copy may lack the process-wide flags.
   const present = env['NODE_OPTIONS'];
   if (present === undefined || withoutPreload(present) === present) return;
   const given = isMainThread ? (withoutPreload(present) ?? (nodeOptions === '' ? '' : null)) : nodeOptions;
@@ -159,7 +169,8 @@ function installed(): Guard {
     const boundaryOf = (args: readonly unknown[]): Boundary | undefined =>
       files.ofCaller(args) ?? state.membership?.boundary;
     const linkOf: LinkSource = (boundary, environment) => state.membership?.linkOf(boundary, environment);
-    // A test may create its client first, and listen at that address in the same turn.
+    // The address is checked again at the first write, because a test may create its client first and then
+    // listen at that address in the same tick.
     const unlisted = new UnlistedConnections(patches, (address) =>
       presentBoundary()?.book.own.stateOf(address) === 'open' ? null : refusalOf(address),
     );

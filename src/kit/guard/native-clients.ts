@@ -21,7 +21,10 @@ interface GlideOptions {
   readonly advancedConfiguration?: object;
 }
 
-/** It asks the same rules as a socket does, and throws for an address that must not be used. */
+/**
+ * Returns a function that maps addresses for a native client by the same routing rules as for a socket. That
+ * function throws for an address that must not be used.
+ */
 export async function nativeReplacement(
   boundary: Boundary,
   refusalOf: RefusalSource,
@@ -32,7 +35,7 @@ export async function nativeReplacement(
     const outcome = firstAnswer(presentRules(), (rule) => rule.route(address.host, address.port, false));
     if (typeof outcome === 'object' && 'error' in outcome) return undefined;
     if (typeof outcome !== 'object' || !('route' in outcome)) {
-      // A URL in the child's command already has the node's real address.
+      // The address may already be a node's real one, because URLs in a child's command line are rewritten.
       const ownTls = firstAnswer(presentRules(), (rule) => rule.tlsAt?.(address.host, address.port));
       if (typeof ownTls === 'object') return { ...address, isSecure: true };
       const refusal = boundary.book.isMeantAsReal(address)
@@ -42,7 +45,8 @@ export async function nativeReplacement(
       return undefined;
     }
     if (typeof outcome.route === 'string') {
-      // A real server may listen at the given address, so the program cannot keep it for its own message.
+      // The original address is printed here, because the program's error will name only the closed port. The
+      // program cannot keep the original, since a real server may listen there.
       process.stderr.write(
         `redis-test-cluster: ${keyOf(address)} is unreachable in this test, so this call goes to the closed port ${keyOf(NOWHERE_ADDRESS)}.\n`,
       );
@@ -54,7 +58,10 @@ export async function nativeReplacement(
   };
 }
 
-/** For a client that is going to send commands to an address that is not redirected. @returns the error if it must not. */
+/**
+ * Checks an address that a native client is about to use and that is not redirected.
+ * @returns an error if the connection must be refused.
+ */
 function checkUnlisted(
   address: Address,
   refusal: ReturnType<RefusalSource>,
@@ -67,7 +74,10 @@ function checkUnlisted(
   return undefined;
 }
 
-/** @param boundaryOf gives undefined while the nodes run in this thread. */
+/**
+ * Makes valkey-glide connect to the nodes' real addresses.
+ * @param boundaryOf returns the redirects, or undefined while the nodes run in this thread.
+ */
 export function patchGlide(
   patches: Patches,
   boundaryOf: () => Boundary | undefined,
@@ -89,15 +99,17 @@ export function patchGlide(
   patches.intercept('process.dlopen', (real, self, args) => {
     const boundary = /valkey-glide/.test(String(args[1])) ? boundaryOf() : undefined;
     if (boundary === undefined) return real.apply(self, args);
-    // The classes of a bundled client cannot be found, but the application may yet read its variables.
+    // The environment is rewritten as a fallback, because the classes of a bundled client cannot be patched.
     const replace = replacementOf(boundary.book, boundary.handOver(process.env, false));
     Object.assign(process.env, withAddressesReplaced(process.env, replace));
-    // The package loads its addon before its classes.
+    // valkey-glide loads its native addon before its client classes, so they can still be patched as they
+    // load.
     if (!isWatching)
       watchModules(patches, GLIDE_CLIENT, (path, { exports }) => {
         const name = GLIDE_CLIENT.exec(path)?.[1] ?? '';
         const handler = createClient(name === 'GlideClusterClient' ? 'cluster' : 'server');
-        // The guard's own patches would keep each sandbox of Jest in memory.
+        // A separate Patches object is used, because the long-lived one would keep each Jest sandbox in
+        // memory.
         new Patches().intercept('GlideClient.createClient', handler, Object(Object(exports)[name]));
       });
     isWatching = true;

@@ -4,7 +4,7 @@ import { type AddressBook, keyOf } from '../addresses/address-book.js';
 import type { Address } from '../routing/hosts.js';
 
 export class RedirectedSockets {
-  /** With the addresses that they have asked for. */
+  /** Maps each redirected socket to the `host:port` that it asked for. */
   readonly #sockets = new Map<Socket, string>();
 
   note(socket: Socket, address: Address, book: AddressBook): void {
@@ -13,7 +13,10 @@ export class RedirectedSockets {
     socket.prependOnceListener('close', () => this.#sockets.delete(socket));
   }
 
-  /** @param key the address as `host:port`. @returns whether it had a connection. */
+  /**
+   * Destroys the sockets that were redirected from the `host:port` in `key`, and returns whether there were
+   * any.
+   */
   closeAt(key: string): boolean {
     const found = [...this.#sockets].filter(([socket, address]) => address === key && !socket.destroyed);
     for (const [socket] of found) socket.destroy();

@@ -1,6 +1,7 @@
 /**
- * The client's part of the TCP model, for nodes in another process or thread. Loopback loses no packets, so an attempt to connect
- * waits here while its node is dark. Everything later happens beside the node, from the notes on each socket.
+ * The client side of the simulated TCP faults, for nodes in another process or thread. Loopback loses no
+ * packets, so a connection attempt waits here while the node's packets are dropped. Faults on established
+ * connections are simulated in the node's process, from the state in SocketNotes.
  */
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { Socket } from 'node:net';
@@ -17,11 +18,13 @@ import type { SocketNotes } from '../processes/socket-notes.js';
 const LOOPBACK = /^(?:127\.|::1$)/;
 
 export class RemoteTcp {
-  /** By handle. */
+  /** The listener for setKeepAlive() calls on each TCP handle. */
   readonly #onKeepAlive = new WeakMap<object, (args: readonly unknown[]) => void>();
   readonly #onError = new WeakMap<Socket, (error: NodeJS.ErrnoException) => void>();
 
-  /** @param memberOf gives nothing if the nodes of the calling code run in this thread. */
+  /**
+   * @param memberOf returns the journal subscription, or nothing if the caller's nodes run in this thread.
+   */
   constructor(patches: Patches, memberOf: () => JournalMember | null | undefined) {
     for (const method of ['connect', 'connect6'] as const)
       patches.intercept(`tcp_wrap.TCP.prototype.${method}`, (real, self, args) => {
@@ -49,7 +52,7 @@ export class RemoteTcp {
     });
   }
 
-  /** TLS takes over the handle, and gets its errors. */
+  /** Watches the errors of a TLS socket that wraps `socket`, because it takes over the TCP handle. */
   onTlsAround(socket: Socket, secure: EventEmitter): void {
     secure.on(errorMonitor, (error) => this.#onError.get(socket)?.(error));
   }
@@ -64,7 +67,7 @@ export class RemoteTcp {
       keepAlive.set(...keepAliveIn(args));
       notes.add(port, nodePort, { keepAlive: keepAlive.value });
     });
-    // A reset is the only error that the node's process can cause here.
+    // The node's process can signal a timeout only by a reset, so the error is rewritten to ETIMEDOUT here.
     const onError = (error: NodeJS.ErrnoException): void => {
       if (error.code !== 'ECONNRESET' && error.code !== 'EPIPE') return;
       if (notes.find(port, nodePort)?.read().hasTimedOut === true)

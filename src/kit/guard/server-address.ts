@@ -1,4 +1,7 @@
-/** The program behind the wrapper of redis-server. It gets the server's name and arguments, and ends the redirect of its addresses. */
+/**
+ * The program that the wrapper script of redis-server calls with the server's name and arguments. It stops
+ * redirecting the addresses at which that server will listen.
+ */
 import { vacatePort } from '../addresses/own-servers.js';
 import { listenersOf } from '../processes/server-starts.js';
 import { presentRules } from '../routing/router.js';

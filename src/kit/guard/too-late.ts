@@ -4,7 +4,9 @@ import { USE_RUN, warnOnce } from '../../runtime/warn-once.js';
 import type { AddressBook } from '../addresses/address-book.js';
 import { canonicalHost, textOf } from '../routing/hosts.js';
 
-/** A socket that is still connecting is looked at when it has connected. */
+/**
+ * Warns of sockets that are already connected to a real Redis. Connecting sockets are checked on 'connect'.
+ */
 export function warnOfOpenSockets(book: AddressBook): void {
   for (const socket of openSockets()) {
     const check = (): void => {

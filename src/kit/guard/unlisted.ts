@@ -1,4 +1,4 @@
-/** Leads the user to the option `addresses` when a Redis client connects to an address that is not redirected. */
+/** Suggests the option `addresses` when a Redis client connects to an address that is not redirected. */
 
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { Socket } from 'node:net';
@@ -14,13 +14,16 @@ import { HOW_TO_KEEP_SERVER } from './wrong-topology.js';
 
 const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${HOW_TO_KEEP_SERVER}`;
 
-/** @returns the error for a connection that begins to speak RESP, if it is to be refused, and null if its server is known. Otherwise there is a warning. */
+/**
+ * Decides on a Redis connection to an address that is not redirected.
+ * @returns an error to refuse it, null to allow it, or undefined to allow it with a warning.
+ */
 export type RefusalSource = (address: Address, expected?: Expectation) => Error | null | undefined;
 
 export class UnlistedConnections {
-  /** Until their first bytes have shown the protocol. */
+  /** The address of each watched socket whose first bytes have not yet shown its protocol. */
   readonly #silent = new WeakMap<Socket, Address>();
-  /** What they have written so far. */
+  /** The bytes that each watched socket has written so far, while they are too few to show the protocol. */
   readonly #beginnings = new WeakMap<Socket, Buffer>();
 
   readonly #refusalOf: RefusalSource;
@@ -31,7 +34,8 @@ export class UnlistedConnections {
     patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
       const socket = self as Socket;
       const address = this.#silent.get(socket);
-      // Node.js repeats the call when the socket has connected.
+      // A write on a connecting socket is not checked, because Node.js repeats the call after it has
+      // connected.
       const refusal =
         address === undefined || socket.connecting ? undefined : this.#onFirstWrite(socket, address, args);
       if (refusal === undefined) return real.apply(self, args);
@@ -40,7 +44,7 @@ export class UnlistedConnections {
     });
   }
 
-  /** Call it within the call that connects. */
+  /** Watches a socket for Redis commands. It reads the stack, so call it synchronously within connect(). */
   watch(socket: Socket, address: Address): void {
     if (portsOfHandles.has(address.port)) return;
     this.#silent.set(socket, address);
@@ -53,12 +57,15 @@ export class UnlistedConnections {
       .once('connect', () => socket.off(errorMonitor, onError));
   }
 
-  /** Old clients connect the same socket again, and its address may have become known since the last attempt. */
+  /**
+   * Stops watching a socket. Old clients reconnect the same socket, and its address may be redirected by
+   * then.
+   */
   forget(socket: Socket): void {
     this.#silent.delete(socket);
   }
 
-  /** The TLS socket has the plain text. */
+  /** Watches the TLS socket that wraps a watched socket, because only the TLS socket sees the plain text. */
   watchInstead(socket: Socket, secure: Socket): void {
     const address = this.#silent.get(socket);
     if (address !== undefined) this.#silent.set(secure, address);
@@ -91,7 +98,10 @@ export function refuseOrWarn(address: Address, refusal: ReturnType<RefusalSource
   return refusal ?? undefined;
 }
 
-/** @param report gets the explanation too, because clients often swallow the errors of their sockets. */
+/**
+ * Creates the error that refuses a Redis connection to an address that is not redirected.
+ * @param report gets the explanation too, because clients often swallow the errors of their sockets.
+ */
 export function refuseUnlisted(
   address: Address,
   expected?: Expectation,
@@ -102,7 +112,7 @@ export function refuseUnlisted(
   return systemError('write', 'ECONNREFUSED', `: ${text}`);
 }
 
-/** For a process that has the preload, but cannot find the nodes. */
+/** Warns and creates the connection error for a child process that cannot find the nodes of its parent. */
 export function refuseWithoutNodes(address: Address): Error {
   const text = `A connection to ${textOf(address)} was refused, because this process cannot reach the launcher of redis-test-cluster run, or the test file, that has started it. If that has ended, restart this process, for example the daemon of a task runner. Otherwise pass NODE_OPTIONS on unchanged, and let the process read the temporary folder.`;
   warnOnce(text, 'cut off');
@@ -115,7 +125,7 @@ function howToList(address: Address, expected?: Expectation): string {
   return `To redirect it, add ${settingText(topology === 'server' ? listing : { [topology]: listing })} to package.json.`;
 }
 
-/** The field of package.json, on one line. */
+/** Formats options as the `redisTestCluster` field of package.json, on one line. */
 export function settingText(options: object): string {
   const text = JSON.stringify(options, null, 1).replace(/(?<=\[)\n *|\n *(?=\])/g, '');
   return `"redisTestCluster": ${text.replace(/\n */g, ' ')}`;

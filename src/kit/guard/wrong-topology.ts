@@ -1,9 +1,15 @@
-/** Leads the user to the options `cluster` and `sentinel`. Clients hide the node's error behind one of their own, or retry for good. */
+/**
+ * Suggests the options `cluster` and `sentinel` when a client expects another topology. Clients hide the
+ * node's error behind one of their own, or retry forever.
+ */
 
 import { warnOnce } from '../../runtime/warn-once.js';
 import { type Address, textOf } from '../routing/hosts.js';
 
-/** The option `cluster` replaces the default server, so the suite's other clients would get MOVED at port 6379. */
+/**
+ * Advice for suites that need a server beside a cluster. The option `cluster` replaces the default server, so
+ * standalone clients would get MOVED at port 6379.
+ */
 export const HOW_TO_KEEP_SERVER =
   'If the suite uses a standalone server beside the cluster, add "server": {} too. Beside another deployment, list the addresses of the Cluster client in cluster.addresses.';
 
@@ -14,9 +20,12 @@ export function warnOfMissingSentinels(address: Address): void {
   );
 }
 
-/** @param command its full name, such as `cluster|slots`. @param error the text of a node's reply to it. */
+/**
+ * Warns if a node's error reply shows that the client expects a cluster or other Sentinels.
+ * @param command the full command name, such as `cluster|slots`.
+ */
 export function warnOfWrongTopology(command: string, error: string): void {
-  // CLUSTER INFO is how an application asks which topology it has.
+  // CLUSTER INFO causes no warning, because applications use it to detect the topology.
   if (/^cluster\|(slots|shards)$/i.test(command) && error.includes('cluster support disabled'))
     warnOnce(
       `A Cluster client has reached a node that is not part of a cluster. ${howToStart('cluster')} ${HOW_TO_KEEP_SERVER}`,

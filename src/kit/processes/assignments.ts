@@ -8,7 +8,10 @@ import type { Replacement } from '../addresses/urls.js';
 import { meaningOf } from '../addresses/variable-names.js';
 import { isNode } from './program-paths.js';
 
-/** The new values follow the given ones, and so override them. @param given the environment before it was rewritten. */
+/**
+ * Returns edits that override a command's Redis variables, by appending assignments with the real addresses.
+ * @param given the environment before it was rewritten.
+ */
 export function addressEdits(steps: readonly Step[], given: Variables, replace: Replacement): Edit[] {
   let exported = given;
   return steps.flatMap((step, index) => {
@@ -37,6 +40,6 @@ function needsRealAddress(step: Step): boolean {
     isNode(step)
   )
     return false;
-  // With pnpm, a shell script starts each tool of a package.
+  // A tool in node_modules/.bin counts as Node.js, although pnpm starts it through a shell script.
   return !existsSync(resolve(step.folder, 'node_modules/.bin', step.name));
 }

@@ -35,7 +35,10 @@ export function patchChildren(
   boundaryOf: () => Parent | undefined,
   linkOf: LinkSource,
 ): void {
-  /** @param child null for a synchronous call. */
+  /**
+   * Spawns a child with the redirects, and records the servers that it starts. `child` is null for
+   * spawnSync().
+   */
   const start = (given: unknown, child: ChildProcess | null, spawn: (options: unknown) => boolean): void => {
     const boundary = boundaryOf();
     if (boundary === undefined || !isSpawn(given)) {
@@ -44,10 +47,12 @@ export function patchChildren(
     }
     const { own } = boundary.book;
     const { servers, runsOnlyNode } = planOf(given);
-    // Already now, so that the server's own environment keeps its address.
+    // Servers are recorded before the spawn, so that their addresses are not rewritten in their own
+    // environment.
     const expected = servers.flatMap(({ addresses, how, step }) =>
       addresses.flatMap((address) => {
-        // The script may never take that branch. If it does, the wrapper asks for the port.
+        // The port of a server in a conditional branch is not released yet, if the wrapper of redis-server
+        // can request it when that branch runs.
         if (
           how === 'likely' ||
           !isWrappedServer(step.words[0]) ||
@@ -64,7 +69,8 @@ export function patchChildren(
     if (!spawn(withRealFiles(() => guarded(given, boundary, child === null, linkOf)))) giveBack();
     else for (const { address } of expected) own.opened(address);
     if (runsOnlyNode && servers.length === 0) return;
-    // A wrapper may have reported a server, whose early clients are closed now.
+    // The wrapper of redis-server may have reported a server. Reading the journal closes the connections that
+    // were redirected from its address.
     boundary.catchUp();
     child?.once('exit', (code) => {
       boundary.catchUp();
@@ -88,7 +94,7 @@ export function patchChildren(
     if (boundary === undefined || typeof file !== 'string' || !Array.isArray(given))
       return real.apply(self, args);
     const envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-    // Nodes that run in this process end with it, as they would wait for a synchronous child.
+    // execve() is treated like a synchronous spawn: the nodes of this process cannot answer the new program.
     const options = withRealFiles(() =>
       guarded({ file, args: [...given], envPairs }, boundary, true, linkOf),
     );
@@ -128,19 +134,20 @@ function guarded(
   const launcher = link && isKept ? { ...link, variables: {} } : link;
   const variables = isKept ? given : { ...withAddressesReplaced(given, replace), ...launcher?.variables };
   const args = isKept ? options.args : withRealUrls(options.args, plan, replace);
-  // A replaced URL moves the positions of the steps.
+  // The command is parsed again if a URL was replaced, because that shifts the offsets for later edits.
   const { steps } = args.every((arg, index) => arg === options.args[index])
     ? plan
     : planOf({ ...options, args });
   const edits = isKept ? [] : addressEdits(steps, given, replace);
-  // Another program may start Node.js in turn.
+  // Programs other than Node.js get the preload too, because they may start Node.js in turn.
   if (isGuarded) {
     const ticket = ticketOf({ ...inheritance, launcher });
     variables[INHERITED] = JSON.stringify({ ...inheritance, nodeOptions: nodeOptions ?? null, launcher });
     variables['NODE_OPTIONS'] = withPreload(ticket, nodeOptions);
     edits.push(...preloadEdits(steps, withPreload(ticket), variables[INHERITED]));
     if (nodeOptions === undefined) edits.push(...envFileEdits(steps, ticket));
-    // Under `run`, an addon of a Node.js child may start a shell, as Nx does.
+    // Under `run`, a Node.js child gets the PATH wrappers too, because its addon may start a shell, as Nx
+    // does.
     if (!isKept || (link !== undefined && 'PATH' in variables))
       addWrappers(variables, options.file, plan, link?.folder);
   }
@@ -151,14 +158,17 @@ function guarded(
   };
 }
 
-/** A server in a branch may take its port from a variable, which must then keep its value. */
+/**
+ * Whether the command may start a server at this address with a port from a variable. That variable must not
+ * be rewritten.
+ */
 function mayBind({ servers }: SpawnPlan, address: Address): boolean {
   const computed = servers.filter(({ step }) => step.fields.some(({ isLiteral }) => !isLiteral));
   return computed.some(({ addresses }) => addresses.some((one) => isSame(one, address))) && isFree(address);
 }
 
 function withRealUrls(args: readonly string[], { programs }: SpawnPlan, replace: Replacement): string[] {
-  // For redis-cli, a URL that does not follow -u is data.
+  // For redis-cli, only the URL after -u is an address. Any other URL is an argument of the Redis command.
   const isCli = programs.every(
     ({ words, fields }) => isWrappedClient(words[0] ?? '') && fields.every(({ isLiteral }) => isLiteral),
   );
@@ -169,7 +179,10 @@ function withRealUrls(args: readonly string[], { programs }: SpawnPlan, replace:
   });
 }
 
-/** It warns of the steps that pass them. @param run the launcher's folder. */
+/**
+ * Puts the wrapper scripts on the child's PATH, and warns of commands that bypass them.
+ * @param run the launcher's temporary folder.
+ */
 function addWrappers(variables: Variables, program: string, plan: SpawnPlan, run: string | undefined): void {
   const { steps, programs } = plan;
   const path = variables['PATH'];
@@ -193,12 +206,15 @@ function addWrappers(variables: Variables, program: string, plan: SpawnPlan, run
   );
 }
 
-/** The wrapper delays a server by a start of Node.js, and suites wait only briefly. So it is left out where the text leaves no doubt. */
+/**
+ * Whether the command's text shows the addresses of all its servers. The wrapper of redis-server is then
+ * omitted, because it delays the server by a start of Node.js, and suites wait only briefly.
+ */
 function showsItsServers({ servers, steps }: SpawnPlan): boolean {
   if (servers.length === 0) return false;
-  // The launcher keeps a published port until the wrapper asks for it.
+  // The wrapper is needed if the port is in use, because the launcher releases a port only on its request.
   if (servers.some(({ how, addresses }) => how === 'possible' && !addresses.every(isFree))) return false;
-  // Another step may write the configuration file.
+  // A configuration file is trusted only if the script has no other command that could write it.
   const isAlone = steps.every(({ name }) => /^(cd|sleep)$|-(server|sentinel)/.test(name));
   return servers.every(({ step, addresses }) =>
     addresses.length === 0

@@ -16,7 +16,7 @@ export function optionsInEnvFiles([step, other]: readonly Step[]): string | unde
   return step && !other && NODE_NAME.test(step.name) ? optionsIn(step.words, step.folder) : undefined;
 }
 
-/** Puts them before each call of Node.js in a script of several programs. */
+/** Returns edits that set the NODE_OPTIONS from an --env-file before each call of Node.js in a script. */
 export function envFileEdits(steps: readonly Step[], ticket: Ticket): Edit[] {
   if (steps.some(({ assignments, file }) => !file && assignments.some(({ name }) => name === 'NODE_OPTIONS')))
     return [];
@@ -26,7 +26,10 @@ export function envFileEdits(steps: readonly Step[], ticket: Ticket): Edit[] {
   });
 }
 
-/** Call it in a process that has got no NODE_OPTIONS but those of the guard. */
+/**
+ * Warns if Node.js has ignored the NODE_OPTIONS in an --env-file. Call it only if this package's preload is
+ * the only flag in NODE_OPTIONS.
+ */
 export function warnOfIgnoredOptions(): void {
   if (optionsIn(process.execArgv, '') !== undefined)
     warnOnce(

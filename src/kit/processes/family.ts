@@ -19,20 +19,24 @@ export class FamilyJournal extends JournalFile<Entry> {
     this.path = path;
   }
 
-  /** For the test file. @returns null without a temporary folder. A child then has only what it was given at its start. */
+  /**
+   * Creates the journal of a test file.
+   * @returns null if no temporary folder is writable. Child processes then get no updates after their start.
+   */
   static create(): FamilyJournal | null {
     const journal = orNull(
       () => new FamilyJournal(join(mkdtempSync(join(tmpdir(), 'redis-test-cluster-')), 'journal'), 'a+'),
     );
     journal?.onEntry((entry) => {
-      // The test may have captured the stderr of its child, and never shows it.
+      // A child's warning is repeated here if its stderr differs, because the test may capture and discard
+      // that.
       if (entry.kind === 'warning' && entry.stderr !== identityOfStderr())
         warnOnce(`In a child process: ${entry.message}`, entry.topic);
     });
     return journal;
   }
 
-  /** For a descendant. @returns null if the tests of the file have ended. */
+  /** Opens the journal of a test file from a descendant. Returns null if the file's tests have ended. */
   static open(path: string): FamilyJournal | null {
     const journal = orNull(() => new FamilyJournal(path, constants.O_RDWR | constants.O_APPEND));
     warningListeners.add((message, topic) =>
@@ -47,7 +51,7 @@ export class FamilyJournal extends JournalFile<Entry> {
 
   remove(): void {
     this.close();
-    // On Windows, a child that is still running keeps the file.
+    // The removal can fail on Windows, while a running child process has the file open.
     orNull(() => rmSync(dirname(this.path), { recursive: true, force: true }));
   }
 }

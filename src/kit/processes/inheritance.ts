@@ -16,32 +16,36 @@ import type { Address } from '../routing/hosts.js';
 import type { TlsShortcut } from '../routing/rule.js';
 import type { Ticket } from './preload.js';
 
-/** The variable of a process, and the key in the environment data of a thread. */
+/** The name of the environment variable, or of a thread's environment data, that carries the redirects. */
 export const INHERITED = 'REDIS_TEST_CLUSTER_REDIRECTS';
-/** It never resolves, and the client's error says why. */
+/**
+ * The hostname that a synchronous child gets for Redis. It never resolves, and explains the client's error.
+ */
 const BLOCKED_HOST = 'redis-test-cluster-cannot-answer-a-synchronous-child.invalid';
 const STARTING_HOST = 'redis-test-cluster-was-still-starting.invalid';
-/** For a program that is to be refused. */
+/** A closed port, which is given to a program whose connection must be refused. */
 export const NOWHERE_ADDRESS = { host: '127.0.0.1', port: 1, isSecure: false };
 
 /** The parent's redirects at the time when it started the child. */
 export interface Inheritance {
-  /** It is used if the journal is gone. */
+  /** A copy of the parent's address book, which is used if the journal file is gone. */
   readonly book?: AddressBookData;
   readonly nodes: NodesData;
-  /** The journal through which the child and the test file stay informed of each other. */
+  /** The path of the journal file through which the child and the test file exchange updates. */
   readonly family?: string | undefined;
-  /** The publications in that journal up to this one are no newer than `nodes`. */
+  /** The journal's version when `nodes` was captured. The child ignores node updates up to this version. */
   readonly version?: number;
-  /** Set if the nodes were still starting: the lists whose nodes will have TLS. */
+  /** Present if the nodes were still starting. `secureLists` names the lists of nodes that will use TLS. */
   readonly starting?: { readonly secureLists: readonly string[] };
-  /** An ancestor waits in spawnSync() or the like, so its nodes do not run. */
+  /**
+   * Whether the process with the nodes is blocked in a call such as spawnSync(), so that they cannot answer.
+   */
   readonly isBlocked: boolean;
-  /** The nodes cannot be found, so every connection to Redis is refused. */
+  /** Whether the parent's nodes cannot be found, so that every connection to Redis is refused. */
   readonly isCutOff?: boolean | undefined;
   /** The NODE_OPTIONS that the child was given, without our preload; null if it had none. */
   readonly nodeOptions?: string | null;
-  /** Set under `redis-test-cluster run`. */
+  /** The link to the launcher. It is present only under `redis-test-cluster run`. */
   readonly launcher?: LauncherLink | undefined;
 }
 
@@ -56,15 +60,20 @@ export interface Parent {
 /** How a child finds the launcher of its process tree. */
 export interface LauncherLink {
   readonly folder: string;
-  /** Names this start of a child, so that the launcher can tell when it has joined. Empty: unknown. Null: the thread gets only the redirects. */
+  /**
+   * Identifies this spawn, so that the launcher can tell when the child has connected to it. It is empty for
+   * an unknown spawn, and null for a thread that gets only the redirects.
+   */
   readonly token: string | null;
-  /** False in the child of a test file that has nodes of its own. */
+  /** Whether the child uses the launcher's nodes. It is false if its test file has nodes of its own. */
   readonly usesItsNodes: boolean;
   /** Variables that a program other than Node.js gets, because it has no redirects. Node.js descendants do not see them. */
   readonly variables: Variables;
 }
 
-/** @param boundary that of the parent. @param environment that of the child. */
+/**
+ * Creates the link to the launcher for a new child, from the parent's redirects and the child's environment.
+ */
 export type LinkSource = (boundary: object, environment: Variables) => LauncherLink | undefined;
 
 export function inheritedNodes(book: AddressBook, data: NodesData, isBlocked: boolean): Nodes {
@@ -92,12 +101,15 @@ export function inheritedNodes(book: AddressBook, data: NodesData, isBlocked: bo
   };
 }
 
-/** For a program that has no guard. */
+/**
+ * Returns the mapping from redirected to real addresses, for a program whose sockets cannot be intercepted.
+ */
 export function replacementOf(book: AddressBook, { nodes, starting, isBlocked }: Inheritance): Replacement {
   return (address: Address) => {
     const place = nodes.announced[keyOf(address)] ?? book.placeOf(address);
     if (place === undefined) return undefined;
-    // A client of nodes that cannot answer would hang for good.
+    // While the nodes cannot answer, the client gets an unresolvable host, so that it fails instead of
+    // hanging.
     if (isBlocked || starting !== undefined)
       return { host: isBlocked ? BLOCKED_HOST : STARTING_HOST, port: address.port, isSecure: false };
     const node = nodeAt(place, nodes.lists[place[0]]);
@@ -106,7 +118,9 @@ export function replacementOf(book: AddressBook, { nodes, starting, isBlocked }:
   };
 }
 
-/** The names that replacementOf() gives out. A lookup of one is not sent to DNS. */
+/**
+ * Whether a hostname is one of the unresolvable placeholders of replacementOf(), which are not sent to DNS.
+ */
 export function isPlaceholder(name: string): boolean {
   return name === BLOCKED_HOST || name === STARTING_HOST;
 }
@@ -121,7 +135,10 @@ export function ticketOf({ launcher, family = '', isBlocked }: Inheritance): Tic
   return { run: launcher?.folder, file: family, blocked: isBlocked ? '1' : undefined };
 }
 
-/** For a process that the guard has not started itself, or that has lost the variable INHERITED on its way. */
+/**
+ * Rebuilds the inherited redirects from the preload flag, in a process that did not get the variable
+ * REDIS_TEST_CLUSTER_REDIRECTS.
+ */
 export function inheritanceOf({ run, file, blocked }: Ticket): Inheritance {
   const hasLauncher = run !== undefined && existsSync(run);
   const usesItsNodes = file === undefined;

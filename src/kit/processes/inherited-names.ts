@@ -1,4 +1,4 @@
-/** The hostnames of a test file in its descendants, which follow each change through the family's journal. */
+/** Makes the hostnames of a test file resolve in its descendants, which read each change from the journal. */
 
 import { type AddressBook, nodeAt } from '../addresses/address-book.js';
 import type { NamesData, NameTableData, Nodes } from '../addresses/nodes.js';
@@ -6,7 +6,10 @@ import { type Address, isName } from '../routing/hosts.js';
 import { NameTable } from '../routing/name-table.js';
 import type { Rule } from '../routing/rule.js';
 
-/** @param present gives the latest names of the test file; null while it has announced none. */
+/**
+ * Adds the test file's hostnames to the inherited nodes.
+ * @param present returns the latest hostnames, or null if the test file has published none.
+ */
 export function withNames(nodes: Nodes, book: AddressBook, present: () => NamesData | null): Nodes {
   const tables = new WeakMap<NamesData, Rule[]>();
   return {

@@ -1,6 +1,7 @@
 /**
- * What a group of processes shares through its journal. The head has the nodes: it is a test file, or the launcher of `run`. Its
- * Node.js descendants are the members. All of them change one address book, the head publishes facts, and the members report logins.
+ * The protocol of the journal, a file that a group of processes shares. The head is the process with the
+ * nodes: a test file, or the launcher of `run`. Its Node.js descendants are the members. All of them update
+ * one address book, the head publishes its nodes and hostnames, and the members report credentials.
  */
 import type { AddressBook, AddressBookData, BookChange } from '../addresses/address-book.js';
 import type { Variables } from '../addresses/environment.js';
@@ -9,20 +10,20 @@ import type { Address } from '../routing/hosts.js';
 import { acceptLogins, type LoginsEntry, shareLogins } from './shared-logins.js';
 import { SocketNotes } from './socket-notes.js';
 
-/** What the head publishes, by topic. Each value replaces the one before. */
+/** The state that the process with the nodes publishes, by topic. Each value replaces the previous one. */
 interface Facts {
   readonly nodes: NodesData;
   readonly names: NamesData;
 }
 
 export type SharedEntry =
-  /** The book as it was when the journal began. */
+  /** The initial contents of the address book. */
   | { readonly kind: 'book'; readonly book: AddressBookData }
   | { readonly kind: 'change'; readonly change: BookChange }
   | { readonly kind: 'facts'; readonly version: number; readonly facts: Partial<Facts> }
   | LoginsEntry;
 
-/** It may have further kinds of entries. */
+/** The journal operations that this protocol needs. A journal may also carry other kinds of entries. */
 export interface SharedJournal {
   readonly path: string;
   onEntry(listener: (entry: { readonly kind: string }) => void): void;
@@ -34,7 +35,7 @@ export interface SharedJournal {
 export class JournalHead {
   readonly journal: SharedJournal;
   readonly sockets: SocketNotes;
-  /** Counts the publications. */
+  /** The number of updates that publish() has written. */
   version = 0;
   readonly #book: AddressBook;
   readonly #published = new Map<keyof Facts, string>();
@@ -49,7 +50,7 @@ export class JournalHead {
     this.#endLogins = acceptLogins(journal, nodesOf);
   }
 
-  /** Writes it at once, unless it is undefined or has not changed. */
+  /** Appends the new value of a topic to the journal, unless the value is undefined or unchanged. */
   publish<Topic extends keyof Facts>(topic: Topic, value: Facts[Topic] | undefined): void {
     const text = JSON.stringify(value);
     if (value === undefined || text === this.#published.get(topic)) return;
@@ -57,7 +58,7 @@ export class JournalHead {
     this.journal.append({ kind: 'facts', version: ++this.version, facts: { [topic]: value } });
   }
 
-  /** The members keep what they know. */
+  /** Stops sharing updates. The other processes keep the state that they have read. */
   end(): void {
     this.journal.catchUp();
     this.#book.broadcast = null;
@@ -69,10 +70,10 @@ export class JournalHead {
 export class JournalMember {
   readonly journal: SharedJournal;
   readonly sockets: SocketNotes;
-  /** These two are as of the journal's last catchUp(). */
+  /** The published nodes and hostnames. Like `version`, they are current as of the last catchUp(). */
   readonly facts: Partial<Facts> = {};
   version = 0;
-  /** They get the facts that have changed. */
+  /** Callbacks that receive the topics that each update changes. */
   readonly listeners = new Set<(changed: Partial<Facts>) => void>();
 
   constructor(journal: SharedJournal, book: AddressBook) {
@@ -89,7 +90,10 @@ export class JournalMember {
     });
   }
 
-  /** This process may have loaded them from a .env file of its own. @param address null: for every address in the variables. */
+  /**
+   * Sends the credentials in `variables` to the nodes, because this process may have its own .env file.
+   * @param address the address that they are for, or null for every address in the variables.
+   */
   shareLogins(address: Address | null, variables: Variables): void {
     shareLogins(this.journal, address, variables);
   }

@@ -1,6 +1,6 @@
 /**
- * A file to which every process of a group appends, and which each reads on when it needs to be up to date. Both are synchronous,
- * so whatever a process has written is known to any other that hears from it afterwards.
+ * A journal is an append-only file that a group of processes shares, and that each reads on demand. Reads and
+ * writes are synchronous, so an entry is visible to every process that later hears from its writer.
  */
 import { closeSync } from 'node:fs';
 import { readReal, withRealFiles, writeReal } from '../../runtime/real-files.js';
@@ -18,12 +18,14 @@ export class JournalFile<Entry> {
   #lines: string[] = [];
   #delivered = 0;
 
-  /** @param file is open for reading and appending. */
+  /** @param file a file descriptor that is open for reading and appending. */
   constructor(file: number) {
     this.#file = file;
   }
 
-  /** The listener gets the entries of all processes, this one included, in one order. */
+  /**
+   * Adds a listener for the entries of all processes, including this one. All processes see the same order.
+   */
   onEntry(listener: (entry: Entry) => void): void {
     this.#listeners.push(listener);
   }
@@ -32,14 +34,16 @@ export class JournalFile<Entry> {
     if (this.#file !== null) writeReal(this.#file, `${stringify(entry)}\n`);
   }
 
-  /** Appends it unless this object has appended an equal one. */
+  /** Appends an entry, unless this method has already appended an equal one. */
   appendOnce(entry: Entry): void {
     const text = stringify(entry);
     if (!this.#said.has(text)) this.append(entry);
     this.#said.add(text);
   }
 
-  /** A listener may call it too, to see the effect of an entry that it has appended. */
+  /**
+   * Delivers all new entries to the listeners. It is reentrant, so a listener can apply its own new entry.
+   */
   catchUp(): void {
     this.#deliver();
     for (let hasMore = true; hasMore; this.#deliver()) hasMore = this.#readSome();
@@ -51,12 +55,12 @@ export class JournalFile<Entry> {
     this.#file = null;
   }
 
-  /** @returns whether there may be more. */
+  /** Reads the next complete lines of the file, and returns whether there may be more. */
   #readSome(): boolean {
     if (this.#file === null) return false;
     const buffer = this.#buffer;
     const size = readReal(this.#file, buffer, 0, buffer.length, this.#position);
-    // Another process may be in the middle of its line.
+    // Only complete lines are consumed, because another process may still be writing the last one.
     const end = size === 0 ? -1 : buffer.lastIndexOf(NEW_LINE, size - 1);
     if (end < 0 && size === buffer.length) this.#buffer = Buffer.allocUnsafe(2 * size);
     this.#position += end + 1;

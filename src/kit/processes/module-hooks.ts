@@ -3,7 +3,10 @@ import type { Patches } from '../../runtime/patches.js';
 import { INHERITED, type Parent } from './inheritance.js';
 import { PRELOAD } from './preload.js';
 
-/** A module without hooks, which loads the guard into that thread whether it is running already or not. */
+/**
+ * The source of a module without hooks, which installs the redirects in the loader thread, even if that
+ * thread is already running.
+ */
 const GUARDING_MODULE = `import { createRequire } from 'node:module';
 import { setEnvironmentData } from 'node:worker_threads';
 export function initialize([key, inheritance, preload]) {
@@ -15,10 +18,11 @@ export function patchModuleHooks(patches: Patches, boundaryOf: () => Parent | un
   let isGuarded = PRELOAD === null;
   patches.intercept('module.register', (real, self, args) => {
     const boundary = isGuarded ? undefined : boundaryOf();
-    // A descendant has the preload in its flags, and so has that thread.
+    // A child process needs nothing here, because its loader thread inherits the preload flag.
     if (boundary?.isInherited === false) {
       isGuarded = true;
-      // This thread waits for the hooks in register(), require() and import.meta.resolve(), so the nodes could not answer them.
+      // The loader thread counts as a synchronous child, because this thread and its nodes block on it in
+      // register(), require() and import.meta.resolve().
       const inheritance = JSON.stringify(boundary.handOver(process.env, true));
       real.call(self, `data:text/javascript,${encodeURIComponent(GUARDING_MODULE)}`, {
         data: [INHERITED, inheritance, PRELOAD],

@@ -5,7 +5,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** It lies beside the entry points, one folder above this built file. Null where the package is bundled, or is not built. */
+/**
+ * The path of the preload script, one folder above this built file. It is null if the package is bundled or
+ * not built.
+ */
 export const PRELOAD = ((): string | null => {
   const file = typeof __dirname === 'string' ? join(__dirname, '../setup-child.cjs') : null;
   return file !== null && existsSync(file) ? file : null;
@@ -13,11 +16,11 @@ export const PRELOAD = ((): string | null => {
 
 /** What a process needs to find its nodes. */
 export interface Ticket {
-  /** The folder of the launcher of `run`. */
+  /** The temporary folder of the `redis-test-cluster run` process. */
   readonly run?: string | undefined;
   /** The journal of a test file that has its own nodes; '' if that file has no journal. */
   readonly file?: string | undefined;
-  /** Set if that file's nodes cannot answer, because it waits for a synchronous child. */
+  /** Set if the test file's nodes cannot answer, because its thread blocks on a synchronous child. */
   readonly blocked?: string | undefined;
 }
 
@@ -25,12 +28,13 @@ const PLAIN_PATH = /^[\p{L}\p{M}\w@+=~,./-]+$/u;
 const TICKET = /\/join,([^/\s]*)\/\.\.\/setup-child\.cjs/;
 
 /**
- * The ticket is a folder in the path that `..` leaves again, which Node.js resolves without looking at the disk. So no tool can separate
- * it from the preload. If the path allows it, the flag is one word without quotes, which also works in `node $NODE_OPTIONS app.js`.
+ * Builds the --require flag of the preload script. The ticket is encoded as a path segment followed by `..`,
+ * which Node.js resolves without reading the disk, so no tool can separate it from the preload. If the path
+ * allows it, the flag is one unquoted word, which also works in `node $NODE_OPTIONS app.js`.
  */
 function flagOf(ticket: Ticket): string {
   const fields = Object.entries(ticket).filter(([, value]) => value !== undefined);
-  // Shells give `%` and `&` a meaning.
+  // `%` and `&` are replaced because they are special characters in shells.
   const text = String(new URLSearchParams(fields)).replaceAll('%', '@').replaceAll('&', ',');
   const path = `${dirname(PRELOAD as string)}/join,${text}/../setup-child.cjs`;
   return `--require=${PLAIN_PATH.test(path) ? path : JSON.stringify(path)}`;
@@ -41,20 +45,26 @@ export function ticketIn(options = ''): Ticket {
   return Object.fromEntries(new URLSearchParams(text.replaceAll('@', '%').replaceAll(',', '&')));
 }
 
-/** Under Yarn's Plug'n'Play, only Node.js can read the package's files. */
+/** Whether the package is in an archive of Yarn's Plug'n'Play, where only Node.js can read its files. */
 export const IS_ZIPPED = /\.zip[\\/]|__virtual__/.test(PRELOAD ?? '');
 
 const REQUIRE = /(?:^|\s)(?:--require[= ]|-r )\s*(?:"(?:\\.|[^"\\])*"|\S+)/g;
 const PERMISSION = /(^|\s)--(experimental-)?permission(\s|$)/;
 
-/** What this process has loaded before the package. Under Yarn's Plug'n'Play, only the first of them can read the package. */
+/**
+ * The --require flags that precede our preload in this process. Under Yarn's Plug'n'Play, the first of them
+ * makes the package readable.
+ */
 const earlier = ((): string[] => {
   const flags = (process.env['NODE_OPTIONS']?.match(REQUIRE) ?? []).map((flag) => flag.trim());
   const own = flags.findIndex((flag) => TICKET.test(flag));
   return own < 0 ? flags : flags.slice(0, own);
 })();
 
-/** Puts the flag behind those that came before the package in this process too, and before any others. */
+/**
+ * Adds the preload flag to a NODE_OPTIONS value: after the --require flags that precede it in this process,
+ * and before all others.
+ */
 export function withPreload(ticket: Ticket, present = ''): string {
   if (PRELOAD === null || present.includes(flagOf(ticket))) return present;
   const given = withoutPreload(present) ?? '';
@@ -70,13 +80,15 @@ export function withPreload(ticket: Ticket, present = ''): string {
     .join(' ');
 }
 
-/** @returns undefined if the preload was the only flag. */
+/** Removes the preload flag from a NODE_OPTIONS value. Returns undefined if it was the only flag. */
 export function withoutPreload(options: string | undefined): string | undefined {
   const rest = options?.replace(REQUIRE, (flag) => (TICKET.test(flag) ? '' : flag));
   return rest === options ? options : rest?.trim() || undefined;
 }
 
-/** The permission model of Node.js denies reading the preload, which would end the child. */
+/**
+ * Whether the flags enable the permission model of Node.js, under which loading the preload crashes a child.
+ */
 export function hasPermissionModel(words: readonly string[]): boolean {
   return words.some((word) => PERMISSION.test(word));
 }

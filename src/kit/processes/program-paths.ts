@@ -4,7 +4,7 @@ import { delimiter, resolve } from 'node:path';
 import { nameOfProgram, type Step } from '../../shell/step.js';
 
 export const NODE_NAME = /^node(js)?[\d.]*$/;
-/** A first line that replaces or removes NODE_OPTIONS, so that Node.js starts without the guard. */
+/** Matches a shebang line that replaces or removes NODE_OPTIONS, so that Node.js starts without redirects. */
 export const REPLACING_SHEBANG =
   /^#!(?!.*\$\{NODE_OPTIONS).*(NODE_OPTIONS\b|\benv +-S *(-i?|--ignore-environment) )/;
 
@@ -13,7 +13,7 @@ export function nameOfRunScript({ name, words }: Step): string | undefined {
   return name === 'node' ? /^--run[= ](\S+)/.exec(words.slice(1, 3).join(' '))?.[1] : undefined;
 }
 
-/** Whether the step is Node.js, or a script for it that keeps NODE_OPTIONS. In doubt it is not. */
+/** Whether a command runs Node.js, or a Node.js script that keeps NODE_OPTIONS. It is false when in doubt. */
 export function isNode(step: Step): boolean {
   const path = pathOf(step);
   if (path === null || nameOfRunScript(step) !== undefined) return false;
@@ -22,7 +22,7 @@ export function isNode(step: Step): boolean {
   return /^#!.*\bnode\b/.test(start) && !REPLACING_SHEBANG.test(start);
 }
 
-/** The real path, since Bun and Deno can be linked under the name `node`. */
+/** Finds the executable of a command. Symlinks are resolved, because `node` may be a link to Bun or Deno. */
 export function pathOf({ words: [program = ''], folder, path }: Step): string | null {
   const list = path ?? process.env['PATH'] ?? '';
   for (const place of /[\\/]/.test(program) ? [''] : list.split(delimiter))
@@ -30,19 +30,22 @@ export function pathOf({ words: [program = ''], folder, path }: Step): string | 
       try {
         return realpathSync.native(resolve(folder, place, program + ending));
       } catch {
-        // It is in another folder.
+        // The program is not in this folder, so the search continues.
       }
   return null;
 }
 
-/** The first bytes of a file; '' for anything else, since reading a pipe would block. */
+/**
+ * Reads the first bytes of a regular file. Returns '' for anything else, because reading a pipe would block.
+ */
 export function startOf(path: string, length: number, encoding: BufferEncoding = 'latin1'): string {
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return '';
     const start = Buffer.alloc(length);
     const file = openSync(path, 'r');
     try {
-      // graceful-fs, which npm loads, reads nothing without all arguments.
+      // readSync() gets all its arguments, because with graceful-fs, which npm loads, it otherwise reads
+      // nothing.
       return start.toString(encoding, 0, readSync(file, start, 0, start.length, 0));
     } finally {
       closeSync(file);

@@ -1,4 +1,4 @@
-/** Reads the scripts that a step runs: files, scripts of package.json and Makefiles. */
+/** Reads the scripts that a command runs: shell scripts, scripts of package.json, and Makefiles. */
 import { isAbsolute, relative, resolve } from 'node:path';
 import { namesIn } from '../../server/io/files-like.js';
 import type { Field } from '../../shell/edits.js';
@@ -11,12 +11,18 @@ import { NODE_NAME, nameOfRunScript, REPLACING_SHEBANG, startOf } from './progra
 const MAX_SCRIPT_BYTES = 65_536;
 const MAX_PACKAGE_BYTES = 1 << 20;
 const MAKEFILES = ['GNUmakefile', 'makefile', 'Makefile'];
-/** A script without any of these is not worth loading the parser. */
+/**
+ * Matches the words that make a script relevant to redirects. Other scripts are not worth loading the parser.
+ */
 const OF_INTEREST = /redis|valkey|keydb|dragonfly|NODE_OPTIONS|\benv +-|\.(sh|env)\b|\b(p?npm|yarn|-run) /i;
-/** Outside Linux, `run` also has to know whether a script leaves a program in the background. */
+/** Whether every script is parsed. Except on Linux, `run` needs the text to detect background programs. */
 const READS_ALL = process.platform !== 'linux';
 
-/** @param given the file that the step gives to a shell. @param root the folder of the child, from which messages name a file. */
+/**
+ * Returns the scripts that a command runs.
+ * @param given the script file, if the command passes one to a shell.
+ * @param root the child's working directory, to which file names in messages are relative.
+ */
 export function scriptsOf(step: Step, given: Field | undefined, root: string): Script[] {
   const { name, folder } = step;
   const [program, ...args] = step.fields;
@@ -33,7 +39,7 @@ export function scriptsOf(step: Step, given: Field | undefined, root: string): S
   const find = (): Script[] => {
     if (given !== undefined) return [read(given, 'indirect')];
     if (NODE_NAME.test(name) || /^(npm|pnpm|yarn)$/.test(name)) return packageScriptOf(step);
-    // As in `env $(cat .env) node`.
+    // A file that is printed in a command substitution may set variables, as in `env $(cat .env) node`.
     if (step.isSubstituted && /^(cat|e?grep|sed)$/.test(name))
       return args.slice(-1).map((one) => read(one, 'guess'));
     if (name !== 'make')
@@ -56,13 +62,18 @@ export function scriptsOf(step: Step, given: Field | undefined, root: string): S
   );
 }
 
-/** It lists the folder, because on macOS and Windows both `makefile` and `Makefile` would open the same file. */
+/**
+ * Returns the Makefiles in a folder. It lists the folder, because on macOS and Windows `makefile` and
+ * `Makefile` would open the same file.
+ */
 function makefilesIn(folder: string): string[] {
   const names = namesIn(folder);
   return MAKEFILES.filter((name) => names.includes(name));
 }
 
-/** A file that is started by its path is a script of sh, unless it is binary or its first line names another program. */
+/**
+ * Treats an executed file as a shell script, unless it is binary or its shebang names another interpreter.
+ */
 function executed(script: Script): Script[] {
   const { text, file = '' } = script;
   const [, line] = /^#!(.*)/.exec(text) ?? [];

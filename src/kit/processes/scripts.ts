@@ -1,6 +1,6 @@
 /**
- * Keeps the guard in commands that clear or replace NODE_OPTIONS, as many scripts in package.json do. A file cannot be rewritten, so
- * there it only finds what escapes the guard.
+ * Keeps the preload in commands that clear or replace NODE_OPTIONS, as many scripts in package.json do.
+ * Script files cannot be rewritten, so commands in them that lose the redirects are only detected.
  */
 import { resolve } from 'node:path';
 import type { Edit } from '../../shell/edits.js';
@@ -14,12 +14,16 @@ const CLI_PATH = /\/(redis|valkey)-(cli|benchmark)(?![\w./-])(?!.*-u\b)/;
 const SYSTEM_FOLDER = /(^|:)\/(usr|s?bin|opt|snap|home\/linuxbrew)\b/;
 const MAX_FILE_BYTES = 65_536;
 
-/** @param flags those of the preload. @param inheritance the value of the variable INHERITED. */
+/**
+ * Returns edits that restore the preload wherever a command replaces or removes NODE_OPTIONS.
+ * @param flags the Node.js flags that load the preload.
+ * @param inheritance the value of REDIS_TEST_CLUSTER_REDIRECTS.
+ */
 export function preloadEdits(steps: readonly Step[], flags: string, inheritance: string): Edit[] {
   return steps.flatMap((step) => {
     const edits = optionsSetBy(step).flatMap(({ insert }) => insert(0, `${flags} `));
     if (unsetsOptions(step)) return step.exportAfter({ [OPTIONS]: flags });
-    // Another program that gets an empty environment must find it empty.
+    // Only Node.js and redis-cli get the variables back. After `env -i`, other programs must see none.
     const needsGuard = (): boolean =>
       steps.some(startsNode) || isNode(step) || (CLI.test(step.name) && step.path !== undefined);
     const end = removesOptions(step) && needsGuard() ? step.removal?.end : undefined;
@@ -28,8 +32,8 @@ export function preloadEdits(steps: readonly Step[], flags: string, inheritance:
 }
 
 /**
- * The first step of a file or of `node --run` that takes the preload from Node.js.
- * @param wrappedPath the child's PATH, if the wrapper of `node` is going to be before it.
+ * Finds the first command in a script file or under `node --run` that makes Node.js lose the preload.
+ * @param wrappedPath the child's PATH, if the wrapper of `node` will be prepended to it.
  */
 export function stepThatDropsPreload(steps: readonly Step[], wrappedPath?: string): Step | undefined {
   const isFixed = ({ file, origin, assignBefore }: Step): boolean =>
@@ -46,14 +50,18 @@ export function stepThatDropsPreload(steps: readonly Step[], wrappedPath?: strin
     : undefined;
 }
 
-/** Whether a step calls redis-cli or redis-benchmark in a way that passes its wrapper. @param path the child's PATH. */
+/**
+ * Whether a command calls redis-cli or redis-benchmark in a way that bypasses its wrapper script.
+ * @param path the child's PATH.
+ */
 export function missesCliWrapper(steps: readonly Step[], path: string | undefined): boolean {
   return steps.some((step) => {
     const { name, words, fields, file, folder } = step;
     const script = words.slice(0, 2).find((word) => /\.(py|rb|pl|php)$/.test(word));
     if (script !== undefined) return CLI_PATH.test(startOf(resolve(folder, script), MAX_FILE_BYTES));
     if (!CLI.test(name)) return false;
-    // A URL has been rewritten, unless it is written in a file.
+    // A call with -u is safe because its URL has been rewritten, unless the URL is a literal in a script
+    // file.
     const url = fields.find((_, at) => words[at - 1] === '-u');
     if (url !== undefined && (file === undefined || !url.isLiteral)) return false;
     return (
@@ -64,7 +72,7 @@ export function missesCliWrapper(steps: readonly Step[], path: string | undefine
   });
 }
 
-/** Whether a folder of the system comes before the given ones, which begin with the wrappers. */
+/** Whether a command bypasses the wrapper scripts, because its PATH is unset or has a system folder first. */
 export function losesPath({ path }: Step, given = process.env['PATH'] ?? ''): boolean {
   return path === undefined || SYSTEM_FOLDER.test(path.split(given || '\0')[0] as string);
 }

@@ -9,7 +9,7 @@ const DIRECTIVE =
   /^[ \t]*(port|tls-port|unixsocket|dir|bind|include)[ \t=]+((?:(["'])(.+?)\3|([^\s"']+)).*)/gim;
 /** The depth of nested configuration files that is followed. */
 const MAX_DEPTH = 3;
-/** The redis.conf that comes with Redis has about a tenth of this size. */
+/** The most bytes read from a configuration file, about ten times the size of Redis's own redis.conf. */
 const MAX_FILE_BYTES = 1024 * 1024;
 
 /** The values in a server's configuration file and in the files that it includes, and then those in its flags. */

@@ -14,18 +14,24 @@ const OWN_PROGRAM = /redis-test-cluster([\\/]dist[\\/]src[\\/]cli\.js)?$/;
 
 export interface ServerStart {
   readonly step: Step;
-  /** Empty if the text does not show them. */
+  /**
+   * The addresses at which the server will listen. The list is empty if the command's text does not show
+   * them.
+   */
   readonly addresses: readonly Address[];
   readonly how: 'likely' | 'possible';
 }
 
-/** @returns null for a step that starts no server. */
+/** Describes the Redis server that a command starts, or returns null if it starts none. */
 export function serverStartOf(step: Step): ServerStart | null {
   const addresses = listenersOf(step.words, step.folder);
   return addresses && { step, addresses, how: step.isConditional ? 'possible' : 'likely' };
 }
 
-/** @param words the program and its arguments. @returns null if that is no server. */
+/**
+ * Returns the addresses at which a command will listen, or null if it is not a Redis server.
+ * @param words the program and its arguments.
+ */
 export function listenersOf(words: readonly string[], folder: string): Address[] | null {
   const [program = '', ...args] = words;
   const name = nameOfProgram(program);
@@ -39,7 +45,7 @@ export function listenersOf(words: readonly string[], folder: string): Address[]
   if (!given.includes('--port') && hidesPort(given, folder)) return [];
   const { port, 'tls-port': securePort, unixsocket, dir, bind } = settingsOf(given, folder);
   const usual = name.includes('sentinel') || given.includes('--sentinel') ? SENTINEL_PORT : REDIS_PORT;
-  // A flag whose value only the shell knows does not mean the usual port.
+  // If --port is given but its value is unknown, the default port must not be assumed.
   const plainPort = port.at(-1) ?? (given.includes('--port') ? 0 : usual);
   const ports = [plainPort, ...securePort.slice(-1)].map(Number).filter((one) => one > 0 && one < 65_536);
   return [
@@ -51,14 +57,17 @@ export function listenersOf(words: readonly string[], folder: string): Address[]
   ].filter(({ host }) => !host.includes(UNKNOWN));
 }
 
-/** The script may be going to write the configuration file, and an unexpanded variable could be `--port`. */
+/**
+ * Whether the server's port cannot be predicted: its configuration file is not written yet, or an unexpanded
+ * variable could be `--port`.
+ */
 function hidesPort(args: readonly string[], folder: string): boolean {
   const [file = '--'] = args;
   if (!file.startsWith('-') && startOf(resolve(folder, file), 1) === '') return true;
   return args.some((word, at) => word.includes(UNKNOWN) && !/^--(?!include$)/.test(args[at - 1] ?? ''));
 }
 
-/** For `docker run -p 6380:6379 redis`. */
+/** Returns the host ports that a command such as `docker run -p 6380:6379 redis` publishes. */
 function publishedBy(args: readonly string[]): Address[] | null {
   const line = args.join(' ');
   if (!args.includes('run') || !/redis|valkey/.test(line)) return null;
@@ -71,7 +80,10 @@ function local(port: string | number): Address {
   return { host: 'localhost', port: Number(port) || -1 };
 }
 
-/** The addresses of `bind` other than localhost. That of another machine stays redirected, since the server cannot listen there. */
+/**
+ * Returns this machine's addresses in a `bind` directive, except localhost. The address of another machine
+ * stays redirected, because the server cannot listen there.
+ */
 function otherHostsIn(bind = ''): string[] {
   const isOfMachine = (host: string): boolean =>
     host.startsWith('127.') ||

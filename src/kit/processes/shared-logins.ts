@@ -5,7 +5,10 @@ import type { Nodes } from '../addresses/nodes.js';
 import { meaningOf } from '../addresses/variable-names.js';
 import type { Address } from '../routing/hosts.js';
 
-/** A client is about to connect to this address, or with null, a program without redirects to any in its variables. */
+/**
+ * A journal entry with the credentials of a client that is about to connect to `address`. A null address
+ * stands for every address in the variables, which a program without redirects may use.
+ */
 export interface LoginsEntry {
   readonly kind: 'logins';
   readonly address: Address | null;
@@ -24,7 +27,11 @@ export function shareLogins(
     journal.appendOnce({ kind: 'logins', address, variables: Object.fromEntries(entries) });
 }
 
-/** Makes the nodes accept the logins in a journal, each before the client that has written it. @returns a function that ends this. */
+/**
+ * Makes the nodes accept the credentials in a journal. The journal is read before each connection is
+ * accepted.
+ * @returns a function that stops those reads.
+ */
 export function acceptLogins(
   journal: { onEntry(listener: (entry: { readonly kind: string }) => void): void; catchUp(): void },
   nodesOf: () => Nodes | null,
@@ -39,7 +46,7 @@ export function acceptLogins(
     accept(entry as LoginsEntry);
   });
   const onAccept = (server: object): void => {
-    // A restart forgets the logins, and the client does not write them again.
+    // The credentials are applied again after a restart, which loses them, because clients report them once.
     if (!informed.has(server)) entries.forEach(accept);
     informed.add(server);
     journal.catchUp();

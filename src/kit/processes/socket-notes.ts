@@ -1,6 +1,7 @@
 /**
- * What the bytes of a connection between two processes do not show. A client notes its keep-alive and its close, and the TCP model
- * beside the node notes that it has timed the client out. The notes have a file of their own, which nobody reads without a fault.
+ * Shares the socket state that the bytes of a connection between two processes do not show. The client
+ * records its keep-alive setting and its close, and the node's process records simulated timeouts. The
+ * records have a file of their own, which is read only after a fault.
  */
 import { openSync } from 'node:fs';
 import { withRealFiles } from '../../runtime/real-files.js';
@@ -14,12 +15,12 @@ interface State {
   hasTimedOut: boolean;
 }
 
-/** The first note of a connection has no change. */
+/** A change to the state of a connection. A record without `change` announces a new connection. */
 type Note = readonly [clientPort: number, nodePort: number, change?: Partial<State>];
 
 export class SocketNotes {
   readonly #path: string;
-  /** Undefined until its first use. */
+  /** The shared file. It is undefined before its first use, and null if it is closed or cannot be opened. */
   #file: JournalFile<Note> | null | undefined;
   readonly #open = new Map<string, State>();
 
@@ -31,7 +32,7 @@ export class SocketNotes {
     this.#opened()?.append(note);
   }
 
-  /** @returns undefined unless a client has noted this connection, and has not closed it. */
+  /** Returns the shared state of a connection, or undefined if no client has recorded it or it is closed. */
   find(clientPort: number, nodePort: number): NotedSocket | undefined {
     this.#opened()?.catchUp();
     const state = this.#open.get(`${clientPort}>${nodePort}`);
@@ -56,7 +57,7 @@ export class SocketNotes {
       this.#file = new JournalFile(withRealFiles(() => openSync(this.#path, 'a+', 0o600)));
       this.#file.onEntry((note) => this.#apply(note));
     } catch {
-      // A child can outlive the folder of its test file.
+      // The file cannot be opened if this process has outlived the temporary folder of its test file.
       this.#file = null;
     }
     return this.#file;

@@ -10,7 +10,7 @@ import { scriptsOf } from './script-files.js';
 import { type ServerStart, serverStartOf } from './server-starts.js';
 import { removeWrappers } from './wrappers.js';
 
-/** What lib/child_process.js makes of the arguments of every function that starts a process, 20 to 26. */
+/** The normalized options that node:child_process passes internally for every spawn, in Node.js 20 to 26. */
 export interface SpawnOptions {
   readonly file: string;
   readonly args: string[];
@@ -19,18 +19,20 @@ export interface SpawnOptions {
 }
 
 export interface SpawnPlan {
-  /** All of them, down into script files. */
+  /** All commands that the child may run, including those in script files. */
   readonly steps: readonly Step[];
   /** The steps that the command line itself shows: the child's program, or those that its shell runs. */
   readonly programs: readonly Step[];
   readonly hasShell: boolean;
   readonly runsOnlyNode: boolean;
-  /** False under the permission model of Node.js. */
+  /** Whether the child can load the preload script, which the permission model of Node.js prevents. */
   readonly keepsPreload: boolean;
   readonly servers: readonly ServerStart[];
 }
 
-/** By the arguments, which Node.js creates for each spawn, and which all its handlers get. */
+/**
+ * Caches the plan of each spawn by its `args` array, which Node.js creates anew and all interceptors share.
+ */
 const plans = new WeakMap<object, SpawnPlan>();
 
 export function isSpawn(given: unknown): given is SpawnOptions {
@@ -78,7 +80,9 @@ export function variablesOf({ envPairs }: SpawnOptions): Variables {
   return Object.fromEntries(envPairs.map((pair) => pair.split(/(?<=.)=(.*)/s, 2)));
 }
 
-/** Without the preload and the wrappers, which a copy of process.env has under `run`. */
+/**
+ * Returns a child's environment without the preload and the PATH wrappers, which process.env has under `run`.
+ */
 export function givenVariablesOf(options: SpawnOptions): Variables {
   const variables = variablesOf(options);
   variables['NODE_OPTIONS'] = withoutPreload(variables['NODE_OPTIONS']);

@@ -7,7 +7,11 @@ import { threadId } from 'node:worker_threads';
 import { warnOnce } from '../../runtime/warn-once.js';
 import { relocatedWrapper } from '../../shell/wrapper-scripts.js';
 
-/** @param entries the folder of the package's entry points. @returns the folder of the copy, or undefined after a warning. */
+/**
+ * Copies a wrapper script to .yarn/unplugged.
+ * @param entries the folder of the package's entry points.
+ * @returns the folder of the copy, or undefined after a warning.
+ */
 export function unplugWrapper(entries: string, name: string): string | undefined {
   try {
     const project = dirname(createRequire(`${entries}/`).resolve('pnpapi'));
@@ -16,7 +20,7 @@ export function unplugWrapper(entries: string, name: string): string | undefined
     const script = relocatedWrapper(readFileSync(join(entries, 'wrappers', name, name), 'utf8'), entries);
     if (existsSync(file) && readFileSync(file, 'utf8') === script) return folder;
     mkdirSync(folder, { recursive: true });
-    // Another worker may be running the file.
+    // The script is replaced by an atomic rename, because another worker may be running it.
     const draft = `${file}.${process.pid}.${threadId}`;
     writeFileSync(draft, script, { mode: 0o755 });
     renameSync(draft, file);

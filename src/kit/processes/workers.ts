@@ -15,7 +15,7 @@ export function patchWorkers(
   boundaryOf: () => Parent | undefined,
   linkOf: LinkSource,
 ): void {
-  /** Calls `start` while a new thread would get the redirects in its environment data. */
+  /** Calls `start` with the redirects temporarily in the environment data, which a new thread inherits. */
   const handingOver = <Result>(
     boundary: Parent,
     given: Variables,
@@ -37,7 +37,7 @@ export function patchWorkers(
   };
   const guarding = (): Parent | undefined =>
     hasPermissionModel(process.execArgv) ? undefined : boundaryOf();
-  /** The thread that is being constructed gets the redirects. */
+  /** Whether the worker that is being constructed has already been given the redirects. */
   let isCovered = false;
   const construct = (target: typeof threads.Worker, args: unknown[], newTarget: object): object => {
     const boundary = guarding();
@@ -45,7 +45,7 @@ export function patchWorkers(
     const start = (changes: WorkerOptions): object => {
       isCovered = true;
       try {
-        // The caller's options may be inherited properties.
+        // The options are extended and not spread, because some of them may be inherited properties.
         const all = Object.assign(Object.create(options), changes);
         return Reflect.construct(target, [args[0], all], newTarget as typeof target);
       } finally {
@@ -56,7 +56,7 @@ export function patchWorkers(
     const given = typeof options.env === 'object' && options.env !== null ? options.env : process.env;
     return handingOver(boundary, given, (ticket) => {
       if (PRELOAD === null) return start({});
-      // A shared environment cannot have variables of its own.
+      // With SHARE_ENV, the thread cannot have its own NODE_OPTIONS, so the preload goes into execArgv.
       if (typeof options.env === 'symbol') {
         const flags = options.execArgv ?? process.execArgv;
         const withFlags = (kept: readonly string[]) =>
@@ -74,7 +74,8 @@ export function patchWorkers(
     writable: true,
   });
 
-  // A class that was saved earlier passes the proxy, but its constructor still sends the thread its script.
+  // A Worker class that was imported earlier bypasses the proxy, so the message in which its constructor
+  // sends the script to the thread is intercepted too.
   patches.intercept('worker_threads.MessagePort.prototype.postMessage', (real, self, args) => {
     const [message, ...rest] = args;
     if (isCovered || PRELOAD === null || !isThreadStart(message)) return real.apply(self, args);
@@ -95,13 +96,14 @@ export function patchWorkers(
   };
   subscribe('worker_threads', onStarted);
   patches.onUndo(() => unsubscribe('worker_threads', onStarted));
-  // Such a thread can tell that it has missed the redirects.
+  // The empty default lets a thread that bypasses both patches detect that it has missed the redirects.
   threads.setEnvironmentData(INHERITED, '');
 }
 
 /**
- * A thread inherits flags that apply to the whole process, but Node.js refuses them by name when they are given explicitly.
- * @param areInherited false if the caller has given them, and so gets the error.
+ * Starts a worker, and retries without the flags that Node.js rejects. A thread can inherit process-wide
+ * flags, but cannot be given them explicitly.
+ * @param areInherited false if the user has passed the flags, and so should get the error.
  */
 function retrying(
   flags: readonly string[],

@@ -1,7 +1,7 @@
 /**
- * Puts wrappers before the machine's programs on the PATH of a child, which see each call wherever in a script or a Makefile it is.
- * That of redis-cli changes the address in its arguments, that of redis-server reports its addresses, and under `run` that of node puts
- * the preload back. src/shell has their text.
+ * Puts wrapper scripts first on a child's PATH, to intercept calls anywhere in a script or Makefile. The
+ * redis-cli wrapper rewrites the address in its arguments, the redis-server wrapper reports its addresses,
+ * and under `run` the node wrapper restores the preload. The scripts are in src/shell.
  */
 
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
@@ -11,12 +11,15 @@ import type { Variables } from '../addresses/environment.js';
 import { IS_ZIPPED, PRELOAD, withPreload } from './preload.js';
 import { unplugWrapper } from './unplugged-wrappers.js';
 
-/** The wrappers run this Node.js. */
+/** The environment variable that tells the wrapper scripts the path of the Node.js executable. */
 export const NODE = 'REDIS_TEST_CLUSTER_NODE';
 /** Where Node.js and a shell look for a program if the environment has no PATH. */
 const SPAWN_FOLDERS = ['/usr/bin', '/bin'];
 const SHELL_FOLDERS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
-/** Each has a folder of its own, so that a program which the machine lacks is not found either. */
+/**
+ * The client programs that have wrappers. Each wrapper has its own folder, so that it can be left off the
+ * PATH if the real program is not installed.
+ */
 const CLIENTS = ['redis-cli', 'valkey-cli', 'redis-benchmark', 'valkey-benchmark'];
 const SERVERS = ['redis-server', 'valkey-server', 'redis-sentinel', 'valkey-sentinel'];
 const NODE_FOLDER = 'preloaded-node';
@@ -30,12 +33,19 @@ export function isWrappedServer(program = ''): boolean {
   return HAS_WRAPPERS && SERVERS.includes(program);
 }
 
-/** @param file the program of the child. @returns false if the machine has none of these programs. */
+/**
+ * Prepends the wrappers of redis-cli and similar clients to the PATH in `variables`.
+ * @param file the child's executable.
+ * @returns false if none of those clients is installed.
+ */
 export function wrapClients(variables: Variables, file: string): boolean {
   return wrap(CLIENTS, variables, file);
 }
 
-/** @param run the launcher's folder, whose stand-ins report their addresses themselves. */
+/**
+ * Prepends the wrappers of redis-server and similar servers to the PATH in `variables`.
+ * @param run the launcher's folder. The stand-in programs in it report their addresses without a wrapper.
+ */
 export function wrapServers(variables: Variables, file: string, run: string | undefined): void {
   wrap(SERVERS, variables, file, run);
 }
@@ -50,14 +60,18 @@ function wrap(names: readonly string[], variables: Variables, file: string, exce
   return true;
 }
 
-/** The guard cannot rewrite a script that make, `node --run` or a native task runner starts. @param run the launcher's folder. */
+/**
+ * Writes the wrapper of `node`, which restores the preload in scripts that cannot be rewritten, such as those
+ * that make, `node --run` or a native task runner starts.
+ * @param run the launcher's temporary folder.
+ */
 export function writeNodeWrapper(run: string): void {
   const folder = join(run, 'wrappers', NODE_FOLDER);
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'node'), nodeWrapper(withPreload({ run })), { mode: 0o755 });
 }
 
-/** @returns false if the PATH has no Node.js. */
+/** Prepends the wrapper of `node` to the PATH in `variables`. Returns false if that PATH has no Node.js. */
 export function wrapNode(variables: Variables, run: string): boolean {
   const own = join(run, 'wrappers', NODE_FOLDER);
   const folders = variables['PATH']?.split(delimiter).filter((folder) => folder !== own) ?? [];
@@ -71,13 +85,19 @@ function folderOf(name: string): string | undefined {
   return IS_ZIPPED ? unplugWrapper(entries, name) : join(entries, 'wrappers', name);
 }
 
-/** A program that Node.js would not find gets none, so that it still fails to start. */
+/**
+ * Returns the default search folders for a child without a PATH. If Node.js would not find the program, the
+ * list is empty, so that the spawn still fails.
+ */
 function foldersWithoutPath(file: string): string[] {
   const isFound = file.includes('/') || SPAWN_FOLDERS.some((folder) => existsSync(join(folder, file)));
   return isFound ? SHELL_FOLDERS : [];
 }
 
-/** Under the setup entry, a Node.js process sees its PATH as it was given, and adds the wrappers again for its own children. */
+/**
+ * Removes the wrapper scripts from an environment, so that a Node.js child sees the PATH that it was given.
+ * The child adds them again when it spawns.
+ */
 export function removeWrappers(variables: Variables): void {
   delete variables[NODE];
   const folders = variables['PATH']?.split(delimiter);
@@ -85,7 +105,7 @@ export function removeWrappers(variables: Variables): void {
     variables['PATH'] = folders.filter((one) => !isWrapperFolder(one)).join(delimiter);
 }
 
-/** The same PATH, with the wrappers before any folder that has been put ahead of them. */
+/** Returns the PATH with the folders of the wrapper scripts moved to the front. */
 export function withWrappersFirst(path: string): string {
   const folders = path.split(delimiter);
   return [...folders.filter(isWrapperFolder), ...folders.filter((one) => !isWrapperFolder(one))].join(

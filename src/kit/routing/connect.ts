@@ -1,4 +1,7 @@
-/** Asks the rules once where a connection goes, and makes it: in memory inside virtual time, otherwise by the operating system. */
+/**
+ * Routes each new connection by the rules, and opens it: in memory in virtual time, and otherwise through the
+ * operating system.
+ */
 import { AsyncResource } from 'node:async_hooks';
 import { errorMonitor } from 'node:events';
 import { isIP, isIPv6, Socket } from 'node:net';
@@ -44,19 +47,19 @@ type Callable = (...args: unknown[]) => unknown;
 
 type Decision = Outcome | NamedConnection | undefined;
 
-/** Without any of these, a secure context cannot fail, and making one would only cost time. */
+/** The TLS options that can make createSecureContext() throw. Without them, that slow check is skipped. */
 const CHECKED_BY_TLS =
   'ca cert key pfx crl ciphers sigalgs ecdhCurve minVersion maxVersion secureProtocol secureOptions'.split(
     ' ',
   );
 
-/** The node that a rule has led each socket to. Until a name has been looked up, it is the first node of that name. */
+/** The node that each socket is routed to. Until its hostname is resolved, this is the name's first node. */
 const nodesOfSockets = new WeakMap<Socket, RoutedNode>();
 /** The hostname that a routed socket was given. TLS around that socket checks the certificate against it. */
 const namesOfSockets = new WeakMap<Socket, string>();
 /** The peer of each socket's latest attempt to connect, if a rule has led that attempt to a node. */
 const peersOfSockets = new WeakMap<Socket, Endpoint>();
-/** The sockets whose connection Node.js has not made by itself. It would not notice a second connect() on them. */
+/** The sockets that the router has connected itself, so that Node.js would not notice a second connect(). */
 const takenOver = new WeakSet<Socket>();
 
 export function patchConnections(patches: Patches, participants: readonly Participant[]): void {
@@ -123,7 +126,10 @@ export function patchConnections(patches: Patches, participants: readonly Partic
   });
 }
 
-/** Linux refuses a second connect() while the first one waits. After that, it reports success and keeps the first connection. */
+/**
+ * Imitates a second connect() on the same socket. Linux refuses it while the first is pending, and afterwards
+ * reports success and keeps the first connection.
+ */
 function connectAgain(socket: Socket, options: ConnectOptions, onConnect: (() => void) | null): Socket {
   const { host, port } = addressIn(options);
   if (onConnect !== null) socket.once('connect', onConnect);
@@ -139,7 +145,7 @@ export function addressIn({ host, port, path }: ConnectOptions): Address {
   return path ? socketAt(String(path)) : { host: canonicalHost(String(host ?? '')), port: Number(port) };
 }
 
-/** @throws what Node.js throws for invalid options. */
+/** Decides where a connection goes. It throws the same errors as Node.js for invalid options. */
 function decide(
   participants: readonly Participant[],
   rules: readonly Rule[],
@@ -149,7 +155,7 @@ function decide(
   if (rules.length === 0) return undefined;
   const decision =
     namedConnection(rules, addressIn(options), options) ?? outcomeOf(participants, rules, options, isTls);
-  // Node.js will not see the options as they were given.
+  // The options are validated here, because Node.js sees only the rewritten options of a routed connection.
   if (decision !== undefined && !options['path']) checkOptions(options);
   return decision;
 }
@@ -166,7 +172,8 @@ function outcomeOf(
     outcome = { error: 'ENOTFOUND' };
   if (typeof outcome === 'object' && 'route' in outcome && typeof outcome.route === 'object') {
     const node = outcome.route;
-    // A connection in memory, or to a remote node, waits until the partition heals. The operating system would refuse it at once.
+    // A real connection to a partitioned node is left unanswered, because the operating system would refuse
+    // it at once. A connection in memory, or to a remote node, waits elsewhere until the partition heals.
     if (
       node.isDark === true &&
       node.isRemote !== true &&
@@ -211,7 +218,11 @@ function optionsFor(options: ConnectOptions, { address }: RoutedNode): ConnectOp
   return { ...options, ...address, family: undefined, path: undefined };
 }
 
-/** @param route asks the rules again. @param open connects to the address in these options, after a lookup of `name` if it is given. */
+/**
+ * Carries out a routing decision: the socket connects, waits or fails.
+ * @param route asks the rules again.
+ * @param open connects to the address in its options, after a lookup of `name` if that is given.
+ */
 function follow(
   participants: readonly Participant[],
   socket: Socket,
@@ -305,12 +316,12 @@ function connectSecurely(
     return typeof given['timeout'] === 'number' ? secure.setTimeout(given['timeout']) : secure;
   };
   if (typeof outcome === 'object' && 'realHost' in outcome) return connectTls(options, onSecure);
-  // The certificate of the nodes does not exist yet.
+  // The certificate cannot be verified, because the nodes are still starting and have not created it yet.
   if (typeof outcome === 'object' && 'wait' in outcome && outcome.isSecure)
     return over({ rejectUnauthorized: false });
   const named = typeof outcome === 'object' && 'rules' in outcome ? outcome : undefined;
   const node = named?.nodes[0] ?? nodeOf(outcome);
-  // Without a node there is no handshake either.
+  // TLS is skipped if the route has no node to perform a handshake with.
   if (outcome !== undefined && (named ?? node) === undefined) return withoutTls(options, onSecure);
   const target = node === undefined ? given : optionsFor(given, node);
   const { host, port } = addressIn(target);
@@ -322,18 +333,18 @@ function connectSecurely(
     : over(changes);
 }
 
-/** For TLS that the user's code puts around a socket of its own. */
+/** Returns how to handle TLS when the user's code passes an already routed socket to tls.connect(). */
 function shortcutAround(rules: readonly Rule[], socket: Socket): TlsShortcut | undefined {
   const address = nodesOfSockets.get(socket)?.address;
   return address && firstAnswer(rules, (rule) => rule.tlsAt?.(canonicalHost(address.host), address.port));
 }
 
-/** Node.js checks the certificate against the name that the client asked for. */
+/** Returns TLS options that trust the nodes' CA. The hostname is verified only with `checksName`. */
 function trustIn({ ca, checksName }: Exclude<TlsShortcut, 'plain'>): ConnectOptions {
   return { ca, ...(checksName !== true && { checkServerIdentity: () => undefined }) };
 }
 
-/** A socket in memory has the peer that the client asked for. */
+/** Makes an in-memory socket report the address that the client asked for as its remote address. */
 function showPeer(socket: Socket, address: string, port: number): void {
   peersOfSockets.set(socket, { address, family: isIPv6(address) ? 'IPv6' : 'IPv4', port });
   socket.prependOnceListener('connect', () => {
@@ -344,7 +355,10 @@ function showPeer(socket: Socket, address: string, port: number): void {
   });
 }
 
-/** If the node runs in another process, only the operating system knows that it is down. Its error then names what the client asked for. */
+/**
+ * Rewrites the operating system's ECONNREFUSED to name the address that the client asked for. That error
+ * occurs when a node in another process is down.
+ */
 function showRefusal(socket: Socket, address: string, port: number): void {
   const rename = (error: NodeJS.ErrnoException): void => {
     if (error.code !== 'ECONNREFUSED' || error.syscall !== 'connect') return;
@@ -372,7 +386,7 @@ function checkTlsOptions(options: ConnectOptions): void {
     builtin('node:tls').createSecureContext(options);
 }
 
-/** A plain socket with what clients read of a TLS socket. */
+/** Gives a plain socket the events and properties that clients expect of a TLS socket. */
 function asIfSecure(socket: Socket, onSecure: (() => void) | null): Socket {
   const secure = (): void => {
     const node = nodesOfSockets.get(socket);
@@ -380,7 +394,7 @@ function asIfSecure(socket: Socket, onSecure: (() => void) | null): Socket {
       socket.uncork();
       if (!socket.destroyed) socket.emit('secureConnect');
     });
-    // A frozen node would not answer the handshake, and TLS sends no data before that.
+    // Writes are held until the simulated handshake ends, as in TLS. A frozen node delays that handshake.
     socket.cork();
     if (node?.whenAwake === undefined) finish();
     else socket.once('close', node.whenAwake(finish));

@@ -1,7 +1,7 @@
-/** The spellings of hosts. */
+/** Normalizes, compares and formats hosts and addresses. */
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
-// The global URL can be that of jsdom, whose older releases lack canParse().
+// URL is imported because the global one may be jsdom's, whose older releases lack canParse().
 import { URL } from 'node:url';
 
 export interface Address {
@@ -9,10 +9,12 @@ export interface Address {
   readonly port: number;
 }
 
-/** The path of a Unix socket stands behind this in place of a host, with port 0. */
+/** The prefix that marks the `host` of an address as the path of a Unix socket. The port is then 0. */
 export const UNIX = 'unix:';
 
-/** One spelling for each Unix socket. The name of an abstract one begins with NUL, and is no path. */
+/**
+ * Returns the canonical address of a Unix socket. An abstract name, which begins with NUL, stays as it is.
+ */
 export function socketAt(path: string, folder = ''): Address {
   return { host: UNIX + (path.startsWith('\0') ? path : resolve(folder, path)), port: 0 };
 }
@@ -40,15 +42,18 @@ export function isName(host: string): boolean {
   return host !== 'localhost' && isIP(host) === 0 && !host.startsWith(UNIX);
 }
 
-/** Whether no resolver has this host, as when it is a URL or `host:port`, or still has its quotes or brackets. */
+/**
+ * Whether a host can never resolve, for example because it is a URL or `host:port`, or has quotes or
+ * brackets.
+ */
 export function isMalformed(host: unknown): boolean {
-  // The patterns for IPv6 and Unicode take milliseconds to compile, which an ordinary name is spared.
+  // An ordinary name returns early, because the patterns for IPv6 and Unicode take milliseconds to compile.
   if (typeof host !== 'string' || /^[a-z][\w.-]*$/i.test(host) || isIP(host) !== 0) return false;
   const isOutOfRange = /^\d+(\.\d+){3,}$/.test(host) && !URL.canParse(`http://${host}`);
   return isOutOfRange || /^\d+(\.\d+){3}\.$/.test(host) || /[^\p{L}\p{M}\p{N}_.-]/u.test(host);
 }
 
-/** The IP address of a canonical host that is no name. */
+/** Returns the IP address of a host that needs no DNS lookup: 127.0.0.1 for localhost or a Unix socket. */
 export function ipOf(host: string): string {
   return host === 'localhost' || host.startsWith(UNIX) ? '127.0.0.1' : host;
 }
@@ -59,7 +64,7 @@ export function mappedAddressIn(host: string): string | undefined {
   return groups?.flatMap((group) => [Number(`0x${group}`) >> 8, Number(`0x${group}`) & 255]).join('.');
 }
 
-/** As a user writes it. */
+/** Formats an address as `host:port`, or as the path of its Unix socket. */
 export function textOf({ host, port }: Address): string {
   if (host.startsWith(UNIX)) return host.slice(UNIX.length);
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;

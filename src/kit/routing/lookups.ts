@@ -18,10 +18,10 @@ import { type Answer, firstAnswer } from './rule.js';
 
 type Done = (error: NodeJS.ErrnoException | null, found?: LookupAddress | LookupAddress[]) => void;
 
-/** Enough to get through our wrappers and dns.lookup(). */
+/** The number of stack frames to capture: enough to see past our wrappers and dns.lookup(). */
 const FRAMES = 12;
 
-/** Node.js checks the options of a lookup of this, and asks no resolver. */
+/** A host for which dns.lookup() validates its options without querying a resolver. */
 const NO_NAME = '127.0.0.1';
 
 let isBypassed = false;
@@ -32,7 +32,8 @@ export function patchLookups(patches: Patches, participants: readonly Participan
   systemLookup ??= builtin('node:dns').lookup;
   const answerFor = (name: unknown, caller: unknown, args: unknown[] = []): Answer | undefined => {
     if (typeof name !== 'string' || isBypassed) return undefined;
-    // ioredis calls it as a method of its cluster options, which is the only sign that an unknown name is that of a seed.
+    // ioredis calls lookup() as a method of its cluster options, which is the only sign that an unknown
+    // hostname is a cluster's seed node.
     const isOfRedis = typeof caller === 'object' && caller !== null && 'clusterRetryStrategy' in caller;
     const rules = rulesOf(participants, args);
     const answer = firstAnswer(rules, (rule) => {
@@ -52,7 +53,8 @@ export function patchLookups(patches: Patches, participants: readonly Participan
 
   patches.intercept('dns.lookup', (real, self, args) => {
     const callback = args.at(-1);
-    // A UDP socket and a server also look up an IP address, such as one that the application has got for a redirected name.
+    // UDP sockets and servers also pass IP addresses to lookup(). For them, the synthetic address of a
+    // redirected hostname resolves to the real host.
     const realHost = realHostFor(args);
     if (realHost !== undefined && isForOtherService()) return real.call(self, realHost, ...args.slice(1));
     // A DNS cache that was installed before this wrapper comes first. On a miss, it asks getaddrinfo() below.
@@ -71,7 +73,7 @@ export function patchLookups(patches: Patches, participants: readonly Participan
     return {};
   });
 
-  // A dns.lookup() that was saved earlier, as ioredis does at its import, ends here.
+  // This patch catches references to dns.lookup() that were saved earlier, as ioredis does on import.
   patches.intercept('cares_wrap.getaddrinfo', (real, self, args) => {
     const [request, name, family, hints] = args;
     const answer = answerFor(name, undefined);
@@ -93,7 +95,10 @@ export function patchLookups(patches: Patches, participants: readonly Participan
   });
 }
 
-/** In Node.js 26, a UDP socket does not pass an IP address to dns.lookup(). */
+/**
+ * Maps synthetic IP addresses back to real hosts for UDP sockets, which skip dns.lookup() for an IP address
+ * in Node.js 26.
+ */
 function patchUdpLookups(patches: Patches, realHostFor: (args: unknown[]) => string | undefined): void {
   const { subscribe, unsubscribe } = builtin('node:diagnostics_channel');
   const onSocket = (message: unknown): void =>
@@ -106,7 +111,9 @@ function patchUdpLookups(patches: Patches, realHostFor: (args: unknown[]) => str
   patches.onUndo(() => unsubscribe('udp.socket', onSocket));
 }
 
-/** What a socket calls by default if the application has replaced dns.lookup(), as a DNS cache for the whole process does. */
+/**
+ * Returns the application's replacement of dns.lookup(), such as a process-wide DNS cache, if there is one.
+ */
 export function replacedLookup(): LookupFunction | undefined {
   const present = originalOf(builtin('node:dns').lookup);
   return typeof present !== 'function' || isOfNode(present) ? undefined : (present as LookupFunction);
@@ -143,15 +150,18 @@ function isForOtherService(): boolean {
   );
 }
 
-/** Takes as long as a real lookup, and needs no DNS server. */
+/** Resolves localhost through the system, which takes as long as a real lookup but needs no DNS server. */
 export function lookUpLocalhost(options: LookupOptions, done: () => void): void {
   (withoutRules(systemLookup) as LookupFunction)('localhost', options, done);
 }
 
-/** @param given the option `lookup` of a socket. Default: dns.lookup(). */
+/**
+ * Wraps a lookup function so that it bypasses the routing rules.
+ * @param given the option `lookup` of a socket. Default: dns.lookup().
+ */
 export function withoutRules(given: unknown): unknown {
   const lookup = given ?? builtin('node:dns').lookup;
-  // Node.js refuses any other value.
+  // An invalid `lookup` is passed on, so that Node.js throws its own error for it.
   if (typeof lookup !== 'function') return lookup;
   return (...args: unknown[]): void => {
     isBypassed = true;

@@ -3,7 +3,7 @@ import { canonicalHost, ipOf, mappedAddressIn } from './hosts.js';
 import type { Answer, Outcome, Route, RoutedNode, Rule } from './rule.js';
 
 interface NameRecord {
-  /** It is asked at each lookup. Undefined leaves the name to another table. */
+  /** Returns the result of one DNS lookup, or undefined to leave the name to the next table. */
   answer(): Answer | undefined;
   nodes(): readonly RoutedNode[];
 }
@@ -12,13 +12,15 @@ export class NameTable implements Rule {
   readonly #records = new Map<string, NameRecord>();
   readonly #routes = new Map<string, (port: number) => Route>();
 
-  /** Gives a name a record. Null removes it. */
+  /** Sets the DNS record of a hostname. A null `answer` removes the record. */
   setRecord(name: string, answer: NameRecord['answer'] | null, nodes: NameRecord['nodes'] = () => []): void {
     if (answer === null) this.#records.delete(canonicalHost(name));
     else this.#records.set(canonicalHost(name), { answer, nodes });
   }
 
-  /** Says where the ports of an IP address lead, which is asked at each connection. Null removes it. */
+  /**
+   * Sets the function that routes each connection to an IP address by its port. A null `route` removes it.
+   */
   setRoute(address: string, route: ((port: number) => Route) | null): void {
     if (route === null) this.#routes.delete(canonicalHost(address));
     else this.#routes.set(canonicalHost(address), route);

@@ -1,6 +1,6 @@
 /**
- * Connects to a hostname of the test in the steps of Node.js, where one answer of the rules is not enough: the application has its own
- * `lookup`, the socket asks for IPv6, or the name has several addresses.
+ * Imitates how Node.js resolves a hostname and tries its addresses. The test's hostnames need this if the
+ * application has its own `lookup`, the socket asks for IPv6, or the name has several addresses.
  */
 import type { LookupAddress, LookupOptions } from 'node:dns';
 import { getDefaultAutoSelectFamilyAttemptTimeout, isIP, type LookupFunction, type Socket } from 'node:net';
@@ -33,13 +33,13 @@ import { familyOf, lookupOptionsOf, unassignedAddressIn } from './socket-options
 /** A connection that begins with a lookup. */
 export interface NamedConnection extends Address {
   readonly rules: readonly Rule[];
-  /** The nodes that the name is meant for. */
+  /** The nodes that the test has assigned the hostname to. */
   readonly nodes: readonly RoutedNode[];
 }
 
 interface Steps {
   route(ip: string): Outcome | undefined;
-  /** The address is a node's real one, which is reached in memory. */
+  /** Whether the IP address is the real address of a node that is reached through an in-memory connection. */
   isCarried(ip: string): boolean;
   /** Makes the connection to one address. */
   follow(ip: string, outcome: Outcome | undefined): void;
@@ -50,7 +50,9 @@ interface Steps {
 /** The arguments of a lookup's callback, which may be anything. */
 type Reply = readonly [error: Error | null, found?: unknown, family?: unknown];
 
-/** @returns undefined if the rules can decide at once. */
+/**
+ * Describes a connection that needs a separate DNS lookup, or returns undefined if it can be routed at once.
+ */
 export function namedConnection(
   rules: readonly Rule[],
   address: Address,
@@ -74,14 +76,16 @@ export function connectInSteps(
 ): void {
   const resume = keepWaiting(socket);
   const asked = lookupOptionsOf(options);
-  // Node.js reads the default in connect(), and a caller may restore it right afterwards.
+  // The default timeout is read during connect(), as in Node.js, because a caller may change it right
+  // afterwards.
   const attemptMs = Number(
     options['autoSelectFamilyAttemptTimeout'] ?? getDefaultAutoSelectFamilyAttemptTimeout(),
   );
   let isAnswered = false;
   lookUp(options, asked, named, (reply) => {
     const ips = addressesIn(reply, asked);
-    // A lookup may call back again, as with a deadline that it has not cleared. Node.js then connects the same handle again.
+    // A custom lookup may call back twice, for example from a timeout that it has not cleared. Node.js then
+    // connects the same handle again, which fails.
     if (isAnswered) {
       if (socket.connecting) socket.destroy(reply[0] ?? connectError('EALREADY', ips[0] ?? '', named.port));
       return;
@@ -94,7 +98,8 @@ export function connectInSteps(
       const unassigned = isRedirected(named.rules, named) ? undefined : unassignedAddressIn(options);
       const usable = ips.filter((ip) => hasRightFamily(ip, reply));
       if (reply[0]) socket.destroy(reply[0]);
-      // In a later tick, so that what Node.js throws for an empty list is uncaught, as it is for a real socket.
+      // The reply is passed on in a later tick, so that the error that Node.js throws for an empty list is
+      // uncaught, as it is for a real socket.
       else if (ips.length === 0) steps.reject((_name, _asked, done) => process.nextTick(done, ...reply));
       else if (unassigned !== undefined) socket.destroy(bindError(unassigned));
       else if (usable.length === 0) socket.destroy(connectError('EINVAL', ips[0] ?? '', named.port));
@@ -131,7 +136,7 @@ function addressesIn([error, found, family]: Reply, { all }: LookupOptions): str
   ];
 }
 
-/** Node.js parses an address as the family that the lookup has given for it. */
+/** Whether the lookup has reported the correct family for an IP address. Node.js parses it as that family. */
 function hasRightFamily(ip: string, [, found, family]: Reply): boolean {
   if (!Array.isArray(found)) return family === isIP(ip);
   return found.some((one) => one?.address === ip && one.family === isIP(ip));
@@ -148,7 +153,8 @@ function lookUp(
   const askRules = (family: number, earlier?: Reply): void => {
     const known = isMalformed(name) ? undefined : firstAnswer(rules, (rule) => rule.lookUp?.(host, false));
     const answer = known ?? { error: 'ENOTFOUND' };
-    // The socket's own lookup has already waited for that.
+    // The socket's own lookup has already waited for the DNS timeout, so its error is used without a second
+    // wait.
     if (answer === 'hangs' && earlier?.[0]) {
       done(earlier);
       return;
@@ -165,7 +171,8 @@ function lookUp(
     return;
   }
   const check = (reply: Reply): void => {
-    // A cache may have the address from a time when the name was in another deployment's table.
+    // All tables are checked, because a DNS cache may have an address from when another deployment had the
+    // name.
     const tables = rules.filter((one) => one.nodesNamed !== undefined);
     const ips = addressesIn(reply, asked);
     const isOfNodes = (ip: string): boolean =>
@@ -176,11 +183,15 @@ function lookUp(
     if ((ips.length > 0 && ips.every(isOfNodes)) || !isGuarded) done(reply);
     else askRules(0, reply);
   };
-  // A cache answers at once, before the caller of connect() has added its listeners.
+  // The reply is deferred, because a DNS cache answers before the caller of connect() has added its
+  // listeners.
   lookup(name, asked, (...reply) => nextTurn(() => check(reply)));
 }
 
-/** Like `autoSelectFamily`, it gives each address but the last a short time, and finally reports the errors of all. */
+/**
+ * Tries the addresses in order, like `autoSelectFamily`: each but the last has a short timeout, and if all
+ * fail, their errors are reported together.
+ */
 function tryInTurn(
   socket: Socket,
   options: { readonly port: number; readonly attemptMs: number },
@@ -191,7 +202,7 @@ function tryInTurn(
   const outcome = steps.route(ip);
   const { port, attemptMs } = options;
   const isOfNode = (other: string): boolean => steps.route(other) !== undefined || steps.isCarried(other);
-  // The name is meant for the node that follows, so whatever may listen at another address is left alone.
+  // An unknown address counts as refused if a later one leads to a node, so no unrelated server is contacted.
   const isForeign = outcome === undefined && !steps.isCarried(ip) && rest.some(isOfNode);
   const failure = isForeign ? 'ECONNREFUSED' : failureOf(outcome, rest.length === 0);
   socket.autoSelectFamilyAttemptedAddresses?.push(`${ip}:${port}`);
@@ -225,7 +236,7 @@ function tryInTurn(
   socket.once('close', () => clearTimeout(timer));
 }
 
-/** If the attempt that is really made fails too, the socket reports the errors of all attempts. */
+/** Makes the socket include the errors of the earlier attempts if its final connection attempt fails too. */
 function failWithAll(socket: Socket, ip: string, port: number, errors: readonly Error[]): void {
   const { destroy } = socket;
   const restore = (): void => {
@@ -240,7 +251,10 @@ function failWithAll(socket: Socket, ip: string, port: number, errors: readonly 
   };
 }
 
-/** @param isLast the attempt lasts long enough for a partition to heal. @returns null for an attempt that is really made. */
+/**
+ * Returns the error code of a simulated connection attempt, or null if the attempt must really be made.
+ * @param isLast whether this is the last attempt, which lasts long enough for a partition to heal.
+ */
 function failureOf(outcome: Outcome | undefined, isLast: boolean): 'ECONNREFUSED' | 'ETIMEDOUT' | null {
   if (typeof outcome !== 'object' || !('route' in outcome)) return null;
   const { route } = outcome;

@@ -1,11 +1,11 @@
 import { isName } from './hosts.js';
 import type { Rule } from './rule.js';
 
-/** Clients are given the addresses of `mapAddresses`, but cannot reach them. */
+/** Returns a rule that makes the addresses of `mapAddresses` unreachable for clients, as behind a NAT. */
 export function behindNat(isMapped: (host: string, port: number) => boolean): Rule {
   return {
     route(host, port) {
-      // On loopback the user may run a proxy of their own.
+      // Loopback addresses stay reachable, because the user may run a proxy there.
       if (host === 'localhost' || !isMapped(host, port)) return undefined;
       if (isName(host)) return { error: 'ENOTFOUND' };
       const why = 'mapAddresses announces this address, and nothing is there';

@@ -4,18 +4,24 @@ import type { Rule } from './rule.js';
 /** The options of socket.connect() or tls.connect(). */
 export type ConnectOptions = Record<string, unknown>;
 
-/** Makes a connection in memory. @param connectReally leaves it to the operating system after all. */
+/** Connects a socket in memory, or calls `connectReally` to fall back to the operating system. */
 export type Carrier = (socket: Socket, connectReally: () => void) => void;
 
-/** Virtual time and the guard take part in routing. */
+/** A component that gives the router rules and callbacks. Virtual time and the guard each register one. */
 export interface Participant {
-  /** Its rules come after those of the others. */
+  /** Whether this participant's rules are consulted after those of all others. */
   readonly isLast?: boolean;
-  /** The rules for the calling code. @param args those of its call, which show the sandbox that it runs in. */
+  /**
+   * Returns the routing rules for the calling code.
+   * @param args the arguments of the intercepted call, which identify the test sandbox that it comes from.
+   */
   rulesFor(args: readonly unknown[]): readonly Rule[];
-  /** @param options have the real address of the node, if a rule has applied. */
+  /**
+   * Returns a function that makes this connection in memory, or null to leave it to the operating system.
+   * @param options the connect options, with the node's real address if a rule has applied.
+   */
   carrierFor?(options: ConnectOptions): Carrier | null;
-  /** Called when a rule has decided on a connection. @param options those that the caller has given. */
+  /** Called when a rule has routed a connection, with the caller's original options. */
   onRouted?(socket: Socket, options: ConnectOptions): void;
   /** Called before the operating system connects a socket. @param isRouted a rule has led it to a node. */
   onRealConnection?(socket: Socket, options: ConnectOptions, isRouted: boolean): void;

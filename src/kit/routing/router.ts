@@ -1,4 +1,7 @@
-/** The one router of a thread. It handles connections and lookups while it has participants. The package loads it outside the sandboxes. */
+/**
+ * The router of a thread intercepts connections and DNS lookups while any participant is registered. The
+ * package loads it outside the sandboxes of test runners, so there is only one.
+ */
 import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
 import { patchConnections } from './connect.js';
@@ -11,7 +14,7 @@ const { participants, patches } = perThread('router', () => ({
   patches: new Patches(),
 }));
 
-/** @returns a function that makes it leave. */
+/** Registers a participant with the router, and returns a function that unregisters it. */
 export function joinRouter(participant: Participant): () => void {
   if (participants.length === 0)
     patches.apply(() => {
@@ -26,7 +29,10 @@ export function joinRouter(participant: Participant): () => void {
   };
 }
 
-/** Puts the router back where other code has removed it. @param isBypassed a connection has just missed it. */
+/**
+ * Reinstalls the router's patches where other code has removed them.
+ * @param isBypassed whether a connection has just bypassed the router.
+ */
 export function renewRouter(isBypassed: boolean): void {
   patches.renew(isBypassed ? 'net.Socket.prototype.connect' : undefined);
 }

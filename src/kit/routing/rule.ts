@@ -10,16 +10,22 @@ export type Answer =
   | { readonly error: 'ENOTFOUND' | 'EAI_AGAIN' }
   | 'hangs';
 
-/** A node with its real address. One in another process has nothing else. */
+/**
+ * The node at the end of a route. For a node in another process, little more than its real address is known.
+ */
 export interface RoutedNode {
   readonly address: Address;
   readonly isRunning?: boolean;
-  /** Its machine drops the packets of clients, whether it runs or not. */
+  /** Whether packets from clients to the node are dropped, regardless of whether it is running. */
   readonly isDark?: boolean;
-  /** It runs in another process or thread. */
+  /** Whether the node runs in another process or thread. */
   readonly isRemote?: boolean;
   readonly ports?: { readonly admitsClients: boolean; onRefused?(): void };
-  /** Calls `run` once the node is neither frozen nor dark, and so could answer a TLS handshake. @returns what ends the wait. */
+  /**
+   * Calls `run` once the node could answer a TLS handshake: it is not frozen, and its packets are not
+   * dropped.
+   * @returns a function that cancels the wait.
+   */
   whenAwake?(run: () => void): () => void;
 }
 
@@ -29,7 +35,10 @@ export type Route = RoutedNode | 'refused' | 'swallowed';
 /** What becomes of a connection to a host and port. */
 export type Outcome =
   | Exclude<Answer, { readonly address: string }>
-  /** `address` is the IP address that the client sees, and `why` completes "because". */
+  /**
+   * The connection is routed. `address` is the IP address that the client sees, and `why` is the reason for
+   * the debug log.
+   */
   | { readonly address: string; readonly route: Route; readonly why: string }
   /** Only other ports of this host are redirected, so the real resolver must find it. */
   | { readonly realHost: string }
@@ -39,19 +48,22 @@ export type Outcome =
 /** How a TLS client reaches a node whose certificate it cannot know: without TLS, or with this CA, for any name unless `checksName`. */
 export type TlsShortcut = 'plain' | { readonly ca: string; readonly checksName?: boolean };
 
-/** Hosts are canonical. Each method returns undefined to leave the question to the next rule, and finally to the real network. */
+/**
+ * A routing rule for connections and DNS lookups. Hosts are passed in canonical form. Each method returns
+ * undefined to defer to the next rule, and finally to the real network.
+ */
 export interface Rule {
-  /** @param isOfRedis the caller is known to look for a Redis server. */
+  /** Answers a DNS lookup. `isOfRedis` is true if the caller is known to be a Redis client. */
   lookUp?(name: string, isOfRedis: boolean): Answer | undefined;
-  /** The nodes that a hostname of the test is meant for. This is no lookup, so no fault counts it. */
+  /** Returns the nodes that the test has assigned a hostname to. DNS faults do not count this as a lookup. */
   nodesNamed?(name: string): readonly RoutedNode[] | undefined;
   /** Whether the address must lead to the nodes, whatever the options of a socket say. */
   redirects?(host: string, port: number): boolean;
   /** The real host that a made-up IP address stands for, at every port that is not redirected. */
   realHostOf?(ip: string): string | undefined;
-  /** It is asked once for each connection. */
+  /** Decides where a connection goes. The router calls it once for each connection. */
   route(host: string, port: number, isTls: boolean): Outcome | undefined;
-  /** @param host and @param port the real address of a node. */
+  /** Returns how a TLS client connects to the node whose real address is `host` and `port`. */
   tlsAt?(host: string, port: number): TlsShortcut | undefined;
 }
 

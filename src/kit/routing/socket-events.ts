@@ -1,4 +1,6 @@
-/** The events with which Node.js reports the steps of a connection, for a socket whose steps the rules take. */
+/**
+ * Emits the events of Node.js for lookups and connection attempts on sockets that the router connects itself.
+ */
 import { type EventEmitter, errorMonitor } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { isIntercepted, restartIdleTimeout, wireStateOf } from '../../runtime/internals/sockets.js';
@@ -23,7 +25,7 @@ export function emitFailedLookup(socket: Socket, name: string, error: Error): vo
   if (!socket.destroyed) socket.emit('lookup', error, undefined, undefined, name);
 }
 
-/** nock and MSW would crash, because they take this event as the sign that the socket has a handle. */
+/** Emits 'connectionAttempt', except under nock and MSW, which would assume a TCP handle and crash. */
 export function emitAttempt(socket: Socket, ip: string, port: number): void {
   if (!isIntercepted(socket)) socket.emit('connectionAttempt', ip, port, isIP(ip));
 }
@@ -40,7 +42,10 @@ export function emitLastAttempt(socket: Socket, ip: string, port: number): void 
   emitAttempt(socket, ip, port);
 }
 
-/** If a name has several addresses, Node.js reports the attempt that destroy() interrupts as failed. */
+/**
+ * Emits 'connectionAttemptFailed' if destroy() interrupts the attempt, as Node.js does for a hostname with
+ * several addresses.
+ */
 export function emitIfCancelled(socket: Socket, ip: string, port: number): void {
   if (socket.destroyed || wireStateOf(socket) !== null) return;
   const endings = ['connect', 'connectionAttemptFailed', 'connectionAttemptTimeout'];
@@ -62,7 +67,7 @@ export function emitStepsSoon(socket: Socket, name: string, ip: string, port: nu
   });
 }
 
-/** A TLS socket reports these steps itself when it makes its own connection. */
+/** Forwards the lookup and attempt events to a TLS socket, as if it had made the connection itself. */
 export function forwardSteps(socket: Socket, secure: Socket): void {
   for (const event of EVENTS)
     socket.on(event, (...args: unknown[]) => {

@@ -1,4 +1,4 @@
-/** The options of a socket that the rules lead somewhere, read and checked as Node.js does. */
+/** Reads and validates the options of a routed socket as Node.js does. */
 import type { LookupOptions } from 'node:dns';
 import { getDefaultAutoSelectFamily, isIP, type LookupFunction, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -7,14 +7,17 @@ import { canonicalHost } from './hosts.js';
 import { lookUpLocalhost, withoutRules } from './lookups.js';
 import type { ConnectOptions } from './participant.js';
 
-/** Carries the outcome in the options from tls.connect() to the connect() of its socket. 'unrouted' leaves that call to Node.js. */
+/**
+ * The option key that passes the routing decision from tls.connect() to socket.connect(). The value
+ * 'unrouted' leaves that call to Node.js.
+ */
 export const DECIDED = Symbol('decided');
-/** Carries the IP address and port that the client sees, in options that have the real address of a node. */
+/** The option key for the IP address and port that the client sees, once `host` and `port` are the node's. */
 export const DIALED = Symbol.for('redis-test-cluster.dialed');
 
 const isAbsent = (value: unknown): boolean => value === undefined || value === null;
 
-/** What is valid in every version of Node.js. */
+/** For each connect option, a test for the values that every version of Node.js accepts. */
 const IS_USUAL: Record<string, (value: unknown) => boolean> = {
   port: (port) =>
     ['number', 'string'].includes(typeof port) && /^\d+$/.test(String(port)) && Number(port) < 65_536,
@@ -27,7 +30,7 @@ const IS_USUAL: Record<string, (value: unknown) => boolean> = {
   localPort: () => false,
 };
 
-/** Node.js ignores them for an IP address. */
+/** The options for the DNS lookup, which Node.js ignores if the host is an IP address. */
 const OF_LOOKUP = ['family', 'hints', 'lookup'];
 
 /** Lets Node.js throw its own error for invalid options, on a socket whose lookup never answers. */
@@ -37,7 +40,7 @@ export function checkOptions(options: ConnectOptions): void {
   const given = Object.entries(IS_USUAL).filter(([name]) => !isAbsent(options[name]) && !isIgnored(name));
   if (given.every(([name, isUsual]) => isUsual(options[name]))) return;
   const lookup = isIgnored('lookup') ? undefined : options['lookup'];
-  // An IP address needs no resolver, but the options of its lookup are checked all the same.
+  // Looking up an IP address makes Node.js validate the lookup options without querying a resolver.
   const neverAnswer = (_name: string, asked: LookupOptions): void => {
     if (isAbsent(lookup)) (withoutRules(undefined) as LookupFunction)('127.0.0.1', asked, () => undefined);
   };
@@ -56,8 +59,9 @@ export function checkOptions(options: ConnectOptions): void {
 }
 
 /**
- * Lets Node.js find the IP address in these options by a lookup of the name. Replies on other connections arrive during a real lookup,
- * and suites depend on that order. So this one also passes through the thread pool.
+ * Returns options with which Node.js looks up `name` and gets the IP address in `options.host`. The lookup
+ * passes through the thread pool like a real one, because suites depend on replies on other connections
+ * arriving meanwhile.
  */
 export function afterLookup(options: ConnectOptions, name: string): ConnectOptions {
   const ip = String(options['host']);
@@ -84,7 +88,7 @@ export function lookupOptionsOf(options: ConnectOptions): LookupOptions {
   };
 }
 
-/** The `localAddress`, if this machine does not have it. */
+/** Returns the option `localAddress` if no network interface of this machine has that address. */
 export function unassignedAddressIn({ localAddress }: ConnectOptions): string | undefined {
   if (typeof localAddress !== 'string' || isIP(localAddress) === 0) return undefined;
   const wanted = canonicalHost(localAddress);
