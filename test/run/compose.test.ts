@@ -436,6 +436,134 @@ describe('a service that is built on an image of Redis', () => {
   });
 });
 
+const readServices = (services: object) => read(JSON.stringify({ services }));
+
+describe('services that share a network', () => {
+  const sharing = (command: string, network_mode = 'service:a') => ({
+    image: 'redis',
+    command,
+    network_mode,
+  });
+  const node = (port: number) => sharing(`--port ${port} --cluster-enabled yes`);
+
+  it('form a cluster at the ports and the name of the first node', async () => {
+    const { seats, options, report } = await readServices({
+      a: { ...node(7001), network_mode: undefined, ports: ['7001-7004:7001-7004'] },
+      b: node(7002),
+      c: node(7003),
+      d: node(7004),
+      init: sharing('redis-cli --cluster create 127.0.0.1:7001 127.0.0.1:7002 a:7003 --cluster-yes'),
+    });
+    expect(seats.map(({ addresses }) => addresses)).toEqual([
+      ['localhost:7001', 'a:7001'],
+      ['localhost:7002', 'b:7002', 'a:7002'],
+      ['localhost:7003', 'c:7003', 'a:7003'],
+    ]);
+    expect(options.unreachable).toContain('localhost:7004');
+    expect(report).not.toContain('network_mode');
+  });
+
+  it.each([
+    ['service:a', { ports: ['6380:6379'] }, ['localhost:6380', 'cache:6379', 'a:6379']],
+    [
+      'container:x',
+      { container_name: 'x', ports: ['6380:6379'] },
+      ['localhost:6380', 'cache:6379', 'a:6379', 'x:6379'],
+    ],
+    ['service:a', { network_mode: 'host' }, ['localhost:6379', 'cache:6379', 'a:6379']],
+    ['service:a', { ports: ['3000:3000'] }, ['cache:6379', 'a:6379']],
+    ['service:a', { ports: ['${UNSET:?}:3000'] }, ['cache:6379']],
+    ['service:a', { network_mode: 'service:cache' }, ['cache:6379']],
+    ['service:missing', {}, ['cache:6379']],
+  ])('with %s beside the application %j are at %j', async (mode, fields, addresses) => {
+    const { seats, options } = await readServices({
+      cache: sharing('redis-server', mode),
+      a: { image: 'node', ...fields },
+    });
+    expect(seats).toMatchObject([{ addresses }]);
+    expect(options.unreachable).toEqual([]);
+  });
+
+  it.each([
+    ['--port 6379', '--port 6380 --replicaof 127.0.0.1 6379', ['localhost:7000', 'localhost:7001']],
+    ['--replicaof localhost 6380', '--port 6380', ['localhost:7001', 'localhost:7000']],
+  ])('replicate over the loopback address with %j and %j', async (command, other, published) => {
+    const { seats, options } = await readServices({
+      a: { image: 'redis', command, ports: ['7000-7001:6379-6380'] },
+      b: sharing(other),
+    });
+    expect(options.servers).toMatchObject([{ replicas: 1 }]);
+    expect(seats.map(({ addresses }) => addresses[0])).toEqual(published);
+  });
+});
+
+describe('a node that --cluster create does not list', () => {
+  const CREATE = 'redis-cli --cluster create a:6379 b:6379 c:6379 --cluster-yes';
+  const add = (address: string): string => `redis-cli --cluster add-node ${address} a:6379 --cluster-slave`;
+
+  it.each([
+    [[CREATE], []],
+    [[`${CREATE} && ${add('d:6379')}`], ['d']],
+    [[add('e:6379'), CREATE], ['e']],
+    [[`${CREATE}; for n in d e; do ${add('$$n:6379')}; done`], ['d', 'e']],
+    [[`${CREATE}; for n in $$(cat /nodes); do ${add('$$n')}; done`], ['d', 'e']],
+  ])('is skipped after %j, with add-node as the reason for %j', async (scripts, added: string[]) => {
+    const { warnings } = await readServices(
+      Object.fromEntries([
+        ...[...'abcde'].map((name) => [name, { image: 'redis', command: '--cluster-enabled yes' }]),
+        ...scripts.map((script, index) => [
+          `init${index}`,
+          { image: 'redis', command: ['sh', '-c', script] },
+        ]),
+      ]),
+    );
+    for (const name of 'de') {
+      const reason = added.includes(name) ? 'add-node is not run' : 'the launcher has only one';
+      expect(warnings).toMatch(new RegExp(`skipped ${name}, because .*${reason}`));
+    }
+  });
+});
+
+describe('a data file of a service', () => {
+  const warningsOf = async (fields: string, image = 'redis') => {
+    const files = {
+      'seed/dump.rdb': 'REDIS0009',
+      'seed/Dockerfile': 'FROM redis\nCOPY dump.rdb /data/',
+      'other/backup': 'REDIS0009',
+      'other/appendonlydir/appendonly.aof.manifest': '',
+    };
+    return (await read(`services: { cache: { image: ${image}, ${fields} } }`, files)).warnings;
+  };
+
+  it.each([
+    ['volumes: [./seed/dump.rdb:/data/dump.rdb]', '/data/dump.rdb'],
+    ['volumes: [./seed:/data]', '/data/dump.rdb'],
+    ['volumes: [./seed/dump.rdb:/prod.rdb]', '/prod.rdb'],
+    ['volumes: [./other:/db], command: --dir /db --dbfilename backup', '/db/backup'],
+    ['volumes: [./other:/data], command: --appendonly yes', '/data/appendonlydir/appendonly.aof.manifest'],
+    [`volumes: [./seed:/seed], command: sh -c 'cp /seed/dump.rdb /data/ && redis-server'`, '/data/dump.rdb'],
+    ['build: seed', '/data/dump.rdb'],
+  ])('is named with %s', async (fields, path) =>
+    expect(await warningsOf(fields)).toContain(
+      `These data files of cache are not loaded: ${path}. To seed the nodes from an RDB file, call restore(await readSnapshot(file)) on the handle from connectServer().`,
+    ),
+  );
+
+  it("is found in the data folder of Bitnami's image", async () =>
+    expect(
+      await warningsOf(
+        'volumes: [./seed:/bitnami/redis/data], environment: [REDIS_PASSWORD=p]',
+        'bitnami/redis',
+      ),
+    ).toContain('not loaded: /bitnami/redis/data/dump.rdb.'));
+
+  it.each([
+    'volumes: [./other:/data]',
+    'volumes: [./missing:/data]',
+    `volumes: [./seed:/data], command: sh -c 'rm -f dump.rdb && redis-server'`,
+  ])('is not reported with %s', async (fields) => expect(await warningsOf(fields)).toBeNull());
+});
+
 describe('the flag --compose', () => {
   it('can be repeated', () =>
     expect(parseRunArguments(['--compose', 'a.yml', '--compose=b.yml', '--', 'npm']).compose).toEqual([

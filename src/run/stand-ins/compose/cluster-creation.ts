@@ -8,11 +8,14 @@ import type { Image } from '../images/image.js';
 import { DATA_FOLDER } from '../images/server-command.js';
 import type { Service } from './service.js';
 
+/** The address of a node in a command. The host is empty if it is known only when the script runs. */
+export type NodeAddress = readonly [host: string, port: number];
+
 export interface Creation {
   /** For each master. */
   readonly replicas: number;
   /** Those of the nodes, as far as they are written out. */
-  readonly addresses: readonly (readonly [host: string, port: number])[];
+  readonly addresses: readonly NodeAddress[];
   readonly isAllItDoes: boolean;
   /** Set if redis-cli does it. */
   readonly by: Service | null;
@@ -62,6 +65,23 @@ function valueOfFlag(words: readonly string[], flag: RegExp): string | undefined
   return words.find((_, index) => flag.test(words[index - 1] ?? ''));
 }
 
+function addressesIn(text: string): NodeAddress[] {
+  return [...text.toLowerCase().matchAll(/([\w.-]*):(\d+)/g)].map(([, host = '', port]) => [
+    host,
+    Number(port),
+  ]);
+}
+
+/** Returns the new node of each `--cluster add-node` of a service, or null where its address is not written out. */
+export function addedNodesIn(service: Service): (NodeAddress | null)[] {
+  return commandOf(service)
+    .steps.filter(({ words }) => valueOfFlag(words, /^--cluster$/) === 'add-node')
+    .map(({ words }) => {
+      const [added, existing] = addressesIn(words.slice(words.indexOf('add-node')).join(' '));
+      return added?.[0] && existing ? added : null;
+    });
+}
+
 /** @returns null if it creates none. @throws UnsupportedContainer */
 export function creationIn(service: Service, image: Image | null): Creation | null {
   const { steps, text } = commandOf(service);
@@ -76,11 +96,10 @@ export function creationIn(service: Service, image: Image | null): Creation | nu
         ? (bitnami('CLUSTER_REPLICAS') ?? (bitnami('CLUSTER_CREATOR') && '1'))
         : String(Number(valueOfFlag(command, /^--cluster-replicas$/)) || 0);
   if (replicas === undefined) return null;
-  const words = (
+  const words =
     command?.slice(command.indexOf('create')).join(' ') ??
     bitnami('NODES')?.replace(/(?<=[^\s,])(?<!:\d+)(?=[\s,]|$)/g, ':6379') ??
-    ''
-  ).toLowerCase();
+    '';
   const given = valueOfFlag(command ?? [], /^(-a|--pass)$/);
   const password = given ?? variables.get('REDISCLI_AUTH') ?? variables.get('VALKEYCLI_AUTH') ?? '';
   const isUnknown =
@@ -92,7 +111,7 @@ export function creationIn(service: Service, image: Image | null): Creation | nu
     isConfirmed: /yes/i.test([text, ...variables.keys()].join(' ')) || service.has('stdin_open'),
     password: isUnknown ? null : password,
     replicas: Number(replicas),
-    addresses: [...words.matchAll(/([\w.-]*):(\d+)/g)].map(([, host = '', port]) => [host, Number(port)]),
+    addresses: addressesIn(words),
     isAllItDoes: command !== undefined && !steps.some((step) => STARTS_SERVER.test(step.words.join(' '))),
   };
 }

@@ -9,7 +9,7 @@ import type { SetupOptions } from '../../../project/options.js';
 import { titleOf } from '../../../server/releases/releases.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { imageOf } from '../images/image.js';
-import { type Creation, creationIn } from './cluster-creation.js';
+import { addedNodesIn, type Creation, creationIn, type NodeAddress } from './cluster-creation.js';
 import { type Declared, declaredIn, withEnvFiles } from './compose-file.js';
 import { Dockerfile } from './dockerfile.js';
 import { differencesIn, type Group, groupsOf } from './groups.js';
@@ -17,6 +17,7 @@ import { assertSpelling, SERVICE_KEYS } from './keys.js';
 import { accepts, loginOf } from './links.js';
 import { type ComposedServer, serversOf } from './servers.js';
 import { Service } from './service.js';
+import { networkOwnerOf } from './shared-network.js';
 import type { Lookup } from './variables.js';
 
 /** The addresses of one member of a deployment. */
@@ -47,6 +48,11 @@ export interface Composition {
 const USUAL_PORT = 6379;
 const USUAL_ADDRESS = `localhost:${USUAL_PORT}`;
 const ANNOUNCES = /announce-(ip|port|tls-port|hostnames?)$|^cluster-preferred-endpoint-type$/;
+const CONNECT_CALLS = {
+  server: 'connectServer()',
+  cluster: 'connectCluster()',
+  sentinel: 'connectSentinel()',
+};
 /** The order in which the launcher starts them. */
 const KINDS = ['server', 'cluster', 'sentinel'];
 
@@ -60,16 +66,19 @@ export async function readCompose(files: readonly string[], environment = proces
   try {
     const own: Lookup = (name) => (Object.hasOwn(environment, name) ? environment[name] : undefined);
     const lookUp = withEnvFiles(own, folder);
-    for (const declared of declaredIn(paths, lookUp, folder)) await reading.add(declared, lookUp);
+    const all = declaredIn(paths, lookUp, folder);
+    for (const declared of all) await reading.add(declared, all, lookUp);
   } catch (error) {
     if (!(error instanceof UnsupportedContainer)) throw error;
     invalid(call, `${error.message}. Give the path of a Compose file that "docker compose config" accepts`);
   }
   const rank = ({ kind, nodes }: Group): number =>
     2 * KINDS.indexOf(kind) + Number(!nodes[0].published.includes(USUAL_PORT));
-  const groups = groupsOf(reading.servers, reading.creations[0], ({ service }, why) =>
-    reading.skip(service, why),
-  ).sort((one, other) => rank(one) - rank(other));
+  const groups = groupsOf(reading.servers, reading.creations[0], reading.addedNodes, (server, why) => {
+    reading.skip(server.service, why);
+    // In a shared network, another service has published the server's ports.
+    if (server.networkOwner !== server.service.name) reading.unreachable.push(...addressesOf(server));
+  }).sort((one, other) => rank(one) - rank(other));
   if (groups.length === 0)
     throw new RedisTestClusterError(
       'INVALID_ARGUMENT',
@@ -125,6 +134,7 @@ class Reading {
   readonly servers: ComposedServer[] = [];
   readonly unreachable: string[] = [];
   readonly creations: Creation[] = [];
+  readonly addedNodes: (NodeAddress | null)[] = [];
   readonly #others: string[] = [];
   readonly #causes = new Map<string, string>();
 
@@ -144,7 +154,7 @@ class Reading {
     ];
   }
 
-  async add(declared: Declared, lookUp: Lookup): Promise<void> {
+  async add(declared: Declared, all: readonly Declared[], lookUp: Lookup): Promise<void> {
     let service: Service | undefined;
     try {
       service = new Service(declared);
@@ -158,6 +168,7 @@ class Reading {
         throw new UnsupportedContainer(`its profile ${show(profiles[0])} is not in COMPOSE_PROFILES`);
       assertSpelling(service.keys, SERVICE_KEYS);
       service.assertForms();
+      this.addedNodes.push(...addedNodesIn(service));
       const creation = creationIn(service, image);
       // This image joins only its own nodes, so it creates nothing if it is skipped.
       const joinsOwnNodes = image?.kind === 'grokzen' && creation?.by === null;
@@ -168,7 +179,7 @@ class Reading {
       if (reference === '') throw new UnsupportedContainer('it names no image');
       if (image === null)
         throw new UnsupportedContainer(`its image ${show(reference)} is none of those that have a stand-in`);
-      const servers = await serversOf(service, image, dockerfile);
+      const servers = await serversOf(service, image, dockerfile, networkOwnerOf(service, all));
       for (const port of servers.flatMap(({ published }) => published)) {
         const other = this.servers.find(({ published }) => published.includes(port));
         if (other !== undefined)
@@ -276,6 +287,7 @@ function warningsOf(groups: readonly Group[]): string[] {
     const { quorum } = group.options as { quorum?: number };
     const isPromotable =
       group.kind === 'sentinel' || (group.kind === 'cluster' && Number(group.options.replicas) > 0);
+    const seeded = group.nodes.filter(({ dataFiles }) => dataFiles.length > 0);
     const lockedOut = group.nodes.filter((one) => group.nodes.length > 1 && !accepts(first, ...loginOf(one)));
     return [
       first.image.notice,
@@ -284,6 +296,8 @@ function warningsOf(groups: readonly Group[]): string[] {
         `${namesOf(lockedOut)} can replicate here, but not under Docker, for lack of the right masterauth.`,
       differences.length > 0 &&
         `The members of the group of ${first.service.name} share the settings of its first node${group.sentinels.length > 0 ? ' and its first Sentinel' : ''}, so their own are not applied: ${differences.join(', ')}.`,
+      seeded.length > 0 &&
+        `These data files of ${namesOf(seeded)} are not loaded: ${[...new Set(seeded.flatMap(({ dataFiles }) => dataFiles))].join(', ')}. To seed the nodes from an RDB file, call restore(await readSnapshot(file)) on the handle from ${CONNECT_CALLS[group.kind]}.`,
       monitors.length > 1 && 'The Sentinels monitor only the first of their primaries.',
       Number(monitors[0]?.args[4]) > Number(quorum) &&
         `The quorum is lowered to ${quorum}, the number of Sentinels.`,
@@ -328,7 +342,9 @@ function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] 
   const ignored = new Set(
     groups
       .flatMap(({ nodes, sentinels }) => [...nodes, ...sentinels])
-      .flatMap(({ service }) => service.ignored),
+      .flatMap(({ service, networkOwner }) =>
+        service.ignored.filter((key) => key !== 'network_mode' || networkOwner === service.name),
+      ),
   );
   if (ignored.size > 0) notes.push(`These keys have no effect: ${[...ignored].join(', ')}.`);
   return distinct(notes);

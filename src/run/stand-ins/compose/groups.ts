@@ -5,8 +5,8 @@ import type { SetupOptions } from '../../../project/options.js';
 import type { ConfigLine, ConfigValue } from '../../../server/config/config.js';
 import { quoteArgument } from '../../../server/config/quote-argument.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
-import { settingIn } from '../images/server-mistakes.js';
-import type { Creation } from './cluster-creation.js';
+import { LOOPBACK, settingIn } from '../images/server-mistakes.js';
+import type { Creation, NodeAddress } from './cluster-creation.js';
 import { mistakeOfCreation, mistakeOfFollower } from './links.js';
 import { type ComposedServer, isSentinelLine } from './servers.js';
 
@@ -31,13 +31,15 @@ const ACL_FILE = 'users.acl';
 /** A server cannot be part of any group. */
 type Skip = (server: ComposedServer, why: string) => void;
 
+/** @param added the nodes that `--cluster add-node` joins, with null for an unknown address. */
 export function groupsOf(
   servers: readonly ComposedServer[],
   creation: Creation | undefined,
+  added: readonly (NodeAddress | null)[],
   skip: Skip,
 ): Group[] {
   const mistakeOf = (server: ComposedServer): string | null => {
-    const primary = server.follows === null ? undefined : serverAt(servers, ...server.follows);
+    const primary = primaryOf(server, servers);
     if (primary === undefined) return null;
     const [own, other] = [server, primary].map(({ lines }) => settingIn(lines, 'requirepass'));
     const differs = server.role === 'data' && own !== '' && own !== other;
@@ -51,7 +53,7 @@ export function groupsOf(
   const rootOf = (server: ComposedServer, depth = 0): ComposedServer | undefined => {
     if (server.follows === null) return server.role === 'data' ? server : undefined;
     if (mistakeOf(server) !== null) return undefined;
-    const primary = serverAt(servers, ...server.follows);
+    const primary = primaryOf(server, servers);
     return primary === undefined || depth > servers.length ? undefined : rootOf(primary, depth + 1);
   };
   for (const server of servers.filter((one) => one.role !== 'cluster' && rootOf(one) === undefined))
@@ -77,17 +79,20 @@ export function groupsOf(
     ...clusterOf(
       servers.filter(({ role }) => role === 'cluster'),
       creation,
+      added,
       skip,
     ),
   ];
 }
 
-function clusterOf(all: readonly ComposedServer[], creation: Creation | undefined, skip: Skip): Group[] {
+function clusterOf(
+  all: readonly ComposedServer[],
+  creation: Creation | undefined,
+  added: readonly (NodeAddress | null)[],
+  skip: Skip,
+): Group[] {
   const { replicas = 0, addresses = [] } = creation ?? {};
-  const isAt = (
-    { hosts, ports, published }: ComposedServer,
-    [host, port]: Creation['addresses'][number],
-  ): boolean =>
+  const isAt = ({ hosts, ports, published }: ComposedServer, [host, port]: NodeAddress): boolean =>
     all.some((one) => one.hosts.includes(host))
       ? hosts.includes(host) && ports.includes(port)
       : published.includes(port);
@@ -98,8 +103,14 @@ function clusterOf(all: readonly ComposedServer[], creation: Creation | undefine
   const [first, ...rest] = isKnown ? new Set(listed as ComposedServer[]) : all;
   if (first === undefined) return [];
   const nodes = [first, ...rest] as const;
+  const addedNodes = added.map((address) => all.find((one) => address !== null && isAt(one, address)));
   for (const one of all.filter((server) => !nodes.includes(server)))
-    skip(one, 'it is not part of the first cluster that the file creates, and the launcher has only one');
+    skip(
+      one,
+      addedNodes.includes(one) || addedNodes.includes(undefined)
+        ? 'the first --cluster create does not list it, and --cluster add-node is not run. List it there, with --cluster-replicas if it is a replica'
+        : 'it is not part of the first cluster that the file creates, and the launcher has only one',
+    );
   const masters = nodes.length / (1 + replicas);
   const mistake = creation === undefined ? null : mistakeOfCreation(creation, nodes);
   if (mistake !== null) {
@@ -136,12 +147,21 @@ export function differencesIn({ nodes, sentinels }: Group): string[] {
   return [...new Set(names)].filter((name) => !/^(master|primary)(auth|user)$/.test(name));
 }
 
-/** By a name within the file, or else by a published port on any other host. */
-function serverAt(
-  servers: readonly ComposedServer[],
-  host: string,
-  port: number,
-): ComposedServer | undefined {
+/**
+ * Finds the server that a replica or a Sentinel follows: at the loopback address of a shared network, by a name
+ * within the file, or else by a published port on any other host.
+ */
+function primaryOf(follower: ComposedServer, servers: readonly ComposedServer[]): ComposedServer | undefined {
+  if (follower.follows === null) return undefined;
+  const [host, port] = follower.follows;
+  const local = servers.find(
+    ({ service, networkOwner, role, ports }) =>
+      service !== follower.service &&
+      networkOwner === follower.networkOwner &&
+      role === 'data' &&
+      ports.includes(port),
+  );
+  if (local !== undefined && LOOPBACK.test(host)) return local;
   const named = servers.filter(({ hosts }) => hosts.includes(host));
   const isOutside = named.length === 0 && /^localhost$|[.:]/.test(host);
   const data = (isOutside ? servers : named).filter(({ role }) => role === 'data');

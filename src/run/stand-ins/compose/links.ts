@@ -73,8 +73,12 @@ export function loginOf({ lines }: ComposedServer): [user: string, password: str
   return [last('user'), last('auth')];
 }
 
-function mistakeInRoute(from: Service, host: string, { service, hosts }: ComposedServer): string | null {
-  if (from === service) return null;
+function mistakeInRoute(
+  from: Service,
+  host: string,
+  { service, hosts, networkOwner }: ComposedServer,
+): string | null {
+  if (from === service || from.name === networkOwner) return null;
   if (LOOPBACK.test(host) && !from.has('network_mode'))
     return `${show(host)} is its own container, and not that of ${escaped(service.name)}`;
   const [own, other] = [from.networks, service.networks];

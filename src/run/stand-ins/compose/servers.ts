@@ -5,6 +5,7 @@ import { escaped, show } from '../../../base/arguments.js';
 import { Config, type ConfigLine, type ConfigValues } from '../../../server/config/config.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { type ModuleName, modulesOf } from '../../../server/modules/index.js';
+import { wordsOf } from '../../../server/releases/releases.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { Image } from '../images/image.js';
@@ -15,6 +16,7 @@ import { configurationOf, ServerCommand, serverCommandOf, shellOf } from '../ima
 import { settingIn, usualProtection } from '../images/server-mistakes.js';
 import type { BuiltImage, Dockerfile } from './dockerfile.js';
 import type { Service } from './service.js';
+import type { NetworkOwner } from './shared-network.js';
 
 export interface ComposedServer {
   readonly service: Service;
@@ -31,6 +33,8 @@ export interface ComposedServer {
   readonly published: readonly number[];
   /** Only the first container of a service has its names. */
   readonly hosts: readonly string[];
+  /** The name of the service whose network the server uses, which is usually its own service. */
+  readonly networkOwner: string;
   readonly hasTls: boolean;
   /** The names that its script has turned into IP addresses. */
   readonly lookedUp: readonly string[];
@@ -39,6 +43,8 @@ export interface ComposedServer {
   /** The host and port that it replicates, or that it monitors. */
   readonly follows: readonly [host: string, port: number] | null;
   readonly aclFile: string | null;
+  /** The paths of the RDB and AOF files in the container. The launcher's nodes do not load them. */
+  readonly dataFiles: readonly string[];
 }
 
 const MAX_CLUSTER_NODES = 100;
@@ -48,6 +54,7 @@ export async function serversOf(
   service: Service,
   image: Image,
   dockerfile: Dockerfile | null,
+  owner: NetworkOwner,
 ): Promise<ComposedServer[]> {
   const { scale } = service;
   const hook = ['pre_start', 'post_start'].find((key) => service.has(key));
@@ -67,7 +74,7 @@ export async function serversOf(
   const commands =
     image.kind === 'grokzen' ? grokzenCommands(new Map(variables)) : [await serverCommandOf(start, files)];
   return commands.flatMap((command) => {
-    const server = serverOf(service, image, command, files);
+    const server = serverOf(service, image, command, files, owner);
     return Array.from({ length: scale }, (_, index) => ({
       ...server,
       hosts: index === 0 ? server.hosts : [],
@@ -96,8 +103,9 @@ function serverOf(
   image: Image,
   command: ServerCommand,
   files: MountedFiles,
+  owner: NetworkOwner,
 ): ComposedServer {
-  const [{ version }, { isOnHost }, { way }] = [image, service, command];
+  const [{ version }, { isOnHost }, { way }] = [image, owner, command];
   const missing = (path: string): never => {
     const source = sourceOf(posix.resolve(command.folder, path), service.mounts);
     const place = source === null ? '' : ` (it would be ${escaped(source)})`;
@@ -135,25 +143,38 @@ function serverOf(
         if (given !== '' && !files.isInVolume(path) && files.read(path) === null) missing(path);
       }
     const acl = values.aclfile === '' ? null : posix.resolve(folder, fromByteString(values.aclfile));
+    const mappings = owner.isCutOff ? [] : [...service.ports, ...owner.ports];
+    const published = mappings.flatMap((one) => (ports.includes(one.container) ? one.host : []));
     return {
-      ...{ service, image, modules, lines, ports, hosts: service.hosts, hasTls: values['tls-port'] !== 0 },
+      ...{ service, image, modules, lines, ports, hasTls: values['tls-port'] !== 0 },
+      hosts: [...new Set([...service.hosts, ...owner.hosts])],
+      networkOwner: owner.name,
       values,
       ignoredArguments: ignoredModuleArguments(all),
       lookedUp: way.lookedUp,
       isDaemon: values.daemonize,
       role: isSentinel ? 'sentinel' : values['cluster-enabled'] ? 'cluster' : 'data',
-      published: isOnHost
-        ? ports
-        : service.ports.flatMap((one) =>
-            ports.includes(one.container) && !service.isCutOff ? one.host : [],
-          ),
+      published: isOnHost ? ports : [...new Set(published)],
       follows: Number(port) > 0 ? [String(host).toLowerCase(), Number(port)] : null,
       aclFile: acl === null ? null : fromByteString(files.read(acl) ?? missing(acl)),
+      dataFiles: isSentinel ? [] : dataFilesIn(files, folder, image, values),
     };
   } catch (cause) {
     if (!(cause instanceof ConfigError)) throw cause;
     throw new UnsupportedContainer(`its server would not start: ${fromByteString(cause.message)}`, { cause });
   }
+}
+
+/** Finds the data files that the real server would load, and RDB files that are mounted or copied elsewhere. */
+function dataFilesIn(files: MountedFiles, folder: string, image: Image, values: ConfigValues): string[] {
+  const { dbfilename, appendonly, appendfilename, appenddirname } = values;
+  const aofNames = appendonly ? [appendfilename, `${appenddirname}/${appendfilename}.manifest`] : [];
+  const ofBitnami = image.kind.startsWith('bitnami') ? [`/bitnami/${wordsOf(image.version).name}/data`] : [];
+  const paths = [folder, ...ofBitnami].flatMap((one) =>
+    [dbfilename, ...aofNames].map((name) => posix.join(one, fromByteString(name))),
+  );
+  const elsewhere = files.targets.filter((path) => path.endsWith('.rdb'));
+  return [...new Set([...paths, ...elsewhere])].filter((path) => files.has(path));
 }
 
 /** No client of a container is local, but every client of the launcher is. */

@@ -39,6 +39,19 @@ export class MountedFiles implements Files {
     this.#mounts = [...mounts, ...this.#mounts];
   }
 
+  /** The paths in the container at which a file or folder is mounted, or to which the image has copied one. */
+  get targets(): string[] {
+    return [...this.#mounts.map(({ target }) => target), ...(this.#below?.targets ?? [])];
+  }
+
+  /** Whether a mounted, copied or written file exists. The file is not read, so it may be of any size. */
+  has(path: string): boolean {
+    if (this.#written.has(path)) return true;
+    if (this.#removed.some((one) => isWithin(path, one))) return false;
+    const source = sourceOf(path, this.#mounts);
+    return source === null ? (this.#below?.has(path) ?? false) : existsSync(source);
+  }
+
   hasFolder(path: string): boolean {
     if (this.#below?.hasFolder(path)) return true;
     if (this.#volumes === undefined || OF_IMAGES.test(path) || this.isInVolume(path)) return true;
