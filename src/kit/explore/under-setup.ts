@@ -21,7 +21,8 @@ type Explore = (plan: Plan, onCluster: (() => void) | null) => Promise<ExploreRe
 
 /**
  * Runs an exploration with the options and addresses of the test file's nodes, or on its own if the file does
- * not use the setup entry. @throws RedisTestClusterError INVALID_ARGUMENT, before anything is started.
+ * not use the setup entry.
+ * @throws RedisTestClusterError INVALID_ARGUMENT, before anything is started.
  */
 export async function exploreInFile(options: unknown, explore: Explore): Promise<ExploreResult> {
   const given = Object(options) as Readonly<Record<string, unknown>>;

@@ -234,7 +234,7 @@ export function verdictOnRepeat(first: Executed, again: Executed, reread?: Rerea
   };
 }
 
-/** It overwrites a value and returns the old one. */
+/** Whether the command overwrites a value and returns the old one. */
 function swaps({ name, reply }: Executed): boolean {
   return name === 'GETSET' || (name === 'SET' && DATA.test(reply ?? ''));
 }
@@ -258,7 +258,8 @@ function verdictOnWrite(first: Executed, again: Executed, asReleased = false): V
   if (first.reply === again.reply) return null;
   const changesBy = (names: RegExp): boolean =>
     first.calls.some(({ name, hasChanged }) => hasChanged && names.test(name));
-  // A script that removes something may also store what is left.
+  // A SET suggests that a key is acquired, unless the script also removes something and may only store the
+  // rest.
   const isClaim = changesBy(/^[MH]?SET(?:NX)?$/) && !changesBy(REMOVES);
   return sawOnlyRetry(first, again, isClaim ? REMEDIES.ownToken : REMEDIES.alreadyDone);
 }
@@ -271,7 +272,10 @@ function sawOnlyRetry(first: Executed, again: Executed, remedy: string): Verdict
   };
 }
 
-/** The retry has no effect, and gets the reply that was lost. It is worth a run only if commands have also changed their order. */
+/**
+ * The removals for a cross-check in which the retry has no effect and gets the lost reply of the first
+ * attempt. It is worth a run only if commands have also changed their order.
+ */
 function withFirstReply(evidence: Evidence, first: Exchange, again: Exchange): Removal[] | undefined {
   const isOnlyRetry = evidence.history.attemptsAfter(first).filter(hasRun).length === 1;
   if (!isOnlyRetry || again.place === null || first.frame === null) return undefined;
@@ -297,7 +301,10 @@ export function ranTwice(evidence: Evidence): Difference[] {
   return repeatsWith(['ran-twice', 'lost-result'], evidence);
 }
 
-/** A retry that seems only to overwrite may have stored a computed value or TTL. Only an experiment can tell. */
+/**
+ * Suspects `ran-twice` for a retry that seems only to overwrite, but may have stored a computed value or TTL.
+ * Only an experiment can tell.
+ */
 export function suspicionOf(first: Executed, again: Executed): Verdict | null {
   const mayCompute = first.name === 'XREADGROUP' || again.calls.some(({ isWrite }) => !isWrite);
   if (!mayCompute || first.reply !== again.reply || !again.calls.some(hasEffect)) return null;

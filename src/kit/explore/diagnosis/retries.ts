@@ -4,16 +4,16 @@
  */
 import { BLOCKS, type Exchange, isExchange, type Run, signatureOf } from '../trace.js';
 
-/** The command did not run, for a reason that a fault can cause. */
+/** Error codes which mean that the command did not run, for a reason that a fault can cause. */
 const REFUSALS =
   /^(?:MOVED|ASK|TRYAGAIN|CLUSTERDOWN|READONLY|UNBLOCKED|EXECABORT|NOSCRIPT|NOREPLICAS|OOM|LOADING|MASTERDOWN|NOGROUP)$/;
-/** How many later commands that look alike are considered. */
+/** How many later, similar commands are checked for being the retry of a command. */
 const MAX_CANDIDATES = 16;
 
 export interface Retry {
   readonly first: Exchange;
   readonly retry: Exchange;
-  /** Its connection was opened after the first attempt. */
+  /** Whether the retry's connection was opened after the first attempt. */
   readonly isOnNewConnection: boolean;
 }
 
@@ -21,10 +21,13 @@ export function isRefused({ errorCode }: Pick<Exchange, 'errorCode'>): boolean {
   return REFUSALS.test(errorCode ?? '');
 }
 
-/** Commands that look alike, in order. Clients send them again in the same order, so no search has to go back. */
+/**
+ * Equal or similar commands, in order. Clients retry in the same order, so the search for retries only moves
+ * forward.
+ */
 class Series {
   readonly all: Exchange[] = [];
-  /** How many there are without faults. */
+  /** How many such commands the run without faults has. */
   usual = 0;
   #retries = 0;
   #start = 0;
@@ -34,7 +37,8 @@ class Series {
   }
 
   candidatesFor(first: Exchange, positionOf: (one: Exchange) => number): Exchange[] {
-    // What went down with a connection is no retry, but a client can time out on one that is only slow.
+    // Skip earlier commands, and those lost with the same connection. After a late reply, however, a client
+    // can time out and retry on the same connection.
     const isPassed = (one: Exchange | undefined): boolean =>
       one !== undefined &&
       (positionOf(one) <= positionOf(first) ||
@@ -50,7 +54,7 @@ class Series {
 }
 
 /**
- * A command that the action has not awaited is sent again when withFaults() has already settled.
+ * Finds the retries that come after withFaults() has settled, because the action did not await the command.
  * @param open the commands inside withFaults() that have no retry there.
  */
 export function lateRetriesIn(
@@ -78,7 +82,10 @@ export function lateRetriesIn(
   });
 }
 
-/** @param usual the commands of the run without faults; null in a replay. */
+/**
+ * Pairs each lost, late or refused command with its retry.
+ * @param usual the commands of the run without faults; null in a replay.
+ */
 export function* retriesIn(
   { connections, failure }: Run,
   sent: readonly Exchange[],
@@ -92,7 +99,7 @@ export function* retriesIn(
   const both = (one: Exchange) => [seriesOf(one.fingerprint), seriesOf(`kind ${signatureOf(one)}`)] as const;
   for (const one of sent) for (const { all } of both(one)) all.push(one);
   for (const one of usual ?? []) for (const alike of both(one)) alike.usual++;
-  // Counts say nothing about an action that did not get to its end.
+  // Command counts can be compared with the run without faults only if the action ran to its end.
   const isCountless = usual === null || failure?.source === 'action' || failure?.source === 'hang';
   for (const first of sent) {
     if (first.lost === null && !first.isLate && !isRefused(first) && first.reply !== null) continue;
@@ -102,10 +109,10 @@ export function* retriesIn(
     const [equal, similar] = both(first);
     const same = equal.candidatesFor(first, positionOf);
     let retry: Exchange | undefined;
-    // A pool retries on any of its connections.
+    // Fall back to any connection, because a pool can retry on another one.
     if (usual !== null && equal.hasSurplus) retry = same.find(mayBeSame) ?? same.at(-1);
     else if (isCountless) retry = same.find(usual === null || isRefused(first) ? mayBeSame : isElsewhere);
-    // The application has built the command again, with a new timestamp or id.
+    // Without an identical command, look for a retry that the application built with a new timestamp or id.
     if (same.length === 0 && similar.usual > 0 && similar.hasSurplus)
       retry = similar
         .candidatesFor(first, positionOf)

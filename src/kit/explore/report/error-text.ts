@@ -8,7 +8,10 @@ import type { RunFailure } from '../trace.js';
 const MAX_LINES = 16;
 const LINE_LENGTH = 200;
 
-/** Anything can be thrown, and errors of a test runner come from another realm. */
+/**
+ * The message of any thrown value. It avoids `instanceof`, because a test runner's errors come from another
+ * realm.
+ */
 export function messageOf(error: unknown): string {
   const { message } = Object(error) as { readonly message?: unknown };
   if (typeof message === 'string') return stripVTControlCharacters(message);

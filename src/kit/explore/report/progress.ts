@@ -21,7 +21,9 @@ export class Progress {
   #dueAtMs: number;
   #hasWritten = false;
 
-  /** @param isWanted undefined: on a terminal, for a long exploration. */
+  /**
+   * @param isWanted whether to print progress. If undefined, it is printed on a terminal after one second.
+   */
   constructor(isWanted: boolean | undefined, output: Output, nowMs = realNowMs) {
     this.#output = output;
     this.#nowMs = nowMs;
@@ -54,7 +56,10 @@ export class Progress {
     if (this.#hasWritten && this.#output.isTTY) this.#output.write(ERASE_LINE);
   }
 
-  /** @param isImportant it is printed even if no progress was. */
+  /**
+   * Prints the summary if progress was printed before.
+   * @param isImportant print it in any case.
+   */
   finish(summary: string, isImportant: boolean): void {
     if (this.#hasWritten || isImportant) this.#output.write(`explore: ${summary}\n`);
   }

@@ -22,7 +22,9 @@ import { type Status, summaryOf } from './summary.js';
 
 const STORY_STEPS = 8;
 const DIAGRAM_STEPS = 20;
-/** The message gives only the title, the replay string and the entry for `accept` of further findings. */
+/**
+ * How many findings are printed in full. The others get only their title, replay string and `accept` entry.
+ */
 const FULL_FINDINGS = 5;
 
 interface Outcome extends Status {
@@ -210,7 +212,10 @@ export class Reporter {
     };
   }
 
-  /** A retry is not part of the run without faults. It has a line if all commands like it come from the same one. */
+  /**
+   * The `file:line` that sent a command, looked up in the run without faults. A retry is not part of that
+   * run, so it gets a line only if all similar commands come from the same one.
+   */
   #sourceOf({ id, fingerprint }: Exchange): string | null {
     const { located } = this.#status();
     const alike = (located === null ? [] : targetsOf(located)).filter((one) =>
@@ -242,7 +247,10 @@ export class Reporter {
     };
   }
 
-  /** Runners print a cause with its stack, which shows the failed assertion, but also with all its properties. */
+  /**
+   * Returns the error for use as a `cause`, or undefined if it contains a password. Test runners print a
+   * cause with its stack, which shows the failed assertion, but also with all its properties.
+   */
   #printable(error: unknown): unknown {
     const text = inspect(error, { depth: 6, maxStringLength: null });
     return this.#plan.secrets.redact(text) === text ? error : undefined;
@@ -259,7 +267,10 @@ export class Reporter {
   }
 }
 
-/** @param inFull how many findings have more than their title, replay and accept entry. */
+/**
+ * Formats one finding.
+ * @param inFull how many findings have more than their title, replay and accept entry.
+ */
 export function sectionText(section: Omit<Section, 'steps'>, index: number, inFull: number): string {
   const { title, faults, story, error, source, proof, remedy, replay, accept } = section;
   const details = [

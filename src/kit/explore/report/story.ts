@@ -16,7 +16,7 @@ import {
 
 export interface CommandStep
   extends Pick<Exchange, 'text' | 'node' | 'reply' | 'lost' | 'isOnReplica' | 'isOnOldPrimary' | 'isLate'> {
-  /** Numbered in the order in which the story mentions them. */
+  /** The connection's number, counted in the order in which the report mentions connections. */
   readonly connection: number;
   readonly phase: Phase;
   readonly isError: boolean;
@@ -32,10 +32,15 @@ export interface CommandStep
 
 export type Step = CommandStep | Note | { readonly omitted: number };
 
-/** What else a client asks and hears from Sentinels would bury the story. */
+/**
+ * The Sentinel traffic that a report shows: the primary's address and its changes. The rest would be noise.
+ */
 const PRIMARY_NEWS = /^SENTINEL GET-\w+-ADDR-BY-NAME|^message on \+switch-master/;
 
-/** @param most the number of steps, unless the faults alone need more. */
+/**
+ * Selects the commands and notes that the report of a failed run shows.
+ * @param most the maximum number of steps, unless the faults alone need more.
+ */
 export function stepsOf(run: Run, found: Difference | null, most: number): Step[] {
   const faults = new Map(
     run.triggered.map(({ fault, exchange }) => [
@@ -51,7 +56,7 @@ export function stepsOf(run: Run, found: Difference | null, most: number): Step[
     most,
   );
   const connections = new Map<number, number>();
-  // To follow a redirect that the story leaves out is no retry.
+  // Do not mark a command as sent again if it only follows a redirect that the report leaves out.
   const told = new Set(entries);
   const resent = new Set<Exchange>();
   for (const [retry, first] of historyOf(run).earlier)
@@ -92,13 +97,16 @@ export function stepsOf(run: Run, found: Difference | null, most: number): Step[
   return found?.detail === undefined ? steps : [...steps, { note: found.detail, node: found.subject.node }];
 }
 
-/** A transaction is shown as its EXEC. Redirects of a client that merely tried a random node are left out. */
+/**
+ * The entries of a run that are worth showing. A transaction is shown as its EXEC. Redirects of a client that
+ * merely tried a random node are left out.
+ */
 function withoutNoise({ entries, triggered }: Run, focus: readonly Exchange[]): (Exchange | Note)[] {
   const isSplit = triggered.some(({ fault }) => fault.nthQueued !== undefined);
   const misrouted = new Set<number>();
   return entries.filter((entry) => {
     if (!isExchange(entry)) return true;
-    // A delayed timer has its notes.
+    // Timers are left out, because notes already describe a delayed one.
     if (entry.role === 'timer') return false;
     if (focus.includes(entry)) return true;
     const { name, role, errorCode, id, connection } = entry;
@@ -112,7 +120,10 @@ function withoutNoise({ entries, triggered }: Run, focus: readonly Exchange[]): 
   });
 }
 
-/** Closest to the faults first. Retries and commands on the same keys count as much closer. */
+/**
+ * Picks the `most` entries closest to the faults. Retries and commands on the same keys come before all
+ * others.
+ */
 function mostRelevant(
   entries: readonly (Exchange | Note)[],
   focus: readonly Exchange[],

@@ -17,14 +17,14 @@ export interface Status {
   readonly obstacle: string | null;
   /** The limit that ended the search. */
   readonly stoppedBy: string | null;
-  /** How many commands had more rivals than can be tried. */
+  /** How many commands conflicted with more commands of other connections than could be tried. */
   readonly dropped: number;
   /** Why no race was tried. Null: one was, or none was asked for or conceivable. */
   readonly untriedRace: keyof typeof NO_RACE | null;
   /** Describes a function passed to defer() that did not end. */
   readonly stuckCleanup: string | null;
   readonly hasUnseenCommands: boolean;
-  /** The virtual time of each run that only ran out of real time. */
+  /** The virtual duration of each run that timed out in real time, but passed in virtual time. */
   readonly slowRunsMs: readonly number[];
 }
 

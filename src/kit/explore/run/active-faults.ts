@@ -4,13 +4,16 @@ import type { Dispatcher } from './dispatcher.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 
 export interface ActiveFault {
-  /** It must end before the topology changes again. */
+  /** Whether the fault changes the nodes, and so must end before another fault changes the topology. */
   readonly affectsNodes: boolean;
-  /** withFaults() does not settle before it has ended on its own. */
+  /** Whether withFaults() waits for the fault to end on its own. */
   readonly isAwaited?: boolean;
-  /** It ends at this command, which waits until it has. */
+  /** Whether the fault ends at this command, which then waits until it has ended. */
   delays?(exchange: Exchange): boolean;
-  /** It may hold this command back until it ends. @returns whether it does. */
+  /**
+   * Lets the fault delay this command until the fault ends.
+   * @returns whether it delays the command.
+   */
   holds?(connection: InterceptedConnection, exchange: Exchange): boolean;
   endsBefore?(exchange: Exchange): boolean;
   endsAfter?(exchange: Exchange): boolean;
@@ -38,19 +41,25 @@ export class ActiveFaults {
     return [...this.#faults].some((fault) => fault.holds?.(connection, exchange));
   }
 
-  /** Removes it without calling end(). @returns whether it was active. */
+  /**
+   * Removes a fault without calling end().
+   * @returns whether it was active.
+   */
   forget(fault: ActiveFault): boolean {
     return this.#faults.delete(fault);
   }
 
-  /** They end before the next command runs. @returns whether there are any. */
+  /**
+   * Ends the matching faults before the next command runs.
+   * @returns whether any fault matched.
+   */
   endWhere(isOver: (fault: ActiveFault) => boolean | undefined): boolean {
     const over = [...this.#faults].filter((fault) => isOver(fault) === true);
     for (const fault of over) void this.#dispatcher.exclusively(() => this.#end(fault));
     return over.length > 0;
   }
 
-  /** Call it in a job of the dispatcher. */
+  /** Ends all faults, or those that affect the nodes. Call it inside `Dispatcher.exclusively()`. */
   async endNow(which: 'all' | 'on-nodes'): Promise<void> {
     for (const fault of this.#faults) if (which === 'all' || fault.affectsNodes) await this.#end(fault);
   }

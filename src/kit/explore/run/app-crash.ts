@@ -1,17 +1,21 @@
 /**
- * The fault `app-crash`. Running code cannot be killed, so the action is cut off instead: its timers are dropped, and what it
- * sends until it has come to rest is refused without reaching a node. The clients stay usable for the assertions.
+ * The fault `app-crash`. Running code cannot be killed, so the action is cut off instead: its timers are
+ * dropped, and what it sends until it is idle is refused without reaching a node. The clients stay usable for
+ * the assertions.
  */
 import type { CodeOwner } from './code-owner.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { FaultTools } from './timed-faults.js';
 
 const REFUSAL = '-ERR explore(): the application has crashed\r\n';
-/** Code that retries without ever waiting cannot be stopped. */
+/**
+ * How many commands are refused after the crash before the run is aborted. Code that retries without ever
+ * waiting cannot be stopped.
+ */
 const MAX_REFUSALS = 10_000;
 
 export class AppCrash {
-  /** Commands of the clients do not reach the nodes. */
+  /** Whether the clients' commands are currently refused without reaching a node. */
   isRefusing = false;
   hasHappened = false;
   readonly #tools: FaultTools;
@@ -22,11 +26,14 @@ export class AppCrash {
     this.#tools = tools;
   }
 
-  /** @returns what the action returns, or undefined once the crash has stopped it. */
+  /**
+   * Runs the action of withFaults() so that a crash can stop it.
+   * @returns what the action returns, or undefined once the crash has stopped it.
+   */
   async run<Result>(owner: CodeOwner, action: () => Result): Promise<Awaited<Result>> {
     const crashed = new Promise<undefined>((resolve) => this.#actions.set(owner, () => resolve(undefined)));
     const result = await Promise.race([crashed, owner.run(async () => await action())]);
-    // Commands that the action did not await can still be hit.
+    // Wait for commands that the action did not await, because the crash can still happen at one of them.
     await this.#tools.dispatcher.settle();
     for (let before = -1; this.isRefusing && before < this.#refusals; await this.#tools.dispatcher.settle())
       before = this.#refusals;
@@ -38,7 +45,7 @@ export class AppCrash {
     return this.#endWaits();
   }
 
-  /** Call it when the node has answered a command. The action never gets that reply. */
+  /** Crashes the application when the node has just answered a command. The action never gets that reply. */
   startAtReply(connection: InterceptedConnection): void {
     connection.replaceReply([REFUSAL]);
     this.#stopActions(connection);
@@ -62,7 +69,9 @@ export class AppCrash {
     });
   }
 
-  /** A node forgets blocked commands and transactions when the connection of a dead process closes. */
+  /**
+   * Ends blocked commands and open transactions, as a node does when the connection of a dead process closes.
+   */
   async #endWaits(): Promise<void> {
     for (const connection of this.#tools.dispatcher.connections) {
       if (connection.blocked?.exchange?.isPassive === false) await unblock(connection);

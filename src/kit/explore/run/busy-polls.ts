@@ -1,18 +1,24 @@
-/** Virtual time passes only while no command can run. A client that polls without sleeping would stop it, so it is made to rest. */
+/**
+ * Throttles clients that poll without sleeping. They would stop virtual time, which passes only while no
+ * command can run.
+ */
 import type { Exchange } from '../trace.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { RunClock } from './run-clock.js';
 
-/** Round trips of one command in one instant, with no write between them. A loop that ends by itself seldom has as many. */
+/**
+ * How often a command may repeat at one virtual instant, with no write in between, before it is throttled. A
+ * loop that ends by itself seldom has as many rounds.
+ */
 const FREE_POLLS = 5000;
 const REST_MS = 100;
 
 export class BusyPolls {
-  /** Their next command waits. */
+  /** The throttled connections, whose next command has to wait. */
   readonly resting = new Set<InterceptedConnection>();
   readonly #clock: RunClock;
   readonly #wake: () => void;
-  /** By fingerprint. */
+  /** How often each command has run at this virtual instant since the last write, by fingerprint. */
   readonly #counts = new Map<string, number>();
   readonly #polls = new Set<string>();
   #atMs = 0;

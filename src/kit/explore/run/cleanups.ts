@@ -4,23 +4,33 @@ import { secondsText } from '../report/summary.js';
 import { entryIn, placeOf } from '../stack-frames.js';
 import type { CodeOwner } from './code-owner.js';
 
-/** The cleanup of a failed run often waits for the very thing that is stuck. Only real time is expensive. */
+/**
+ * The timeout of a cleanup after a failed run, where it often waits for the very thing that is stuck. It is
+ * short in real time, while virtual time costs nothing.
+ */
 const AFTER_FAILURE_MS = { real: 1000, virtual: 60_000 };
 
 interface CleanupHost {
   readonly owner: CodeOwner;
   readonly isVirtual: boolean;
-  /** For a run that has not failed. */
+  /** The timeout of each cleanup if the run has not failed. */
   readonly timeoutMs: number;
   isBroken(): boolean;
-  /** @returns false if the code has timed out. */
+  /**
+   * Runs a cleanup with a timeout.
+   * @returns false if the code has timed out.
+   */
   attempt(timeoutMs: number, owner: CodeOwner, code: () => unknown): Promise<boolean>;
 }
 
 export class Cleanups {
   readonly #pending: { readonly run: () => unknown; readonly site: Error }[] = [];
 
-  /** @param isTooLate the run is over. A scenario that was given up can still get this far. */
+  /**
+   * Registers a cleanup.
+   * @param isTooLate the run is over, so the cleanup runs at once. A scenario that timed out can still call
+   * defer().
+   */
   add(cleanup: () => unknown, isTooLate: boolean): void {
     if (typeof cleanup !== 'function') invalid('defer()', `needs a function, got ${show(cleanup)}`);
     if (isTooLate)
@@ -30,7 +40,10 @@ export class Cleanups {
     else this.#pending.push({ run: cleanup, site: new Error('defer()') });
   }
 
-  /** The last one first. @returns a sentence about the first one that did not end. */
+  /**
+   * Runs the cleanups in reverse order.
+   * @returns a sentence about the first one that did not end.
+   */
   async run(host: CleanupHost): Promise<string | null> {
     let stuck: string | null = null;
     for (let cleanup = this.#pending.pop(); cleanup !== undefined; cleanup = this.#pending.pop()) {

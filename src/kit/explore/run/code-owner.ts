@@ -10,7 +10,7 @@ import { threadGlobals } from '../../../runtime/thread.js';
 import type { RunFailure } from '../trace.js';
 
 const owners = new AsyncLocalStorage<CodeOwner>();
-/** Those whose timers are dropped when no exploration is left. */
+/** Owners of timed-out code, whose timers are cancelled when the last exploration ends. */
 const abandoned = new Set<CodeOwner>();
 let explorations = 0;
 let uninstall = (): void => undefined;
@@ -20,20 +20,23 @@ export class CodeOwner {
   readonly onStray: (failure: RunFailure) => void;
   readonly #parent: CodeOwner | null;
   readonly #now: () => number;
-  /** Node.js keeps those that are pending. One that has ended must not keep its callback in memory, and with it a closed socket. */
+  /**
+   * The timers that this code has set. The references are weak, so that a finished timer does not keep its
+   * callback, and with it a closed socket, in memory. Node.js keeps pending timers alive.
+   */
   readonly #timers: WeakRef<object>[] = [];
-  /** The step at which each timer was set. */
+  /** For each timer, how many commands and timers of the run had ended when it was set. */
   readonly #steps = new WeakMap<object, number>();
   #isStopped = false;
 
-  /** @param now the step of the run. */
+  /** @param now returns how many commands and timers of the run have ended. */
   constructor(onStray: (failure: RunFailure) => void, now: () => number, parent: CodeOwner | null = null) {
     this.onStray = (failure) => (this.#isStopped ? undefined : onStray(failure));
     this.#now = now;
     this.#parent = parent;
   }
 
-  /** The running code belongs to it, or to one of its parts. */
+  /** Whether the running code belongs to this owner or to one of its children. */
   get isCurrent(): boolean {
     const current = owners.getStore();
     return current !== undefined && (current === this || current.#parent === this);
@@ -47,25 +50,25 @@ export class CodeOwner {
     return owners.run(this, code);
   }
 
-  /** 0 if it is not one of its timers. */
+  /** The value of `Recorder.step` when the timer was set, or 0 if other code set it. */
   stepOf(timer: object): number {
     return this.#steps.get(timer) ?? 0;
   }
 
-  /** Its timers never fire, also those that it sets later, and its errors are ignored. */
+  /** Cancels this code's timers, including those that it sets later, and ignores its errors from now on. */
   stop(): void {
     this.#isStopped = true;
     for (const timer of this.#timers) drop(timer.deref());
   }
 
-  /** As stop(), but it may still finish while the exploration lasts. */
+  /** Calls stop() when the last exploration ends, so that the code may still finish until then. */
   stopLater(): void {
     abandoned.add(this);
   }
 
   onTimer(timer: object): void {
     this.#parent?.onTimer(timer);
-    // Node.js has not started the timer yet.
+    // Cancel in a microtask, because Node.js has not started the timer yet.
     if (this.#isStopped) queueMicrotask(() => drop(timer));
     else {
       if (!this.#steps.has(timer)) this.#timers.push(new WeakRef(timer));
@@ -87,7 +90,10 @@ export async function watchingOwners<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** A listener would not do: those of the test runner would still fail the whole file. */
+/**
+ * Routes unhandled errors and new timers to their CodeOwner. It patches process.emit(), because with a mere
+ * listener the test runner's own listeners would still fail the whole file.
+ */
 function install(): () => void {
   const patches = new Patches();
   const taken = new WeakSet<object>();
@@ -101,7 +107,7 @@ function install(): () => void {
     onStray({ source: event, error });
     return true;
   };
-  // Jest gives tests a copy of `process`.
+  // Patch the real `process`, because Jest gives tests a copy.
   patches.intercept('process.emit', emit, threadGlobals.process);
   const callbacks = {
     trackPromises: false,
@@ -115,7 +121,7 @@ function install(): () => void {
     abandoned.clear();
     hook.disable();
     patches.undo();
-    // It slows down every promise of the process.
+    // An enabled AsyncLocalStorage slows down every promise of the process.
     owners.disable();
   };
 }

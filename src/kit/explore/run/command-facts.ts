@@ -11,14 +11,20 @@ import type { Secrets } from '../secrets.js';
 import type { CommandFacts } from '../trace.js';
 import { scriptName } from './script-name.js';
 
-/** They take the place of withFaults() in a program. They have a key, so that every cluster client can route them. */
+/**
+ * The start and stop marker commands, which an `--exec` program sends in place of calling withFaults(). They
+ * have a key, so that every cluster client can route them.
+ */
 export const START_MARKER = 'GET explore:start';
 export const STOP_MARKER = 'GET explore:stop';
 
 const HOUSEKEEPING =
   /^(?:HELLO|AUTH|CLIENT|CLUSTER|COMMAND|CONFIG|ACL|INFO|PING|ECHO|ROLE|READONLY|READWRITE|ASKING|SELECT|RESET|QUIT)\b/;
 const WRITES_INDIRECTLY = /^(?:EVAL|FCALL|S?PUBLISH|SCRIPT LOAD)$/;
-/** Timestamps and dates can agree in the first two runs and change later. */
+/**
+ * Matches timestamps and dates in keys. They are masked, because they can agree in the first two runs and
+ * change later.
+ */
 const TIME_LIKE = /\d{4}[\d\-:.T]*/g;
 const PUSH = /^[*>]\d+\r\n\$\d+\r\n([ps]?message|invalidate)\r\n/;
 const SHOWN_WORDS = 8;
@@ -26,7 +32,10 @@ const WORD_LENGTH = 40;
 const LINE_LENGTH = 90;
 const LONGEST_READ = 4096;
 
-/** @param sourceOf the script with this SHA1, if the node has it. */
+/**
+ * Describes a command from its arguments.
+ * @param sourceOf returns the script with this SHA1, if the node has it.
+ */
 export function factsOf(
   argv: readonly ByteString[],
   command: KnownCommand | undefined,
@@ -40,7 +49,8 @@ export function factsOf(
   const redacted = redactArguments(argv, command?.fullName.split('|')[0]);
   secrets.learn(name, argv, redacted);
 
-  // Clients choose between EVAL and EVALSHA by what a connection has sent before.
+  // EVAL and EVALSHA count as one command, because clients choose between them by what a connection has sent
+  // before.
   const family = familyOf(name);
   const script = family.startsWith('EVAL') ? digestOf(name, argv[1] ?? '') : '';
   const first = script !== '' || name.includes(' ') ? 2 : 1;
@@ -66,7 +76,7 @@ export function factsOf(
   };
 }
 
-/** MULTI or EXEC, standing for the commands between them. */
+/** The facts of a MULTI or EXEC, combined with those of the commands in its transaction. */
 export function transactionFacts(own: CommandFacts, queued: readonly CommandFacts[]): CommandFacts {
   const keys = [...new Set(queued.flatMap((facts) => facts.keys))];
   return {
@@ -84,12 +94,18 @@ export function transactionFacts(own: CommandFacts, queued: readonly CommandFact
   };
 }
 
-/** A blocked command or a subscription from before withFaults(). It has its own signatures, so that it renumbers no later command. */
+/**
+ * Separate signatures for a blocked command or a subscription from before withFaults(), so that it does not
+ * shift the numbers of later commands.
+ */
 export function waitingFacts({ signatures }: CommandFacts): Pick<CommandFacts, 'signatures'> {
   return { signatures: signatures.map((signature) => hashOf(['waiting', signature])) };
 }
 
-/** @returns null unless the frame is a Pub/Sub message or an invalidation. */
+/**
+ * Describes a frame that a node has pushed.
+ * @returns null unless the frame is a Pub/Sub message or an invalidation.
+ */
 export function pushFacts(frame: ReplyFrame, secrets: Secrets): CommandFacts | null {
   const start = startOf(frame, LONGEST_READ);
   const kind = PUSH.exec(start)?.[1];
@@ -111,7 +127,10 @@ export function pushFacts(frame: ReplyFrame, secrets: Secrets): CommandFacts | n
   };
 }
 
-/** @param site the stack of its creation. */
+/**
+ * Describes a timer of the application like a command, so that a fault can target it.
+ * @param site the stack trace of the timer's creation.
+ */
 export function timerFacts(delayMs: number, site: string): CommandFacts {
   const signatures = signaturesOf('TIMER', String(delayMs));
   return {
@@ -138,17 +157,20 @@ function digestOf(name: string, script: ByteString): string {
     : createHash('sha1').update(script, 'latin1').digest('hex');
 }
 
-/** Values never count. A key with a random part was not in the first run, so only its prefix or the command is left. */
+/**
+ * Three hashes that identify a command: with its key, with the key's prefix, and by name alone. The last two
+ * serve for random keys, which the first run has not seen. Values are never included.
+ */
 function signaturesOf(family: string, script: string, key: ByteString = ''): string[] {
   const masked = key.replace(TIME_LIKE, '#');
   const prefix = masked.slice(0, masked.indexOf(':') + 1);
   return [[family, script, prefix, masked], [family, script, prefix], [family]].map((parts) => hashOf(parts));
 }
 
-/** FNV-1a. Stored replay strings and `accept` entries depend on it. */
+/** A short FNV-1a hash that must never change. Stored replay strings and `accept` entries depend on it. */
 export function hashOf(parts: readonly ByteString[]): string {
   let hash = 0x811c9dc5;
-  // One step past the end separates the parts.
+  // The extra iteration after each part hashes a separator.
   for (const part of parts)
     for (let index = 0; index <= part.length; index++)
       hash = Math.imul(hash ^ (index < part.length ? part.charCodeAt(index) : 256), 0x01000193);
@@ -184,7 +206,7 @@ export function hasNoScript(frame: ReplyFrame): boolean {
   }).includes(true);
 }
 
-/** Redacts first: half a password would no longer be recognized. */
+/** Makes bytes printable. It redacts before it shortens, because half a password would not be recognized. */
 function readable(bytes: ByteString, secrets: Secrets, length: number): string {
   return escaped(shortened(secrets.redact(fromByteString(bytes.slice(0, LONGEST_READ))), length));
 }

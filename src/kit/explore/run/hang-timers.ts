@@ -13,13 +13,13 @@ export const ENDLESS_MS = 300_000;
 const LONGEST_TIMER_MS = 2 ** 31 - 2;
 
 interface Limits {
-  /** The subject of the message. */
+  /** Names the code in the timeout message, such as "The scenario". */
   readonly what: string;
-  /** On the clock of the clients. */
+  /** The timeout, measured on the clients' clock. */
   readonly timeoutMs: number;
-  /** It is added to the timeout, and not mentioned. */
+  /** The time that the faults take. It extends the timeout, but the message does not include it. */
   readonly extraMs: number;
-  /** In virtual time: the real time after which it is given up. */
+  /** The limit in real time for a run in virtual time. */
   readonly realTimeoutMs: number;
 }
 
@@ -37,7 +37,10 @@ export function durationOf(
   return faults.reduce((sum, fault) => sum + one(fault), 0);
 }
 
-/** @param scope null: the run is not in virtual time. */
+/**
+ * Starts the timers that call `onHang` when the code takes too long.
+ * @param scope null if the run is not in virtual time.
+ */
 export function startHangTimers(
   { what, timeoutMs, extraMs, realTimeoutMs }: Limits,
   clock: RunClock,
@@ -56,7 +59,7 @@ export function startHangTimers(
       scope.isOverdue = true;
       hang(`${realMs} ms of real time.\n${scope.describePending()}`, { hasHeldClock: true });
     }),
-    // In a microtask, so that this timer is not listed as pending.
+    // Report the hang in a microtask, so that this timer is not listed as pending.
     clock.after(delayMs, () =>
       queueMicrotask(() =>
         hang(

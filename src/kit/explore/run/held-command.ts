@@ -5,8 +5,8 @@ import type { InterceptedConnection } from './intercepted-connection.js';
 import type { FaultTools } from './timed-faults.js';
 
 /**
- * The command waits for conflicting commands of other connections.
- * `onCutShort` is called if so many other commands pass that it cannot wait for the rest.
+ * Delays a command until conflicting commands of other connections have run. `onCutShort` is called if so
+ * many other commands pass that it cannot wait for the rest.
  */
 export function holdCommand(
   { dispatcher, active, recorder }: FaultTools,

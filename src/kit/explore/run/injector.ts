@@ -29,7 +29,7 @@ import type { Stage } from './stage.js';
 import { startLag } from './stale-read.js';
 import { delayReply, type FaultTools, silence, startOutage, takeDown } from './timed-faults.js';
 
-/** A migration ends even if the client does not follow ASK. */
+/** How many redirects a migration lasts at most, so that it ends even if the client does not follow ASK. */
 const MAX_ASKS = 3;
 
 interface Hit extends TriggeredFault {
@@ -42,12 +42,15 @@ export class Injector {
   readonly remover: Remover;
   /** Why a fault did not go as far as planned. */
   gap: string | null = null;
-  /** How many `reorder` faults have held a command back without a rival coming. */
+  /** How many `reorder` faults have delayed a command that no conflicting command has overtaken. */
   unmetHolds = 0;
-  /** Called before the client gets the reply to a target. */
+  /** Called before the client gets the reply to a command that faults can target. */
   onReply: ((connection: InterceptedConnection, exchange: Exchange) => void) | undefined;
   readonly #planned: readonly PlannedFault[];
-  /** The faults of a command that have yet to start. One that was held back can have another when its turn comes. */
+  /**
+   * For each command, its faults that have not started yet. A delayed command can have another when it is
+   * released.
+   */
   readonly #pending = new WeakMap<Exchange, Hit[]>();
   readonly #hits: TriggeredFault[] = [];
   readonly #tools: FaultTools;
@@ -56,9 +59,11 @@ export class Injector {
   readonly #dispatcher: Dispatcher;
   readonly #active: ActiveFaults;
   readonly #atReply = new Map<Exchange, () => void>();
-  /** The faults that wait inside a transaction, with the number of commands until theirs. */
+  /**
+   * The `lost-request` faults that target a command inside MULTI, with the number of commands left until it.
+   */
   readonly #atQueued = new Map<InterceptedConnection, { readonly hit: Hit; left: number }>();
-  /** Whether the clients that a fault has disconnected are back. */
+  /** Functions that tell whether the clients that a fault has disconnected are back. */
   readonly #reconnections: (() => boolean)[] = [];
 
   constructor(
@@ -77,16 +82,22 @@ export class Injector {
     this.remover = new Remover(removals, this.#tools, () => this.slowTasks.waiting > 0);
   }
 
-  /** Without their connections, which would keep the nodes of a finished run in memory. */
+  /**
+   * The faults that have triggered, without their connections, which would keep the nodes of a finished run
+   * in memory.
+   */
   get triggered(): TriggeredFault[] {
     return this.#hits.map(({ connection: _, ...hit }: TriggeredFault & Partial<Hit>) => hit);
   }
 
-  /** Faults may happen from now on, also to connections that already wait. @returns undefined if there is nothing to wait for. */
+  /**
+   * Enables the faults, also for connections that are already blocked or subscribed.
+   * @returns undefined if there is nothing to wait for.
+   */
   open(): Promise<unknown> | undefined {
     const jobs: (() => unknown)[] = [];
     this.#recorder.keys.start();
-    // Now, so that no command has to wait while it joins.
+    // Add the new master up front, so that no command has to wait while it joins.
     if (this.#planned.some(needsNewMaster)) jobs.push(() => this.#stage.newMaster());
     for (const connection of this.#dispatcher.connections) {
       for (const hit of this.#hitsOf(connection, this.#recorder.adopt(connection)))
@@ -96,7 +107,10 @@ export class Injector {
     return Promise.all(jobs.map((job) => this.#dispatcher.exclusively(job)));
   }
 
-  /** A command with a fault comes here again: after each fault has started, and after each hold. */
+  /**
+   * Starts the next fault of a command, or runs the command. It is called again for the same command after
+   * each fault has started, and after each delay.
+   */
   onTarget(connection: InterceptedConnection, request: Request): void {
     if (request.exchange === undefined && !this.appCrash.isRefusing) {
       const exchange = this.#recorder.identify(connection, request);
@@ -138,19 +152,22 @@ export class Injector {
     this.#active.endWhere((fault) => fault.endsWhenIdle?.());
   }
 
-  /** A fault with a duration runs its course, even if the action has given up. */
+  /** Resolves when the faults with a duration have ended, even if the action has given up earlier. */
   untilOver(): Promise<void> {
     return this.#dispatcher.until(() => !this.#active.isAwaited);
   }
 
-  /** Call it in a job of the dispatcher. */
+  /** Ends all active faults. Call it inside `Dispatcher.exclusively()`. */
   async heal(): Promise<void> {
     this.#atReply.clear();
     this.#atQueued.clear();
     await this.#active.endNow('all');
   }
 
-  /** Assertions must not find a client in its backoff, or a subscriber that has not subscribed again yet. */
+  /**
+   * Waits for disconnected clients to return, so that assertions do not find a client in its backoff, or a
+   * subscriber that has not subscribed again yet.
+   */
   async untilReconnected(): Promise<void> {
     const conditions = this.#reconnections.splice(0);
     if (conditions.length === 0) return;
@@ -316,7 +333,10 @@ export class Injector {
     }
   }
 
-  /** A `reorder` triggers only when it is overtaken, but it comes before the faults that have started meanwhile. */
+  /**
+   * Records that a fault has triggered. A `reorder` triggers only once its command is overtaken, but is
+   * listed before the faults that have started meanwhile.
+   */
   #trigger(hit: TriggeredFault): void {
     const later = hit.fault.kind === 'reorder' ? this.#planned.slice(this.#planned.indexOf(hit.fault)) : [];
     const index = this.#hits.findIndex(({ fault }) => later.includes(fault));
@@ -361,7 +381,10 @@ export class Injector {
     this.#trigger(hit);
   }
 
-  /** @param change returns what it did. */
+  /**
+   * Changes the nodes and adds a note to the trace.
+   * @param change makes the change and returns a sentence about it.
+   */
   async #change(node: TestNode, change: () => Promise<string>): Promise<void> {
     await this.#active.endNow('on-nodes');
     const expired = this.#stage.watchExpiry();
@@ -380,7 +403,8 @@ export class Injector {
       else connection.isMuted = true;
       this.#trigger(hit);
       void this.#dispatcher.exclusively(() => {
-        // A server runs everything that it has read before it writes any reply.
+        // Run the rest of the pipeline first: a server runs everything that it has read before it writes any
+        // reply.
         while (connection.head !== undefined) this.send(connection);
         return then();
       });

@@ -1,4 +1,7 @@
-/** Stands between a client and its node. Queues the client's commands, passes them on one at a time and pairs them with replies. */
+/**
+ * A proxy between a client and its node. Queues the client's commands, passes them on one at a time and pairs
+ * them with replies.
+ */
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import { type ByteString, bytesToByteString } from '../../../server/resp/byte-string.js';
 import { ReplyDecoder, type ReplyFrame, startOf } from '../../../server/resp/reply-decoder.js';
@@ -9,33 +12,35 @@ import type { Secrets } from '../secrets.js';
 import type { CommandFacts, ConnectionLife, Exchange } from '../trace.js';
 import { factsOf, pushFacts, transactionFacts } from './command-facts.js';
 
-/** After these, replies no longer correspond to commands. */
+/** Commands after which replies no longer correspond to commands. */
 const UNPAIRED = /^(?:MONITOR|P?SYNC|REPLCONF|CLIENT REPLY)$/;
-/** The confirmation of a subscription, or of its end. It closes with the number of subscriptions. */
+/** Matches the reply to a subscribe or unsubscribe command, which ends with the number of subscriptions. */
 const CONFIRMATION = /^[*>]3\r\n\$\d+\r\n[ps]?(?:un)?subscribe\r\n/;
 const OUTPUT_BYTES = 64 * 1024;
 
 export interface Arrival {
-  /** How many commands had run. */
+  /** How many commands had run when the request arrived. */
   readonly epoch: number;
   readonly follows: Exchange | null;
   readonly atMs: number;
-  /** How many commands and timers had ended. */
+  /** How many commands and timers had ended when the request arrived. */
   readonly step: number;
 }
 
 export interface Request extends Arrival {
   facts: CommandFacts;
   bytes: readonly Uint8Array[];
-  /** The client gets this in place of the node's reply. */
+  /** A reply that the client gets in place of the node's. */
   reply?: ReplyFrame;
-  /** ASKING came before it. */
+  /** Whether ASKING preceded the command. */
   readonly isAsking: boolean;
-  /** Set when it is first considered for running. */
+  /** The command's entry in the trace. It is set when the command is first considered for running. */
   exchange?: Exchange;
-  /** It runs before this request, which the client has sent earlier. */
+  /** The earlier request of the same connection that this one was moved ahead of. */
   passed?: Request;
-  /** The replies to the requests that have passed it. They follow its own. */
+  /**
+   * The replies to requests that were moved ahead of this one. The client gets them after this one's reply.
+   */
   laterReplies?: ReplyFrame;
   next?: Request | undefined;
 }
@@ -44,7 +49,7 @@ export interface ConnectionOwner {
   readonly pump: RealTimePump;
   readonly secrets: Secrets;
   arrival(): Arrival;
-  /** A command or reply arrived, or one side closed. */
+  /** Called when a command or reply arrives, or when either side closes. */
   onActivity(connection: InterceptedConnection): void;
   /** Called before the client gets a Pub/Sub message or an invalidation. */
   onPush(connection: InterceptedConnection, facts: CommandFacts, frame: ReplyFrame): void;
@@ -53,16 +58,19 @@ export interface ConnectionOwner {
 export class InterceptedConnection implements ClientInput {
   readonly number: number;
   readonly node: TestNode;
-  /** Replies are dropped. */
+  /** Whether the node's replies are dropped. */
   isMuted = false;
-  /** It was opened after a fault closed another one to this node, and has not run a command yet. */
+  /**
+   * Whether the connection was opened after a fault closed another one to this node, and has not run a
+   * command yet.
+   */
   isReconnecting = false;
   readsFromReplica = false;
-  /** The command that made it a subscriber. */
+  /** The command that made this connection a subscriber. */
   subscription: Request | null = null;
-  /** It sent CLIENT REPLY, after which its commands pass unseen. */
+  /** Whether the client sent CLIENT REPLY, after which its commands are forwarded without being recorded. */
   hidesCommands = false;
-  /** The side that closed it first. */
+  /** The side that closed the connection first. */
   closedBy: 'client' | 'node' | null = null;
   silenced: ConnectionLife['silence'] = null;
   selected: ConnectionLife['selected'] = null;
@@ -85,10 +93,13 @@ export class InterceptedConnection implements ClientInput {
   #outputHolds = 0;
   #cutsNextFrame = false;
   #replacement: ReplyFrame | null = null;
-  /** The node has seen WATCH or MULTI. */
+  /** Whether the connection has ever sent WATCH or MULTI to the node. */
   #hasTransacted = false;
   #repliesToDrop = 0;
-  /** `ending`: input cannot be split into commands, and passes unchanged once the queue is empty. */
+  /**
+   * How input is forwarded: command by command (`intercepted`) or unchanged (`transparent`). `ending`
+   * switches to `transparent` once the queue is empty, for input that cannot be split into commands.
+   */
   #mode: 'intercepted' | 'ending' | 'transparent' = 'intercepted';
   #ending: 'end' | 'destroy' | 'reset' | null = null;
   #hasClientEnded = false;
@@ -127,7 +138,7 @@ export class InterceptedConnection implements ClientInput {
     return this.#link.library;
   }
 
-  /** As the node knows the client. */
+  /** The client's address, as the node sees it. */
   get address(): string {
     return this.#client.remoteAddress;
   }
@@ -142,7 +153,10 @@ export class InterceptedConnection implements ClientInput {
     return this.#inFlight?.request ?? null;
   }
 
-  /** The queued commands and whole transactions that can change places. One that changes the connection's state ends them. */
+  /**
+   * The queued commands and whole transactions that can be reordered, up to the first command that changes
+   * the connection's state.
+   */
   get batches(): Request[][] {
     const batches: Request[][] = [];
     let batch: Request[] = [];
@@ -158,10 +172,13 @@ export class InterceptedConnection implements ClientInput {
     return batches;
   }
 
-  /** Commands that a client sent before it left still run, unless they wait behind a blocked one. */
+  /**
+   * Whether the connection can be closed now. Commands that a client sent before it left still run, unless
+   * they wait behind a blocked one.
+   */
   get isOver(): boolean {
     if (this.#hasClientEnded && this.head === undefined) return true;
-    // The reply to QUIT may still be held.
+    // Stay open while output is delayed, which may be the reply to QUIT.
     return this.#ending !== null && (this.#outputHolds === 0 || this.#output === '' || this.isMuted);
   }
 
@@ -199,7 +216,7 @@ export class InterceptedConnection implements ClientInput {
     this.#owner.onActivity(this);
   }
 
-  /** Passes the head to the node. `onReply` is called before the client gets the reply. */
+  /** Passes the next queued command to the node. `onReply` is called before the client gets the reply. */
   send(onReply: (frame: ReplyFrame) => void): void {
     const request = this.#first as Request;
     const { facts, bytes, next } = request;
@@ -213,7 +230,7 @@ export class InterceptedConnection implements ClientInput {
     this.#forward(bytes);
   }
 
-  /** Replies to the head in place of the node, which never sees it. */
+  /** Replies to the next queued command in place of the node, which never sees it. */
   answer(reply: string): void {
     this.#first = this.#first?.next;
     this.#output += reply;
@@ -221,14 +238,17 @@ export class InterceptedConnection implements ClientInput {
     this.#owner.onActivity(this);
   }
 
-  /** The node will get a command without effect in place of the head, and the client this reply. */
+  /** Replaces the next queued command by one without effect, and gives the client this reply for it. */
   skipHead(reply: ReplyFrame): void {
     const request = this.#first as Request;
     request.bytes = [Buffer.from(request.facts.name === 'EXEC' ? 'DISCARD\r\n' : 'PING\r\n')];
     request.reply = reply;
   }
 
-  /** Moves one of the later `batches` to the head. The client still gets the replies in the order of its commands. */
+  /**
+   * Moves one of the later `batches` to the front of the queue. The client still gets the replies in the
+   * order of its commands.
+   */
   runFirst(batch: readonly Request[]): void {
     const passed = this.batches.flat().find(({ next }) => next === batch[0]) as Request;
     const end = batch.at(-1) as Request;
@@ -237,26 +257,28 @@ export class InterceptedConnection implements ClientInput {
     [passed.next, end.next, this.#first] = [end.next, this.#first, batch[0]];
   }
 
-  /** Call it in `onReply`. The client gets this in place of the node's reply. */
+  /** Replaces the node's reply to the current command. Call it in `onReply`. */
   replaceReply(reply: ReplyFrame): void {
     this.#replacement = reply;
   }
 
-  /** Ends its MULTI and WATCH on the node, unseen by the client. */
+  /** Ends the connection's MULTI and WATCH on the node, unseen by the client. */
   dropTransaction(): void {
     if (!this.#hasTransacted || this.#inFlight !== null) return;
     this.#repliesToDrop += 2;
     this.#forward([Buffer.from('DISCARD\r\nUNWATCH\r\n')]);
   }
 
-  /** Changes its database on the node, unseen by the client. */
+  /** Changes the connection's database on the node, unseen by the client. */
   select(index: number): void {
     this.selected = index;
     this.#repliesToDrop++;
     this.#forward([Buffer.from(`SELECT ${index}\r\n`)]);
   }
 
-  /** The replies to a pipeline leave together. */
+  /**
+   * Sends the buffered replies to the client. They are buffered so that those of a pipeline leave together.
+   */
   flush(): void {
     if (this.#outputHolds > 0) return;
     const output = this.#output;
@@ -265,7 +287,7 @@ export class InterceptedConnection implements ClientInput {
     if (output !== '' && !this.#hasClientLeft) this.#client.write(output);
   }
 
-  /** The client gets nothing until the returned function is called. */
+  /** Delays all output to the client until the returned function is called. */
   holdOutput(): () => void {
     this.#outputHolds++;
     return () => {
@@ -275,13 +297,13 @@ export class InterceptedConnection implements ClientInput {
     };
   }
 
-  /** The client gets the first half of the next reply, and nothing after it. */
+  /** Truncates the output: the client gets the first half of the next reply, and nothing after it. */
   cutOutput(): void {
     this.isMuted = true;
     this.#cutsNextFrame = true;
   }
 
-  /** The client gets this, although the connection is muted. */
+  /** Passes a frame to the client even though the connection's replies are being dropped. */
   deliver(frame: ReplyFrame): void {
     this.#output += frame.join('');
   }
@@ -300,14 +322,17 @@ export class InterceptedConnection implements ClientInput {
     this.#forward(this.#unread.splice(0));
   }
 
-  /** Nothing more runs. The client finds out at close(). */
+  /** Marks the connection as ended, so that no further command runs. The client finds out at close(). */
   end(how: 'end' | 'destroy' | 'reset'): void {
     this.#ending ??= how;
     this.closedBy ??= 'node';
     this.#onNodeActivity();
   }
 
-  /** Tells both sides. @returns the commands that never ran. */
+  /**
+   * Closes the connection on both the node and the client.
+   * @returns the commands that never ran.
+   */
   close(): Request[] {
     this.#owner.pump.input(() => {
       this.#link.onClosed();
@@ -408,7 +433,10 @@ export class InterceptedConnection implements ClientInput {
     this.#onNodeActivity();
   }
 
-  /** It counts as traffic even if the client has got nothing yet, so that a jump of the clock ends here. */
+  /**
+   * Reports a reply or a close by the node as traffic, even if the client has got nothing yet, so that
+   * virtual time stops skipping ahead.
+   */
   #onNodeActivity(): void {
     this.#owner.pump.traffic++;
     this.#owner.onActivity(this);

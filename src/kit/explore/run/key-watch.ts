@@ -15,7 +15,9 @@ import { wordText } from './command-facts.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import type { Stage } from './stage.js';
 
-/** A script that loops shows its kinds of call long before this. */
+/**
+ * How many calls and keys are recorded per command. A looping script shows all its kinds of call long before.
+ */
 const MAX_CALLS = 256;
 export const RUNS_OTHERS = /^(?:EVAL|FCALL|EXEC$)/;
 const ENDS_WATCH = /^(?:EXEC|DISCARD|UNWATCH|RESET)$/;
@@ -32,7 +34,10 @@ interface PlannedExpiry {
   onExpired(keys: number): void;
 }
 
-/** How long a key is to live on if the command would find it gone. Undefined: it stays gone. */
+/**
+ * Returns the TTL with which an experiment restores a key that the command would miss, or undefined to leave
+ * it gone.
+ */
 type LifeMsOf = (exchange: Exchange, key: ByteString) => number | undefined;
 
 /** The latest command of a client. */
@@ -40,11 +45,13 @@ interface Running {
   readonly exchange: Exchange;
   /** For a command on a replica: its master, if that is running. */
   readonly master: TestNode | null;
-  /** The keys that it has used, by placeOf(). */
+  /** The keys that the command has used, each prefixed with its database index. */
   readonly seen: Set<string>;
-  /** The earliest deadline among the keys that its calls have used. */
+  /** The earliest expiry time among the keys that the command has used. */
   earliestMs: number;
-  /** How many of the keys that its calls have named had a TTL. Replay strings count these. */
+  /**
+   * How many of the keys that the command has named had a TTL. Replay strings refer to a key by this count.
+   */
   expiring: number;
 }
 
@@ -54,17 +61,20 @@ export class KeyWatch {
   plannedExpiry: PlannedExpiry | null = null;
   readonly #stage: Stage;
   readonly #secrets: Secrets;
-  /** By the address of the client. */
+  /** The latest command of each client, by its address. */
   readonly #running = new Map<string, Running>();
-  /** A node forgets the keys that a client watches as soon as one of them changes. */
+  /**
+   * The keys that each client watches. They are tracked here, because a node forgets them as soon as one
+   * changes.
+   */
   readonly #watched = new WeakMap<Session, readonly KeyIn[]>();
-  /** The keys that had a TTL when they were last used, by placeOf(). */
+  /** The keys that had a TTL when they were last used, by database index and key. */
   readonly #expiring = new Map<string, KeyIn>();
-  /** These three are by placeOf(). */
+  /** The expiry time of each key. Like the next two fields, it is keyed by database index and key. */
   readonly #deadlines = new Map<string, number>();
   readonly #expired = new Set<string>();
   readonly #lost = new Set<string>();
-  /** In an experiment, by placeOf(): what each key held when it was last seen, and how much of its TTL was left. */
+  /** Each key's last seen value and remaining TTL, so that an experiment can restore the key. */
   readonly #values = new Map<string, { readonly value: StoredValue; readonly ttlMs: number | null }>();
   #lifeMsOf: LifeMsOf | null = null;
 
@@ -73,12 +83,12 @@ export class KeyWatch {
     this.#secrets = secrets;
   }
 
-  /** Lets an experiment put keys back. */
+  /** Starts to remember the values of keys, so that an experiment can restore expired or lost ones. */
   keepValues(lifeMsOf: LifeMsOf): void {
     this.#lifeMsOf = lifeMsOf;
   }
 
-  /** Learns the TTLs of the setup, which may have bypassed the clients. */
+  /** Reads the TTLs that exist when withFaults() begins. The setup may have set them without a client. */
   start(): void {
     for (const { database, key, atMs } of this.#stage.expiries()) {
       this.#deadlines.set(placeOf(database, key), atMs);
@@ -87,7 +97,7 @@ export class KeyWatch {
     }
   }
 
-  /** Call it before the node gets the command. */
+  /** Starts to observe what the node executes for a command. Call it before the node gets the command. */
   follow({ node, address }: InterceptedConnection, exchange: Exchange): void {
     if (!node.isRunning || exchange.isOnSentinel) return;
     this.#running.set(address, {
@@ -100,7 +110,7 @@ export class KeyWatch {
     node.process.node.executor.observer = this.#observe;
   }
 
-  /** Call it before the node loses its data. */
+  /** Marks all keys of the node as lost. Call it before the node restarts without its data. */
   expectLoss(node: TestNode): void {
     for (const database of node.process.node.keyspace.databases)
       for (const key of database.keys()) {
@@ -109,7 +119,9 @@ export class KeyWatch {
       }
   }
 
-  /** The last one if there are fewer, and undefined if no key has a TTL. */
+  /**
+   * The nth earliest expiry time of all keys, or the last if there are fewer. Undefined if no key has a TTL.
+   */
   nthDeadlineMs(nth: number): number | undefined {
     const deadlines = this.#stage.expiries().map(({ atMs }) => atMs);
     return deadlines
@@ -176,13 +188,17 @@ export class KeyWatch {
     if (atMs === null || (exchange.isOnReplica && running.master === null)) return;
     const nthKey = ++running.expiring;
     const countUntil = (): number => this.#stage.expiries().filter((one) => one.atMs <= atMs).length;
-    // Time stands still in a script. If it has already used a key that would have to go too, both must go before it begins.
+    // Time stands still in a script. If it has already used a key with an earlier or equal deadline, both
+    // must expire before it begins.
     exchange.expirable.push(earliestMs <= atMs ? { earliest: countUntil() } : { nthKey });
     if (this.plannedExpiry?.exchange === exchange && this.plannedExpiry.fault.nthKey === nthKey)
       this.#expireUntil(atMs, database);
   }
 
-  /** As #offerExpiry() and #noteIfMissing(), for keys behind a pattern or a WATCH. They can expire before the command begins. */
+  /**
+   * Records which of the keys that a command uses through a pattern or a WATCH have expired or could expire.
+   * They can expire before the command begins.
+   */
   #useUnnamed(client: Session, { exchange, seen }: Running, keys: readonly KeyIn[]): void {
     if (exchange.phase !== 'during') return;
     let deadlines: number[] | undefined;
@@ -223,7 +239,8 @@ export class KeyWatch {
       text: wordText(key, this.#secrets),
       reason: isLost ? 'restart' : 'expired',
     });
-    // The next command on the master has yet to find the key gone.
+    // After a read from a replica, keep the deadline, so that the master's next command reports the key as
+    // missing too.
     if (exchange.isOnReplica) return;
     this.#deadlines.delete(place);
     if (!isLost) this.#expired.add(place);
@@ -247,7 +264,7 @@ export class KeyWatch {
       kept.value,
       kept.ttlMs === null ? null : this.#stage.nodesNowMs + Math.ceil(Math.max(kept.ttlMs, lifeMs)),
     );
-    // The expiry has also doomed the transaction that watches the key.
+    // The expiry has also marked the watched key as changed. Undo that, or EXEC would abort.
     if (this.#watched.get(client)?.some((one) => one.key === key)) client.watchedKeyChanged = false;
     return true;
   }
@@ -258,7 +275,9 @@ export class KeyWatch {
     if (last !== undefined) this.#expireUntil(last, database);
   }
 
-  /** Keys expire in the order of their deadlines, so none goes alone. */
+  /**
+   * Expires all keys up to this deadline, because a key cannot expire before those with earlier deadlines.
+   */
   #expireUntil(deadlineMs: number, busy: Database): void {
     const due = this.#stage.expiries().filter(({ atMs }) => atMs <= deadlineMs);
     for (const { database, key } of due) this.#deadlines.set(placeOf(database, key), 0);
@@ -281,7 +300,10 @@ export class KeyWatch {
   }
 }
 
-/** A replica hides an expired key, but only its master deletes it. */
+/**
+ * Marks a replica's keys up to this deadline as expired. A replica hides an expired key, but only its master
+ * deletes it.
+ */
 function hideUntil(database: Database, deadlineMs: number): void {
   for (const key of [...database.keys()])
     if ((database.expiresAtMs(key) ?? Number.POSITIVE_INFINITY) <= deadlineMs) database.setExpiry(key, 1);

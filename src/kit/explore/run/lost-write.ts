@@ -1,12 +1,18 @@
-/** The later crash of a `lost-write`: the master goes on serving its clients while nothing reaches its replicas. */
+/**
+ * The delayed crash of a `lost-write`: the master goes on serving its clients while nothing reaches its
+ * replicas.
+ */
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { TriggeredFault } from '../trace.js';
 import type { FaultTools } from './timed-faults.js';
 
-/** Well below the time after which a replica gives up its master. */
+/** The longest time until the master crashes. It is well below the replication timeout. */
 const LONGEST_LAG_MS = 5000;
 
-/** The master crashes when withFaults() settles, or as soon as a client could notice that its replicas are behind. */
+/**
+ * Crashes the master when withFaults() settles, or as soon as a client could notice that its replicas are
+ * behind.
+ */
 export function crashLater(
   { dispatcher, active }: FaultTools,
   master: TestNode,

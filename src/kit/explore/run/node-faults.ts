@@ -1,4 +1,4 @@
-/** Faults that change what a node is: frozen, restarted, empty or out of memory. */
+/** Faults that freeze a node, restart it with or without its data, or put it out of memory. */
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { secondsText } from '../report/summary.js';
 import type { RestartStage } from '../schedule.js';
@@ -6,10 +6,16 @@ import type { TriggeredFault } from '../trace.js';
 import type { InterceptedConnection } from './intercepted-connection.js';
 import { type FaultTools, lastUntilHealthy } from './timed-faults.js';
 
-/** The nodes go down within this part of the outage. It stays below the default node timeout, so none is replaced meanwhile. */
+/**
+ * The fraction of the outage within which a rolling restart stops all nodes. It stays below the default node
+ * timeout, so none is replaced meanwhile.
+ */
 const GOING_DOWN = 1 / 4;
 
-/** The node stays frozen until withFaults() settles. Then it is killed, as its operator would do, which closes its sockets. */
+/**
+ * Freezes the connection's node until withFaults() settles. Then it is killed, as its operator would do,
+ * which closes its sockets.
+ */
 export async function freeze(tools: FaultTools, connection: InterceptedConnection): Promise<void> {
   const { stage, recorder, dispatcher, active } = tools;
   const { node, head } = connection;
@@ -27,7 +33,10 @@ export async function freeze(tools: FaultTools, connection: InterceptedConnectio
   active.add({ affectsNodes: false, end: () => node.kill() });
 }
 
-/** The command's own node goes first, and masters go before replicas, so no replica returns with less than its master had. */
+/**
+ * Performs a `rolling-restart`. The command's own node goes first, and masters go before replicas, so no
+ * replica returns with less than its master had.
+ */
 export async function restartInTurn(
   tools: FaultTools,
   connection: InterceptedConnection,
@@ -51,7 +60,7 @@ export async function restartInTurn(
     others.length === 0 ? `${stage.labelOf(first)} goes down` : `${all} go down one after the other`;
   recorder.note(first, `rolling restart: ${what}`);
   await stop(first);
-  // A client notices the restart of Sentinels only when it has to ask them.
+  // Force a reconnect, because a client notices the restart of Sentinels only when it has to ask them.
   dispatcher.disconnect(connection);
   const after = (delayMs: number, end: () => Promise<void>): void => {
     const timer = dispatcher.startTimer(Math.round(delayMs));
@@ -79,7 +88,10 @@ export async function restartInTurn(
   });
 }
 
-/** It is back before anybody can replace it, so its replicas copy the empty dataset. @returns what happened. */
+/**
+ * Restarts a node without its data. It is back before any failover, so its replicas copy the empty dataset.
+ * @returns a sentence for the report.
+ */
 export async function restartEmpty(
   { stage, recorder }: FaultTools,
   node: TestNode,
@@ -94,7 +106,10 @@ export async function restartEmpty(
   return `${stage.labelOf(node)} restarts without its data, scripts and consumer groups`;
 }
 
-/** The node is over its maxmemory until it has answered the command, or all of its transaction. @returns what happened. */
+/**
+ * Keeps the node over its maxmemory until it has answered the command, or all of its transaction.
+ * @returns a sentence for the report.
+ */
 export async function fillMemory(
   { stage, active }: FaultTools,
   node: TestNode,

@@ -19,28 +19,34 @@ import type { Stage } from './stage.js';
 
 /** Bounds the memory of a run that sends commands in an endless loop. */
 export const MAX_ENTRIES = 100_000;
-/** Setup and assertions only give context to a story. */
+/**
+ * How many commands are recorded before withFaults(), and how many after it. They only give context to a
+ * report.
+ */
 const MAX_OUTSIDE = 200;
 
 export class Recorder {
   readonly entries: (Exchange | Note)[] = [];
   readonly keys: KeyWatch;
-  /** Their late replies have not arrived yet. */
+  /** The commands whose replies a `late-reply` fault is still delaying. */
   readonly delayed = new Set<Exchange>();
   phase: Phase = 'before';
   /** How many commands and timers have ended. */
   step = 0;
   /** When a node or a fault last closed a connection, or an outage ended, on the clients' clock. */
   disruptedAtMs = 0;
-  /** The last one that got a SENTINEL command. */
+  /** The last Sentinel that got a SENTINEL command. */
   lastAskedSentinel: TestNode | null = null;
   readonly #stage: Stage;
   readonly #secrets: Secrets;
   readonly #known: ReadonlySet<string> | null;
   readonly #lives: ConnectionLife[] = [];
-  /** A closed connection is left out, because it would keep its sockets in memory. */
+  /**
+   * The records of the open connections. A closed one is removed, because it would keep its sockets in
+   * memory.
+   */
   readonly #open = new Map<InterceptedConnection, ConnectionLife>();
-  /** For each connection, the place of its latest command. */
+  /** For each connection, the `Exchange.place` of its latest command. */
   readonly #places = new WeakMap<InterceptedConnection, string>();
   readonly #counts = new Map<string, number>();
   readonly #room = { before: MAX_OUTSIDE, during: MAX_ENTRIES, after: MAX_OUTSIDE };
@@ -52,7 +58,7 @@ export class Recorder {
     this.#known = known === null ? null : new Set(known);
   }
 
-  /** As they are now. */
+  /** A snapshot of the records of all connections. */
   get connections(): ConnectionLife[] {
     for (const [connection, life] of this.#open) copyState(connection, life);
     return this.#lives.map((life) => ({ ...life }));
@@ -74,11 +80,15 @@ export class Recorder {
     this.#open.set(connection, life);
   }
 
-  /** @param lost its commands that never ran. */
+  /**
+   * Records that a connection has closed.
+   * @param lost its commands that never ran.
+   */
   onClosed(connection: InterceptedConnection, lost: readonly Request[], nowMs: number): void {
     const { closedBy, blocked, subscription } = connection;
     const noticedAt = this.entries.length;
-    // A client can be back before the fault has written its note, and before this is called.
+    // Date the close before any trailing notes. A client can reconnect before the fault has written its note,
+    // and before this method is called.
     const at = this.entries.findLastIndex((entry) => !('note' in entry)) + 1;
     for (const request of lost) this.lose(connection, request);
     const life = this.#open.get(connection);
@@ -97,7 +107,10 @@ export class Recorder {
     );
   }
 
-  /** Clients retry at random nodes, so a command that is only going to be redirected is not counted. */
+  /**
+   * Whether a fault can target the command. Clients retry at random nodes, so a command that is only going to
+   * be redirected is not counted.
+   */
   isTarget(connection: InterceptedConnection, { facts, isAsking }: Request): boolean {
     if (this.phase !== 'during' || facts.role === 'queued') return false;
     if (facts.role === 'housekeeping') return connection.isReconnecting && facts.slot === null;
@@ -111,7 +124,7 @@ export class Recorder {
     return this.#identify(this.#exchangeOf(connection, request));
   }
 
-  /** Makes a target of what the connection has been waiting for since the setup. */
+  /** Lets faults target the blocking command or subscription that the connection sent before withFaults(). */
   adopt(connection: InterceptedConnection): Exchange | null {
     const blocked = connection.blocked?.exchange;
     const subscription = connection.subscription?.exchange;
@@ -133,14 +146,21 @@ export class Recorder {
     return this.#identify(exchange);
   }
 
-  /** @returns null outside of withFaults(). */
+  /**
+   * Records a Pub/Sub message or an invalidation.
+   * @returns null outside of withFaults().
+   */
   push(connection: InterceptedConnection, facts: CommandFacts, frame: ReplyFrame): Exchange | null {
     if (this.phase !== 'during' || this.#room.during <= 0) return null;
     const request = { facts, bytes: [], isAsking: false, epoch: 0, follows: null, atMs: 0, step: this.step };
     return this.#addEnded(this.#exchangeOf(connection, request), replyText(frame, this.#secrets));
   }
 
-  /** A timer of the application is due. @param step when it was set. @returns null outside of withFaults(). */
+  /**
+   * Records that a timer of the application fires.
+   * @param step the value of `step` when the timer was set.
+   * @returns null outside of withFaults().
+   */
   timer(delayMs: number, site: string, atMs: number, step: number): Exchange | null {
     if (this.phase !== 'during' || this.#room.during <= 0) return null;
     const request = {
@@ -173,7 +193,7 @@ export class Recorder {
     return exchange;
   }
 
-  /** Runs the next command of a connection. `onReply` may mute the connection. */
+  /** Runs and records the next command of a connection. `onReply` may set `isMuted` to drop the reply. */
   send(
     connection: InterceptedConnection,
     onStart: (exchange: Exchange) => void,
@@ -209,7 +229,10 @@ export class Recorder {
     });
   }
 
-  /** The rest of a pipeline runs without ids when a reply is lost. */
+  /**
+   * Identifies a command without an id by its distance from the last one with an id. When a reply is lost,
+   * the rest of its pipeline runs without ids.
+   */
   #place(connection: InterceptedConnection, exchange: Exchange): void {
     if (exchange.phase !== 'during') return;
     const [id, behind = 0] = this.#places.get(connection)?.split('+') ?? [];
@@ -231,7 +254,7 @@ export class Recorder {
     this.entries.push({ note, node });
   }
 
-  /** What was recorded so far turned out to be setup. */
+  /** Reclassifies everything recorded so far as setup, when a program sends its first start marker. */
   restart(): void {
     this.phase = 'before';
     this.#counts.clear();

@@ -1,4 +1,7 @@
-/** Carries out the removals of an experiment while the faults of its run happen. In any other run it does nothing. */
+/**
+ * Carries out an experiment by undoing selected effects of the run's faults. In any other run it does
+ * nothing.
+ */
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { Removal } from '../experiment.js';
 import { databaseLostBefore, type Exchange, keyPatternOf, signatureOf } from '../trace.js';
@@ -13,7 +16,7 @@ export class Remover {
   readonly #tools: FaultTools;
   readonly #isDelaying: () => boolean;
   readonly #sources = new Map<string, ByteString>();
-  /** For each order, the signatures that are still to come. */
+  /** The command orders to enforce, each with the signatures that have yet to run. */
   readonly #orders: (Of<'order'> & { readonly rest: string[] })[];
   #mostSubscribers = 0;
   #hasActed = false;
@@ -29,12 +32,17 @@ export class Remover {
       tools.recorder.keys.keepValues((exchange, key) => this.#lifeMsOf(exchange, key));
   }
 
-  /** The run shows what happens without the difference. */
+  /**
+   * Whether the removals were carried out, so that the run shows what happens without the suspected cause.
+   */
   get hasRemoved(): boolean {
     return (this.#hasActed || this.#all('fault').length > 0) && !this.#hasGivenUp;
   }
 
-  /** Call it whenever a fault may follow. It notes what the fault could take away. */
+  /**
+   * Remembers the scripts and the number of subscribers, which a fault could take away. Call it before any
+   * fault.
+   */
   look(): void {
     for (const sha of this.#all('missing-script').flatMap(({ scripts }) => scripts))
       for (const { process } of this.#tools.stage.handle.nodes.filter(({ isRunning }) => isRunning)) {
@@ -45,12 +53,15 @@ export class Remover {
       this.#mostSubscribers = Math.max(this.#mostSubscribers, this.#subscribers);
   }
 
-  /** @returns whether the head of the connection has to wait. It is offered again afterwards. */
+  /**
+   * Delays the connection's next command if the experiment needs that.
+   * @returns whether it has to wait. The dispatcher then tries it again later.
+   */
   holds(connection: InterceptedConnection, exchange: Exchange): boolean {
     if (this.#removals.length === 0 || this.#hasGivenUp) return false;
     const signature = signatureOf(exchange);
     for (const { rest, ms } of this.#orders.filter(({ mayPass }) => mayPass)) {
-      // Nothing can pass a transaction that has begun, so it waits at its MULTI.
+      // Nothing can overtake a transaction that has begun, so it waits at its MULTI.
       const own = connection.batches[0]?.at(-1)?.facts.signatures ?? [];
       const isEarly = (): boolean => rest.findIndex((one) => own.includes(one)) > 0;
       if (!isEarly()) continue;
@@ -76,7 +87,7 @@ export class Remover {
     return wait !== undefined;
   }
 
-  /** Call it just before the head of the connection runs. */
+  /** Applies the removals to a command just before it runs: skips it, or restores its database or script. */
   beforeRun(connection: InterceptedConnection, exchange: Exchange): void {
     if (this.#removals.length === 0) return;
     const { node } = connection;
@@ -95,30 +106,33 @@ export class Remover {
       }
   }
 
-  /** A command whose client gets no answer keeps its turn for the retry. */
+  /**
+   * Advances the enforced order after a reply. A command whose reply is lost keeps its turn for the retry.
+   */
   onReply(connection: InterceptedConnection, exchange: Exchange): void {
     if (connection.isMuted || exchange.errorCode !== null || exchange.id === null) return;
     for (const { rest, signatures } of this.#orders) {
       if (rest[0] !== signatureOf(exchange)) continue;
       rest.shift();
-      // In real time, the commands can keep their order without being held. That shows only if their signatures differ.
+      // In real time, the commands can keep their order without being delayed. That counts as a successful
+      // removal only if their signatures differ, so that the order can be verified.
       this.#hasActed ||= rest.length === 0 && new Set(signatures).size === signatures.length;
     }
   }
 
-  /** Whether a message or reply that the fault would lose is to arrive. */
+  /** Whether the experiment delivers a message or reply that the fault would lose. */
   delivers(one: Exchange): boolean {
     return this.#acts(this.#at(one.role === 'push' ? 'lost-message' : 'lost-reply', one).length > 0);
   }
 
-  /** Whether a connection that an outage would close is to stay open. */
+  /** Whether the experiment keeps a connection open that an outage would close. */
   spares({ blocked, head, subscription }: InterceptedConnection): boolean {
     const signatures = [blocked, head, subscription].flatMap((request) => request?.facts.signatures ?? []);
     const own = [...signatures, ...(blocked?.exchange?.signatures ?? [])];
     return this.#acts(this.#all('lost-wait').some(({ signature }) => own.includes(signature)));
   }
 
-  /** Whether the fault is to happen without this part of it. */
+  /** Whether the experiment removes this effect from its fault. */
   removes(part: 'lost-write' | 'lost-data' | 'old-primary'): boolean {
     return this.#acts(this.#all(part).length > 0);
   }

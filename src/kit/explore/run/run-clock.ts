@@ -10,21 +10,30 @@ import type { Scope } from '../../virtual-time/scope.js';
 import type { Plan } from '../plan.js';
 import type { Stage } from './stage.js';
 
-/** Real time is expensive. These cover several reconnects, and timeouts of about a second. */
+/**
+ * The default fault durations in real time. They are short, but cover several reconnects and timeouts of
+ * about a second.
+ */
 const IN_REAL_TIME = { outageMs: 2000, delayMs: 2000, reconnectMs: 3000 };
-/** These exceed the usual timeouts, and the 20 retries of ioredis 5. */
+/**
+ * The default fault durations in virtual or fake time. They exceed the usual timeouts, and the 20 retries of
+ * ioredis 5.
+ */
 const IN_SHARED_TIME = { outageMs: 20_000, delayMs: 12_000, reconnectMs: 10_000 };
-/** A smaller difference between two real clocks is rounding, or a busy machine. */
+/** The smallest clock drift that is corrected. Less than this comes from rounding or a busy machine. */
 const MIN_DRIFT_MS = 50;
 
 export interface RunClock {
-  /** The nodes and the clients have one clock, which does not wait for real time. */
+  /** Whether the nodes and the clients share a virtual or fake clock. */
   readonly isShared: boolean;
   readonly outageMs: number;
   readonly delayMs: number;
   /** How long clients get to reconnect after a fault, before the scenario continues. */
   readonly reconnectMs: number;
-  /** In virtual time: resolves when the clients have reacted to everything so far. Null: only turns of the event loop tell. */
+  /**
+   * Resolves when the clients have reacted to everything so far. Null outside virtual time, where callers
+   * wait a few turns of the event loop instead.
+   */
   readonly settle: (() => Promise<void>) | null;
   /** Runs a change of the nodes, whose duration the clients do not see. */
   freeze(change: () => unknown): unknown;
@@ -36,7 +45,10 @@ export interface RunClock {
   after(delayMs: number, run: () => void): RealTimer;
 }
 
-/** @param scope null: the run is not in virtual time. */
+/**
+ * Creates the clock of a run.
+ * @param scope null if the run is not in virtual time.
+ */
 export function clockOf(plan: Plan, stage: Stage, scope: Scope | null): RunClock {
   const kit = stage.handle.parts;
   // A run that is repeated in virtual time keeps the durations that it had in real time.
@@ -58,10 +70,11 @@ export function clockOf(plan: Plan, stage: Stage, scope: Scope | null): RunClock
         await change();
         driftMs += aheadMs() - beforeMs;
       },
-      // The real date cannot move, so the nodes go back to it. A manual clock never had it.
+      // The real date cannot move, so the nodes are set back to it. A manual clock never followed it and is
+      // left alone.
       catchUp: () => {
         const hasDate = kit.pump.mode !== 'manual' || plan.timers !== null;
-        // It runs inside freeze(), which subtracts this from the drift.
+        // catchUp() runs inside freeze(), which subtracts this correction from `driftMs`.
         if (hasDate && driftMs >= MIN_DRIFT_MS) stage.setDateBack(driftMs);
       },
       followDate: () => undefined,

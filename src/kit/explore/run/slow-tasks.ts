@@ -16,7 +16,7 @@ export class SlowTasks {
   readonly #planned: readonly PlannedFault[];
   readonly #onTriggered: (hit: TriggeredFault) => void;
   #promises: LatePromises | null = null;
-  /** How many replies are yet to have their code delayed. */
+  /** How many planned faults have yet to delay the code that awaits a reply. */
   #repliesLeft: number;
 
   constructor(
@@ -55,7 +55,8 @@ export class SlowTasks {
   }
 
   /**
-   * Call it before the reply is passed on. It is delivered alone, so that the promise that it settles can be told from others.
+   * Delays the code that awaits a reply. Call it before the reply is passed on. The reply is delivered alone,
+   * so that the promise that it settles can be told from others.
    * @param onUnable is called if the client uses no promise.
    */
   delayContinuation(connection: InterceptedConnection, hit: TriggeredFault, onUnable: () => void): void {
@@ -68,7 +69,8 @@ export class SlowTasks {
         release();
         await clock.settle?.();
       });
-      // A watched promise is linked to its `await` one microtask late, and an error before that lacks its callers.
+      // Stop watching promises as early as possible. A watched promise is linked to its `await` one microtask
+      // late, and an error before that lacks its async stack.
       if (--this.#repliesLeft === 0) this.#promises?.stop();
       if (resume == null) onUnable();
       else this.#hold(hit, resume);

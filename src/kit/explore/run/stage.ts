@@ -1,4 +1,4 @@
-/** What faults do to the nodes of a deployment. Each change returns a sentence for the story. */
+/** What faults do to the nodes of a deployment. Each change returns a sentence for the report. */
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import { broadcastPong } from '../../../server/cluster/bus/broadcast.js';
 import type { Database } from '../../../server/keyspace/database.js';
@@ -16,7 +16,10 @@ import type { CommandFacts } from '../trace.js';
 import { wordText } from './command-facts.js';
 
 const SHORTEST_STALL_MS = 61_000;
-/** A longer TTL is taken for retention, as of an idempotency key, rather than for a lease. */
+/**
+ * The longest TTL that a `stall` outlasts by default. A longer one is assumed to be for retention, as of an
+ * idempotency key, rather than for a lock.
+ */
 const LONGEST_LEASE_MS = 600_000;
 const NAMED_KEYS = 3;
 const PATIENCE_MS = 120_000;
@@ -25,7 +28,9 @@ type Finish = () => Promise<string>;
 
 export class Stage {
   readonly handle: Deployment;
-  /** From the promotion in a SENTINEL FAILOVER until it synchronizes with the new primary. */
+  /**
+   * The former primary, from the promotion in a SENTINEL FAILOVER until it synchronizes with the new primary.
+   */
   oldPrimary: TestNode | null = null;
   readonly #plan: Plan;
   #newMaster: TestNode | null = null;
@@ -47,7 +52,9 @@ export class Stage {
     return this.#plan.topology;
   }
 
-  /** Unlike now() of the handle, it can be read while a node runs a command. */
+  /**
+   * The current time of the nodes. Unlike now() of the handle, it can be read while a node runs a command.
+   */
   get nodesNowMs(): number {
     return this.handle.parts.pump.clock.nowMs();
   }
@@ -69,7 +76,7 @@ export class Stage {
     return index < 0 ? `node ${this.handle.nodes.indexOf(node) + 1}` : `Sentinel ${index + 1}`;
   }
 
-  /** Replaces the address in a redirect, or in a Sentinel's answer. */
+  /** Replaces the address in a redirect, or in a Sentinel's answer, by a label such as `node 2`. */
   withLabels(reply: string, from: TestNode): string {
     if (this.isSentinel(from)) {
       const named = this.handle.nodes.find(({ host, port }) => reply === `["${host}", "${port}"]`);
@@ -87,12 +94,15 @@ export class Stage {
     return slots.some(([first, last]) => first <= slot && slot <= last);
   }
 
-  /** Grows with every write. */
+  /** The node's count of changes to its data, which grows with every write. */
   changesOn(node: TestNode): number {
     return node.isRunning ? node.process.node.keyspace.dirty : 0;
   }
 
-  /** @returns a function that names the keys that have expired since, as the end of a sentence. */
+  /**
+   * Takes a snapshot of the TTLs.
+   * @returns a function that lists the keys that have expired since, as a clause to append to a note.
+   */
   watchExpiry(): () => string {
     const startMs = this.handle.now();
     const expiries = this.expiries();
@@ -108,7 +118,8 @@ export class Stage {
 
   async failover(node: TestNode): Promise<string> {
     const { promoted, demoted } = await this.topology.promote(this.handle, node, 'graceful');
-    // Its next heartbeats come now instead of within seconds, during which short TTLs would expire.
+    // Make the demoted master send its heartbeats now instead of within seconds, during which short TTLs
+    // would expire.
     const { process } = demoted;
     const state = process.node.cluster?.state;
     if (state !== undefined)
@@ -118,9 +129,9 @@ export class Stage {
   }
 
   /**
-   * The failover is forced, as by an operator. Waiting for the node timeout would expire TTLs in a time that the client's own
-   * clock does not see. Sentinels hold their election, and that time is taken back. The ports stay bound, or a parallel test
-   * could take them.
+   * Kills a master, forces a failover as an operator would, and restarts the node. Waiting for the node
+   * timeout would expire TTLs in a time that the client's own clock does not see. Sentinels hold their
+   * election, and the date is set back afterwards. The ports stay bound, or a parallel test could take them.
    */
   crash(node: TestNode, when: string, afterPromotion?: () => void): Promise<string> {
     const crash = (): Promise<string> => this.#crash(node, when, afterPromotion);
@@ -144,7 +155,11 @@ export class Stage {
     return `${this.labelOf(node)} crashes ${when}; ${outcome}`;
   }
 
-  /** Call it when the node fails. @returns a function that waits for the election, and returns null if the node was a replica. */
+  /**
+   * Watches for the replica that replaces a node. Call it when the node fails.
+   * @returns a function that waits for the election, and describes it, or returns null if the node was a
+   * replica.
+   */
   watchElection(node: TestNode): () => Promise<string | null> {
     const candidates = node.role === 'master' ? node.replicas : [];
     const failedAtMs = this.handle.now();
@@ -172,7 +187,10 @@ export class Stage {
     return this.#newMaster;
   }
 
-  /** For a change that takes seconds which the clients do not see: no key expires in them, and the date is set back afterwards. */
+  /**
+   * Runs a change that takes seconds which the clients must not notice: no key expires meanwhile, and the
+   * date is set back afterwards.
+   */
   async withoutAging<Result>(change: () => Promise<Result>): Promise<Result> {
     const startMs = this.handle.now();
     const expiring = this.handle.nodes
@@ -186,9 +204,13 @@ export class Stage {
     return result;
   }
 
-  /** @returns a function that resumes it. */
+  /**
+   * Pauses replication from the master to these replicas.
+   * @returns a function that resumes it.
+   */
   pauseReplication(master: TestNode, replicas = master.replicas): () => void {
-    // Only from this master: after its crash the Sentinels have the replicas synchronize with a new one.
+    // Hold only the messages from this master: after its crash the Sentinels have the replicas synchronize
+    // with a new one.
     const holds = replicas.map((to) => this.handle.holdMessages({ from: master, to, scope: 'replication' }));
     return () => {
       for (const hold of holds) hold.dispose();
@@ -257,7 +279,10 @@ export class Stage {
     return { note: `slot ${slot} is migrating ${route}; only some keys are left`, finish };
   }
 
-  /** The whole shard is cut off, so no replica takes over and nothing is lost. */
+  /**
+   * Causes CLUSTERDOWN on the node with a network partition. The whole shard is cut off, so no replica takes
+   * over and nothing is lost.
+   */
   async partition(node: TestNode): Promise<{ readonly note: string; readonly finish: Finish }> {
     const master = node.master ?? node;
     const partition = this.handle.partition([master, ...master.replicas]);

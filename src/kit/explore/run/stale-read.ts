@@ -12,7 +12,7 @@ export function startLag(
   const only = fault.replica === undefined ? undefined : stage.handle.nodes[fault.replica - 1];
   const resume = stage.pauseReplication(master, only && [only]);
   let timeouts = 0;
-  // A single replica lets one WAIT time out, so code that tries again gets through.
+  // Whether a WAIT ends the lag. If only one replica lags, the first WAIT times out and the second succeeds.
   const endsAtWait = ({ connection, node, text }: Exchange): boolean => {
     if (only === undefined) return connection === write.connection;
     const [needed = 0, timeoutMs] = text.split(' ').slice(-2).map(Number);

@@ -12,7 +12,10 @@ import type { Stage } from './stage.js';
 const ELECTION_POLL_MS = 100;
 /** This many new connections in one virtual instant come from a client that reconnects without a pause. */
 const RESTLESS_CONNECTIONS = 200;
-/** Such a client would stop the clock, so from then on a connection lasts this long. */
+/**
+ * How long a new connection stays open once a client reconnects without a pause. Closing it at once would
+ * stop virtual time.
+ */
 const SLOW_CLOSE_MS = 100;
 
 export interface FaultTools {
@@ -24,7 +27,8 @@ export interface FaultTools {
 }
 
 /**
- * Every client connection closes, and no node serves a new one. The nodes keep running and keep their data.
+ * Starts an outage: every client connection closes, and no node serves a new one. The nodes keep running and
+ * keep their data.
  * @param how `closed`: a proxy in front of the nodes still accepts connections.
  */
 export function startOutage(
@@ -59,7 +63,10 @@ export function startOutage(
   });
 }
 
-/** @returns a function that ends it. */
+/**
+ * Closes each new connection as soon as it is accepted.
+ * @returns a function that stops this.
+ */
 function closeNewConnections({ dispatcher, clock }: FaultTools): () => void {
   const closers = new Set<() => void>();
   let burst = { atMs: clock.nowMs(), count: 0 };
@@ -86,7 +93,10 @@ function closeNewConnections({ dispatcher, clock }: FaultTools): () => void {
   };
 }
 
-/** Call it before the reply is passed on. Later commands of the connection still run, and their replies wait too. */
+/**
+ * Starts a `late-reply` fault. Call it before the reply is passed on. Later commands of the connection still
+ * run, and their replies wait too.
+ */
 export function delayReply(tools: FaultTools, connection: InterceptedConnection, exchange: Exchange): void {
   const { stage, recorder, dispatcher, active, clock } = tools;
   const release = connection.holdOutput();
@@ -123,7 +133,7 @@ export function silence({ recorder, active }: FaultTools, connection: Intercepte
   active.add({ affectsNodes: false, end: () => connection.end('end') });
 }
 
-/** The node stays down for the rest of the run. */
+/** Kills the connection's node for the rest of the run, and lets a replica be elected. */
 export async function takeDown(tools: FaultTools, { node }: InterceptedConnection): Promise<void> {
   const { stage, recorder } = tools;
   await stage.handle.advance(0);
@@ -137,8 +147,8 @@ export async function takeDown(tools: FaultTools, { node }: InterceptedConnectio
 }
 
 /**
- * Lets the nodes recover at their own pace. A client in real time would wait too long for that, so it sees only the length of
- * an outage, and then `fastForward` does the rest.
+ * Keeps a fault active while the nodes recover at their own pace. A client in real time would wait too long
+ * for that, so it sees only the length of an outage, and then `fastForward` does the rest.
  */
 export function lastUntilHealthy(
   { stage, recorder, dispatcher, active, clock }: FaultTools,

@@ -1,4 +1,7 @@
-/** The findings that package.json accepts. The entries are those of explore(), with a file in place of a failure. */
+/**
+ * The findings of `run --explore` that package.json accepts. The entries are those of explore(), with a file
+ * in place of a failure.
+ */
 import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
 import { checkFields } from '../../../api/check-value.js';
@@ -17,7 +20,11 @@ import { fileOf } from './senders.js';
 
 const CAUSES = ['ran-twice', 'retry-saw-own-write', 'lost-result', 'partial-update'] as const;
 
-/** @param options the field `explore` of the options. @throws RedisTestClusterError INVALID_ARGUMENT */
+/**
+ * Validates and returns the `accept` entries from package.json.
+ * @param options the field `explore` of the options.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
 export function acceptedIn(options: unknown = {}): RunFindingPattern[] {
   const cause = oneOf(...CAUSES);
   const field = optional(text());
@@ -42,7 +49,10 @@ export function acceptedIn(options: unknown = {}): RunFindingPattern[] {
   return accept.map((given) => (typeof given === 'string' ? { cause: given } : given));
 }
 
-/** A `key` must match every write of the place. */
+/**
+ * Whether an `accept` entry matches this cause at this call site. Its `key` must match every write from
+ * there.
+ */
 export function isAcceptedAt(
   accept: readonly RunFindingPattern[],
   cause: FindingCause,
@@ -57,7 +67,7 @@ export function isAcceptedAt(
   );
 }
 
-/** The narrowest entry that matches in every run, also after lines have moved. */
+/** The narrowest `accept` entry that matches this finding in every run, also after lines have moved. */
 export function entryFor(cause: FindingCause, place: Place, secrets: Secrets): RunFindingPattern {
   const { frame, writes } = place;
   const [{ name, script }] = writes;
@@ -84,7 +94,7 @@ export function entryFor(cause: FindingCause, place: Place, secrets: Secrets): R
   };
 }
 
-/** One pattern for all these keys. */
+/** One glob pattern that matches all these keys. */
 function globOf(keys: readonly ByteString[], secrets: Secrets): string {
   // What follows the last colon is often an id, even if this run has seen only one.
   const parts = keys.map((key) => fromByteString(keyPatternOf({ keys: [key] })).replace(/(?<=:)[^:]*$/, '#'));
@@ -93,12 +103,15 @@ function globOf(keys: readonly ByteString[], secrets: Secrets): string {
   return glob !== '' && secrets.redact(glob) === glob ? glob : '*';
 }
 
-/** Unlike the id of a replay, it does not depend on which other places the tests reach. */
+/**
+ * The hash for the `place` field of an `accept` entry. Unlike the id in a replay string, it does not depend
+ * on which other call sites the tests reach.
+ */
 function markOf({ frame, writes: [write] }: Place): string {
   return hashOf([write.kind, ...(frame === null ? [prefixOf(write)] : lineOf(frame))]);
 }
 
-/** The text of the line, and how many equal lines come before it. */
+/** Identifies a source line without its number: by its text, and by how many equal lines precede it. */
 function lineOf({ file, line }: Frame): string[] {
   try {
     const lines = readFileSync(file, 'latin1')

@@ -1,4 +1,6 @@
-/** Knows the stack of each call to a Redis client by the promise that the client has made for it. */
+/**
+ * Tracks the stack trace of each call to a Redis client through the promise that the client creates for it.
+ */
 import { dirname } from 'node:path';
 import { promiseHooks } from 'node:v8';
 import { type CallSites, captureCallSites } from '../../../runtime/call-sites.js';
@@ -6,9 +8,12 @@ import { isClientFile } from '../../../runtime/client-files.js';
 import { libraryOf } from '../stack-frames.js';
 
 export const STACK_FRAMES = 50;
-/** Enough to get past the hooks of Node.js, and from a library to the code that has called it. */
+/**
+ * How many frames are captured to classify a promise: enough to get past the hooks of Node.js, and from a
+ * library to the code that has called it.
+ */
 const TOP_FRAMES = 10;
-/** Bounds the calls that are kept although they never settle. */
+/** The limit on new pending calls that are tracked, because some calls never settle. */
 const MOST_PENDING = 10_000;
 const [OF_CLIENT, OF_PROJECT] = ['/client', '/project'];
 
@@ -21,7 +26,7 @@ interface Entry {
 interface Call {
   readonly sites: CallSites;
   readonly entry: Entry | undefined;
-  /** The id of its stack, once pending() has listed it. */
+  /** The id of the call's stack trace, once pending() has listed it. */
   stack?: string;
 }
 
@@ -29,20 +34,29 @@ export class ClientCalls {
   readonly #calls = new WeakMap<object, Call>();
   /** The unsettled calls that pending() has yet to list. */
   readonly #fresh = new Set<Call>();
-  /** The number of the other unsettled calls, by stack. */
+  /** How many of the calls that pending() has listed are still unsettled, by stack id. */
   readonly #pending = new Map<string, number>();
-  /** For the promises of a library, the call that has set it to work. */
+  /** For each promise that a library creates, the project's call into that library. */
   readonly #entries = new WeakMap<object, Entry>();
-  /** By file: a library, the client, the project, or null for Node.js and this package. */
+  /**
+   * A cache of what each file belongs to: a library, the client, the project, or null for Node.js and this
+   * package.
+   */
   readonly #owners = new Map<string, string | null>();
-  /** That of the promise whose callback is running. */
+  /** The project's library call that led to the promise whose callback is running. */
   #inherited: Entry | undefined;
-  /** The project has called a library since that callback began, so the inherited entry may not apply. */
+  /**
+   * Whether the project has called a library during the current promise callback, so `#inherited` may be
+   * outdated.
+   */
   #hasEntered = false;
   #settled: object[] | null = null;
   #isWatching = false;
 
-  /** From now on most promises cost a stack trace, so a process without a client never calls this. */
+  /**
+   * Installs the promise hooks. From now on most promises cost a stack trace, so a process without a client
+   * never calls this.
+   */
   watch(): void {
     if (this.#isWatching) return;
     this.#isWatching = true;
@@ -51,7 +65,7 @@ export class ClientCalls {
       const [inner, outer] = this.#ownersIn(sites);
       let entry = inner === OF_PROJECT ? undefined : this.#inherited;
       if (inner === OF_CLIENT) {
-        // Clients make the promise of a command with `new Promise`, which has no file.
+        // Clients make the promise of a command with `new Promise`, whose stack frame has no file name.
         if (parent === undefined && sites.some((site) => site.getFileName() == null))
           this.#add(promise, { sites: captureCallSites(init, STACK_FRAMES), entry });
       } else if (inner !== undefined && outer === OF_PROJECT) {
@@ -114,12 +128,13 @@ export class ClientCalls {
   }
 
   #sitesOf({ sites, entry }: Call): CallSites {
-    // What a web framework's plugin writes is not the work of the test that has sent the request.
+    // Append the project's frames only if the library that it called sent the command itself. A write by a
+    // web framework's plugin must not be attributed to the test that sent the request.
     const caller = this.#ownersIn(sites).find((owner) => owner !== OF_CLIENT);
     return entry !== undefined && entry.library === caller ? [...sites, ...entry.sites] : sites;
   }
 
-  /** Without repeats, from the innermost frame. */
+  /** The first two distinct owners (client, library or project) of a stack's frames, innermost first. */
   #ownersIn(sites: CallSites): string[] {
     const owners: string[] = [];
     for (const site of sites) {

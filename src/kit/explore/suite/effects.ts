@@ -1,29 +1,38 @@
-/** What writes do to their keys: whether a retry has changed anything, and whether two repeats can cancel each other. */
+/**
+ * What writes do to their keys: whether a retry has changed anything, and whether two repeated writes can
+ * cancel each other.
+ */
 import { digestOfValue } from '../../../server/commands/server/debug/digest.js';
 import type { Database } from '../../../server/keyspace/database.js';
 import { DEFAULT_VERSION } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { KeyUse, Write } from './wire.js';
 
-/** Larger values are not compared, because that would delay the run. */
+/** The most elements of a value that is compared before and after a write. Larger ones would slow the run. */
 const MOST_COMPARED = 1000;
 const COUNTS = /^(?:[HZ]?INCR|DECR)(?:BY(?:FLOAT)?)?$/;
 const APPENDS = /^(?:[LR]PUSHX?|APPEND|XADD)$/;
 const POPS = /^B?(?:[LRS]POP|[LZ]MPOP|ZPOP(?:MIN|MAX))$/;
-/** These neither add to an earlier repeat nor take it back. */
+/** Commands that neither add to the effect of an earlier repeated write nor undo it. */
 const NEUTRAL = /^(?:H?P?EXPIRE(?:AT)?|[LX]TRIM)$/;
 
-/** Changes of one key in the same direction add up. Those with `any` can undo every other, as a toggle does. */
+/**
+ * How a write changes a value. Changes of one key in the same direction add up. Those with `any` can undo
+ * every other, as a toggle does.
+ */
 type Direction = 'up' | 'down' | 'longer' | 'shorter' | 'any';
 
 export interface Change {
   readonly key: ByteString;
   readonly direction: Direction;
-  /** The field or member that it counts. */
+  /** The hash field or sorted set member that is incremented. */
   readonly part?: ByteString | undefined;
 }
 
-/** @returns null if the call does not matter for other repeats. */
+/**
+ * Classifies how a call changes its key.
+ * @returns null if it cannot add to or undo another repeated write.
+ */
 export function changeOf({ name, argv, key }: KeyUse): Change | null {
   if (NEUTRAL.test(name)) return null;
   if (APPENDS.test(name)) return { key, direction: 'longer' };
@@ -34,13 +43,19 @@ export function changeOf({ name, argv, key }: KeyUse): Change | null {
   return { key, part, direction: isNegative === name.startsWith('DECR') ? 'up' : 'down' };
 }
 
-/** Collects repeats whose effects can only add up. */
+/** Collects repeated writes whose effects add up and cannot cancel each other. */
 export class Tally {
   readonly #directions = new Map<ByteString, Direction>();
-  /** A test may check the sum of several counters, so a rise of one can hide the fall of another. */
+  /**
+   * The direction shared by all counter changes so far. A test may check the sum of several counters, so a
+   * rise of one can hide the fall of another.
+   */
   #sign: Direction | undefined;
 
-  /** @returns false, and leaves the write out, if it can undo those before it. */
+  /**
+   * Adds the changes of a write.
+   * @returns false, and leaves the write out, if it can undo those before it.
+   */
   add(changes: readonly Change[]): boolean {
     const signs = new Set(
       changes.map((one) => one.direction).filter((one) => one === 'up' || one === 'down'),
@@ -60,18 +75,18 @@ export class Tally {
 export class Comparison {
   readonly #before = new Map<string, { readonly use: KeyUse; readonly digest: string | null }>();
 
-  /** Call it before each use of a key. */
+  /** Records the digest of a key's value. Call it before each use of a key. */
   note(write: Write, use: KeyUse): void {
     const { name, argv, database, key } = use;
     const id = `${database.index} ${key}`;
-    // Such a command replaces its destination, unless that is also a source.
+    // A command such as SUNIONSTORE is idempotent, unless its destination is also a source.
     const replaces = write.name === name && /STORE$/.test(name) && !argv.includes(argv[1] ?? '', 2);
     if (replaces || this.#before.has(id)) return;
     const isCertain = (changeOf(use)?.direction ?? 'any') !== 'any';
     this.#before.set(id, { use, digest: isCertain ? null : digestOf(database, key) });
   }
 
-  /** Call it right after the write. */
+  /** Whether the write left all its keys as they were. Call it right after the write. */
   isUnchanged({ calls }: Write): boolean {
     return (
       calls.every(({ hasChanged, keys }) => !hasChanged || keys.length > 0) &&
@@ -82,7 +97,10 @@ export class Comparison {
   }
 }
 
-/** Null: the value is too large, or has more state than a digest covers, as a stream with its groups. */
+/**
+ * A digest of the key's value. Null if the value is too large, or has more state than a digest covers, as a
+ * stream with its groups.
+ */
 function digestOf(database: Database, key: ByteString): string | null {
   const value = database.peekStored(key) ?? '';
   if (typeof value !== 'string' && value.type !== 'string') {

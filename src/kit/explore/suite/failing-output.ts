@@ -12,10 +12,13 @@ const STARTS = [
   /^\s*(?:not ok \d|● (?!Console)|FAIL .* > |\d+ failing|✖ failing tests|─$)/,
   /error|assert|fail|[✖✘×]/i,
 ];
-/** Stack frames, rules, and tests that have passed. */
+/** Output lines to leave out: stack frames, separator lines and passed tests. */
 const NOISE = /^\s*(?:at .*\d\)?|(?:[✔✓√]|ok \d+) .*|[^\p{L}\p{N}[\]{}]*)$/u;
 
-/** @param passing the outputs of runs that have passed. Their lines say nothing about the failure. */
+/**
+ * The exit status of a failed run, and the lines of its output that show the failure.
+ * @param passing the outputs of runs that have passed. Their lines say nothing about the failure.
+ */
 export function failingLines(
   { output, code, hasHung, realMs }: RunOutcome,
   passing: readonly string[],
@@ -51,7 +54,7 @@ function linesOf(output: string): string[] {
     .map((line) => line.trimEnd());
 }
 
-/** Durations, dates and ports differ in each run. */
+/** Masks the numbers in a line, because durations, dates and ports differ in each run. */
 function withoutNumbers(line: string): string {
   return line.replace(/\d[\d.]*(?: ?m?s\b)?/g, '#');
 }

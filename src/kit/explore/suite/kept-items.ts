@@ -6,17 +6,17 @@ import type { KeyUse, Write } from './wire.js';
 
 const MOVES = /^B?(?:LMOVE|RPOPLPUSH)$/;
 const ADDS = /^(?:[LR]PUSH|[SZX]ADD|HSET)$/;
-/** These remove items without naming or returning them. */
+/** Commands that remove items without naming or returning them. */
 const DISCARDS = /^(?:DEL|UNLINK|[LX]TRIM|ZREMRANGEBY\w+|P?EXPIRE(?:AT)?)$/;
-/** These return the items of a key or take them elsewhere, as a recovery does. */
+/** Commands that return the items of a key or take them elsewhere, as a recovery does. */
 const RECOVERS =
   /^[LXZ](?:REV)?RANGE|POP|MOVE|SCAN|CLAIM|UNION|^(?:LINDEX|SMEMBERS|HM?GET|HVALS|HKEYS|XPENDING|RENAME|COPY|SORT|DUMP)/;
 
 type Use = Pick<Call, 'name' | 'keys'>;
 
-/** The keys in which the write may have kept what it took. */
+/** The keys that may still hold the items which the write consumed, such as the destination of LMOVE. */
 export function keepersOf(write: Write): string[] {
-  // A blocked command that is served later may have no call.
+  // Include the command itself, because a blocked command that is served later may have no `calls`.
   const uses: Use[] = [write, ...write.calls.filter(({ hasChanged }) => hasChanged)];
   // Unlike a script, a transaction cannot pass what it has popped to its next command.
   const popped = /EVAL|FCALL/.test(write.kind) ? uses.findIndex(({ name }) => name.includes('POP')) : -1;
@@ -28,14 +28,14 @@ export function keepersOf(write: Write): string[] {
 }
 
 export class KeptItems {
-  /** By key, the writes whose items lie there unread. */
+  /** For each key, the writes that left items in it which nobody has read since. */
   readonly #takers = new Map<string, Write[]>();
-  /** For each of those writes, the keys that are yet to be emptied. */
+  /** For each tracked write, the keys that still hold a copy of its items. */
   readonly #keepers = new WeakMap<Write, Set<string>>();
   readonly #databases = new WeakMap<Write, Database>();
   readonly #discards = new WeakMap<Write, Write>();
 
-  /** The write that has deleted the last copy of what this one took. */
+  /** The write that deleted the last copy of the items that `taker` consumed. */
   discardOf(taker: Write): Write | undefined {
     return this.#discards.get(taker);
   }
@@ -44,19 +44,19 @@ export class KeptItems {
     this.#databases.set(write, database);
   }
 
-  /** For any command, before it runs. */
+  /** Stops tracking the keys whose items a command reads or moves. Call it before any command runs. */
   onUse({ name, keys }: Use): void {
     if (this.#takers.size === 0 || !RECOVERS.test(name)) return;
     for (const key of MOVES.test(name) ? keys.slice(0, 1) : keys) this.#takers.delete(key);
   }
 
-  /** Call it for each write, right after it has run. */
+  /** Notes which tracked items a write has read or deleted. Call it right after each write. */
   afterRun(write: Write): void {
     for (const call of write.calls) this.onUse(call);
     this.#noteDiscards(write);
   }
 
-  /** Call it after afterRun(), for a write whose reply may be lost. */
+  /** Starts to track the items of a write whose reply may be lost. Call it after afterRun(). */
   follow(taker: Write): void {
     const keepers = new Set(keepersOf(taker));
     this.#keepers.set(taker, keepers);

@@ -1,4 +1,6 @@
-/** Loses the replies at one place during a run, and pairs each lost write with its retry. */
+/**
+ * Drops the replies to the writes of one call site during a run, and pairs each such write with its retry.
+ */
 import type { ReplyFrame } from '../../../server/resp/reply-decoder.js';
 import type { Reread } from '../diagnosis/repeat-rules.js';
 import { isRefused } from '../diagnosis/retries.js';
@@ -11,43 +13,56 @@ import { hasWritten, type KeyUse, type Read, type WireListener, type Write } fro
 const MOST_LOSSES = 100;
 /** After this many losses on one key, only every 8th, 16th, 32nd ... write loses its reply, so that no lock is starved. */
 const FIRST_OF_KEY = 4;
-/** A client that has left this many writes without a retry does not resend. */
+/**
+ * No more replies are dropped while this many writes lack a retry, because the client seems not to resend.
+ */
 const MOST_UNANSWERED = 3;
 
 export interface Loss {
   readonly first: Write;
-  /** Null: the client has not sent it again. */
+  /** The retry of the write. Null if the client has not sent it again. */
   again: Write | null;
   /** The retry has left its keys as they were. */
   isRedundant: boolean;
   /** What both attempts have changed. */
   readonly changes: Change[];
-  /** False: it only shared a batch with a write of the place. */
+  /**
+   * Whether the write comes from the call site under test, rather than only sharing a batch with such a
+   * write.
+   */
   readonly isAtPlace: boolean;
-  /** Its number among the writes of the place, from 1. */
+  /** The write's number among those of its call site, counted from 1. */
   readonly nth: number;
   /** The writes that have lost their replies together, including this one. */
   readonly batch: readonly Write[];
-  /** A read before it has seen it when both were sent again. */
+  /** An earlier read of the same batch that saw this write's effect when both were sent again. */
   reread?: Reread;
   /** The application's write that has deleted the item which the first attempt had kept in Redis. It is set after the run. */
   discard?: Write;
-  /** A retry comes on a connection with a higher number. */
+  /**
+   * The number of the newest connection when the reply was lost. A retry comes on one with a higher number.
+   */
   newest: number;
 }
 
 export interface LossPlan {
-  /** It is asked once about each first attempt that had an effect. */
+  /**
+   * Whether a write comes from the call site under test. Called once for each first attempt that had an
+   * effect.
+   */
   readonly isAtPlace: (write: Write) => boolean;
   /** Whether a write with the bytes of a lost one is a call of its own, and so no retry. */
   readonly isOtherCall: (first: Write, later: Write) => boolean;
   /**
-   * Which of the place's replies are lost: all, the first, or those whose repeats cannot cancel each other. A part has the
-   * writes whose number has that bit set, so for any two writes some part has only one of them. `alone` is like `all`, but
-   * the client gets the replies to its earlier writes to the socket, and the later ones do not arrive.
+   * Which replies to the call site's writes are lost:
+   * - `all` or `first`: all of them, or only the first.
+   * - `one-way`: those of writes whose retries cannot cancel each other.
+   * - `partN`: those of writes whose number has bit N set, so that some part separates any two writes.
+   * - `alone`: like `all`, but the client gets the replies to its earlier socket writes, and its later ones
+   *   do not arrive.
    */
   readonly choice: 'all' | 'alone' | 'first' | 'one-way' | `part${number}`;
-  /** The retries that have no effect, and get the reply that was lost: none, those of other places, or all. */
+  /** Which retries are skipped and answered with the lost reply: none, those of other call sites, or all. */
   readonly undoes: 'none' | 'others' | 'all';
 }
 
@@ -55,15 +70,18 @@ export class Losses implements WireListener {
   readonly kept = new KeptItems();
   readonly #plan: LossPlan;
   readonly #all: Loss[] = [];
-  /** By fingerprint, in order. */
+  /** The writes with a lost reply whose retry has not arrived yet, by fingerprint and oldest first. */
   readonly #awaited = new Map<string, Loss[]>();
   readonly #retries = new WeakMap<Write, Loss>();
-  /** With their numbers. */
+  /** The writes from the call site under test, each with its sequence number. */
   readonly #atPlace = new WeakMap<Write, number>();
-  /** By fingerprint, in order. */
+  /**
+   * The reads whose replies were lost with a write and that have not been resent yet, by fingerprint and
+   * oldest first.
+   */
   readonly #awaitedReads = new Map<string, { readonly read: Read; readonly loss: Loss }[]>();
   readonly #rereads = new WeakMap<Read, Read>();
-  /** By fingerprint. */
+  /** How often each write has arrived, by fingerprint. */
   readonly #arrivals = new Map<string, number>();
   readonly #secrets: Secrets;
   readonly #countsOfKeys = new Map<string, number>();
@@ -72,7 +90,9 @@ export class Losses implements WireListener {
   readonly #changes = new WeakMap<Write, Change[]>();
   readonly #comparisons = new WeakMap<Write, Comparison>();
   readonly #tally = new Tally();
-  /** Writes of the place that must not run twice, even if their replies leave together with a lost one. */
+  /**
+   * Writes of the call site that must not run twice, even if their replies leave together with a lost one.
+   */
   readonly #spared = new WeakSet<Write>();
   #closed = 0;
   #writes = 0;
@@ -82,12 +102,12 @@ export class Losses implements WireListener {
     this.#plan = plan;
   }
 
-  /** Those at the place. */
+  /** The lost replies to writes from the call site under test. */
   get all(): Loss[] {
     return this.#all.filter(({ isAtPlace }) => isAtPlace);
   }
 
-  /** Each write with a lost reply, also of other places, and its retry. */
+  /** Each write with a lost reply, also of other call sites, and its retry. */
   get retries(): Map<Write, Write | null> {
     return new Map(this.#all.map(({ first, again }) => [first, again]));
   }
@@ -97,7 +117,7 @@ export class Losses implements WireListener {
     return this.#closed;
   }
 
-  /** How often the same bytes have arrived. */
+  /** How often an identical write has arrived in this run. */
   countOf({ fingerprint }: Write): number {
     return this.#arrivals.get(fingerprint) ?? 0;
   }
@@ -120,7 +140,7 @@ export class Losses implements WireListener {
     if (loss === undefined) return undefined;
     this.#retries.set(write, loss);
     this.#retryBatches.set(write.connection, write.position.batch);
-    // A blocking command that finds nothing more never gets a reply.
+    // Record the retry before it runs, because a blocking command that finds nothing more never gets a reply.
     loss.again = write;
     const awaited = this.#awaited.get(write.fingerprint) as Loss[];
     awaited.splice(awaited.indexOf(loss), 1);

@@ -1,6 +1,7 @@
 /**
- * Runs in each process of the command, and notes which code sends each Redis command. As in run/source-lines.ts, the promise that a
- * reply settles has the stack of its call. For a client with callbacks, the stack of the write has to do.
+ * Runs in each process of the test command, and notes which code sends each Redis command. As in
+ * run/source-lines.ts, the promise that a reply settles has the stack of its call. For a client with
+ * callbacks, the stack of the socket write is used instead.
  */
 import { openSync, writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -13,13 +14,16 @@ import { beginsCommand } from '../../guard/clients.js';
 import type { joinRouter } from '../../routing/router.js';
 import { ClientCalls, STACK_FRAMES } from './client-calls.js';
 
-// By value, since a test may replace them.
+// Keep references to the original functions, because a test may mock them.
 const [write, { stringify }, { nextTick }, enqueue] = [writeSync, JSON, process, queueMicrotask];
-/** Bounds the file of a process that sends commands in an endless loop. */
+/** Limits the size of the notes file of a process that sends commands in an endless loop. */
 const MAX_NOTES = 750_000;
 const MOST_CALLERS = 100;
 
-/** A line of the file. `port` is the client's end of a connection, `at` and `read` count its bytes, and `stack` is an id. */
+/**
+ * A line of the notes file. `port` is the client's end of a connection, `at` and `read` count its bytes, and
+ * `stack` is an id.
+ */
 export type SenderNote =
   | { readonly kind: 'stack'; readonly id: string; readonly text: string }
   | { readonly kind: 'open'; readonly port: number }
@@ -36,7 +40,10 @@ export type SenderNote =
   | { readonly kind: 'pause'; readonly port: number; readonly at: number }
   | { readonly kind: 'reply'; readonly port: number; readonly at: number; readonly stack: string };
 
-/** The functions are passed in, because this file is built with its own copy of all that it imports. */
+/**
+ * Starts to log the stack of each Redis command to `file`. The functions are passed in, because this file is
+ * built with its own copy of all that it imports.
+ */
 export function noteSenders(
   file: string,
   join: typeof joinRouter,
@@ -88,13 +95,13 @@ class Notes {
 class Conversation {
   readonly #socket: Socket;
   readonly #notes: Notes;
-  /** Where the replies that have arrived end. */
+  /** The byte offsets at which the decoded, undelivered replies end. */
   readonly #ends: number[] = [];
   readonly #decoder = new ReplyDecoder((frame) => {
     this.#decoded += frame.reduce((sum, { length }) => sum + length, 0);
     this.#ends.push(this.#decoded);
   });
-  /** Null until the first write. */
+  /** Whether the socket carries Redis commands. Null until the first write. */
   #isRedis: boolean | null = null;
   #isInBurst = false;
   #port = 0;
@@ -113,7 +120,8 @@ class Conversation {
     this.#isRedis ??= beginsCommand(bytes);
     if (!this.#isRedis) return;
     if (at === 0) {
-      // The load of an ES module is not reported.
+      // Start watching here at the latest, because whenLoaded() does not report a client that is an ES
+      // module.
       notes.calls.watch();
       this.#port = this.#socket.localPort ?? 0;
       notes.add({ kind: 'open', port: this.#port });
@@ -124,7 +132,8 @@ class Conversation {
     notes.add({ kind: 'write', port: this.#port, at, read: this.#read, stack, pending });
     if (this.#isInBurst) return;
     this.#isInBurst = true;
-    // A tick that a microtask has queued comes after all other microtasks.
+    // Note the end of these writes after all pending microtasks, which is when a tick queued by a microtask
+    // runs.
     enqueue(() => nextTick(() => this.#pause()));
   }
 

@@ -1,4 +1,7 @@
-/** The places that write. A place is one line of code with one command, script or transaction, whatever its keys. */
+/**
+ * Groups writes by their call site, which the report calls a place. A place is one line of code with one
+ * command, script or transaction, whatever its keys.
+ */
 import { escaped } from '../../../base/arguments.js';
 import { familyOf, hashOf } from '../run/command-facts.js';
 import { type Frame, placeOf } from '../stack-frames.js';
@@ -6,17 +9,17 @@ import { keyPatternOf } from '../trace.js';
 import { fileOf, type Sender, type Senders } from './senders.js';
 import type { Write } from './wire.js';
 
-/** A repeat of these changes no data, and code seldom looks at their reply. */
+/** Writes whose retry changes no data, and whose reply code seldom looks at. */
 const MILD = /^(?:HSET|[SZ]ADD|DEL|UNLINK|HDEL|M?SET|HMSET|P?SETEX|P?EXPIRE(?:AT)?)$/;
 
 export interface Place {
-  /** For a replay. It stays the same when lines move. */
+  /** Identifies the call site in a replay string. It stays the same when lines move. */
   id: string;
   readonly frame: Frame | null;
   readonly writes: [Write, ...Write[]];
 }
 
-/** `file:line`. */
+/** The `file:line` of the call site, or null if it is unknown. */
 export function sourceOf({ frame }: Place): string | null {
   return frame === null ? null : escaped(placeOf(frame));
 }
@@ -33,17 +36,20 @@ export function isMild({ writes }: Place): boolean {
 }
 
 export class Places {
-  /** Those that are most likely to have a bug come first. */
+  /** The application's call sites, with those most likely to have a bug first. */
   readonly all: readonly Place[];
-  /** The number of places in test files. */
+  /** The number of call sites in test files. */
   readonly inTests: number;
   readonly #byKey = new Map<string, Place>();
-  /** The keys of the places in test files. */
+  /** The call sites in test files, as keyOf() identifies them. */
   readonly #inTests = new Set<string>();
-  /** The places with a write whose line was not among its candidates. */
+  /** The call sites with a write whose line `Senders.candidatesFor()` did not predict before the reply. */
   readonly #unforeseen = new Set<Place>();
   readonly #byWrite = new Map<Write, Place>();
-  /** For each description, the places of the writes that it fits, in order. Null: a test, or an unknown line. */
+  /**
+   * For each description from descriptionsAt(), the call sites of the matching writes, in order. Null stands
+   * for a test or an unknown line.
+   */
   readonly #owners = new Map<string, (Place | null)[]>();
 
   constructor(writes: readonly Write[], senders: Senders) {
@@ -52,7 +58,9 @@ export class Places {
     const inTests = this.#inTests;
     for (const [write, sender] of sent) {
       if (sender?.isTest) inTests.add(keyOf(write, sender));
-      // Without a line, it most likely comes from one of the known places, or from a test. A deferred write may never show its line.
+      // A write without a source line most likely comes from a known call site of the same kind or from a
+      // test, so it is left out. One sent from a bluebird callback is kept, because it may never show its
+      // line.
       const isLeftOut =
         sender === null ? located.has(write.kind) && !senders.isDeferred(write.position) : sender.isTest;
       if (!isLeftOut) this.#add(write, sender);
@@ -67,7 +75,8 @@ export class Places {
     }
     this.inTests = inTests.size;
     for (const [description, owners] of this.#owners) {
-      // A random key has a digit in one run and none in the next, so the order within a pattern means nothing.
+      // Drop key patterns that several call sites share. A random key has a digit in one run and none in the
+      // next, so the order of writes within a pattern means nothing.
       if (description.startsWith('pattern ') && new Set(owners).size > 1) this.#owners.delete(description);
     }
     const all = [...this.#byKey.values()];
@@ -75,26 +84,30 @@ export class Places {
     this.all = all.sort((one, other) => rankOf(one) - rankOf(other));
   }
 
-  /** For a write of the recorded run. */
+  /** The call site of a write of the recorded run. */
   of(write: Write): Place | undefined {
     return this.#byWrite.get(write);
   }
 
-  /** How often the same bytes had an effect in the recorded run. */
+  /** How often an identical write had an effect in the recorded run. */
   countOf(write: Write): number {
     return this.#owners.get(descriptionsOf(write)[0] as string)?.length ?? 0;
   }
 
-  /** For a write of a later run. Null: it comes from a test, or from a new line of the project. Undefined: that is not known. */
+  /**
+   * The call site of a write of a later run. Null if it comes from a test or from a new line of the project,
+   * and undefined if that is not known.
+   */
   at(write: Write, sender: Sender | null): Place | null | undefined {
     if (sender === null) return undefined;
     return this.#byKey.get(keyOf(write, sender)) ?? (sender.frame.library === null ? null : undefined);
   }
 
   /**
-   * For one later run, which has to decide before a reply shows the sender. Call the result with each first attempt that had an
-   * effect. Usually only one candidate is known to send such a write, so the order of the tests does not matter. Otherwise the
-   * most specific description that was recorded decides, and among equal writes their order.
+   * Returns a function that guesses the call site of a write in one later run, before its reply shows the
+   * sender. Call it with each first attempt that had an effect. Usually only one candidate is known to send
+   * such a write, so the order of the tests does not matter. Otherwise the most specific description that was
+   * recorded decides, and among equal writes their order.
    */
   recognizer(): (write: Write, candidates: readonly Sender[]) => Place | null {
     const counts = new Map<string, number>();
@@ -118,14 +131,17 @@ export class Places {
     };
   }
 
-  /** Whether two equal writes with these candidates are known to come from different lines. A call still waits while it is resent. */
+  /**
+   * Whether two identical writes, given their possible senders, are known to come from different lines. A
+   * retry never is, because its call is still pending while it is resent.
+   */
   areApart(write: Write, first: readonly Sender[], later: readonly Sender[]): boolean {
     if ([...this.#unforeseen].some(({ writes }) => writes[0].kind === write.kind)) return false;
     const [ones, others] = [this.#linesOf(write, first), this.#linesOf(write, later)];
     return ones.length > 0 && others.length > 0 && !others.some((line) => ones.includes(line));
   }
 
-  /** The keys of the candidates that have sent this kind of write in the recorded run. */
+  /** The possible senders that sent this kind of write in the recorded run, as keyOf() identifies them. */
   #linesOf(write: Write, candidates: readonly Sender[]): string[] {
     const keys = new Set(candidates.map((sender) => keyOf(write, sender)));
     return [...keys].filter((key) => this.#byKey.has(key) || this.#inTests.has(key));
@@ -142,7 +158,10 @@ export class Places {
   }
 }
 
-/** Without a line, the prefix of the key has to tell places apart. */
+/**
+ * Identifies a call site by the kind of write and its source line, or by the key's prefix if the line is
+ * unknown.
+ */
 function keyOf(write: Write, sender: Sender | null): string {
   return `${write.kind} ${sender === null ? prefixOf(write) : `${sender.frame.file}:${sender.frame.line}`}`;
 }
@@ -151,7 +170,7 @@ export function prefixOf(write: Pick<Write, 'keys'>): string {
   return keyPatternOf(write).replace(/:.*/s, ':');
 }
 
-/** The most specific comes first. */
+/** Strings by which a write is recognized in another run, the most specific first. */
 function descriptionsOf(write: Write): string[] {
   const { kind, fingerprint, signatures } = write;
   return [
@@ -163,10 +182,10 @@ function descriptionsOf(write: Write): string[] {
   ].map((part) => `${part} ${kind}`);
 }
 
-/** Those that also name the lines which may have sent the write come first. */
+/** The descriptions of a write, first combined with the lines that may have sent it, then without them. */
 function descriptionsAt(lines: readonly string[], write: Write): string[] {
   const [general, at] = [descriptionsOf(write), hashOf(lines)];
-  // That no line is known says less than the key does.
+  // An empty list of lines says less than the write's key, so keep the descriptions in order of specificity.
   if (lines.length === 0) return general.flatMap((description) => [`${description} @${at}`, description]);
   return [...general.map((description) => `${description} @${at}`), ...general];
 }

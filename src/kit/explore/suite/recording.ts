@@ -1,13 +1,18 @@
-/** What the run without faults has written, and which keys waited for their TTL. */
+/**
+ * Records the writes of the run without faults, and the keys that got their TTL only from a second command.
+ */
 import type { Database } from '../../../server/keyspace/database.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { hasWritten, type KeyUse, type WireListener, type Write } from './wire.js';
 
-/** Bounds the memory. Later writes are not looked at. */
+/** The maximum number of writes that are recorded, to bound memory. Later writes are ignored. */
 export const MAX_WRITES = 100_000;
-/** Other commands that set a TTL also write a value. */
+/** Commands that set a TTL without writing a value. */
 const SETS_TTL = /^(?:P?EXPIRE(?:AT)?|GETEX)$/;
-/** A TTL that comes later is taken for a decision of its own, as when a finished job is kept for a day. */
+/**
+ * The longest time between a write and its EXPIRE that is reported as not atomic. A later TTL is assumed to
+ * be deliberate, as when a finished job is kept for a day.
+ */
 const LONGEST_GAP_MS = 1000;
 
 /** A key had no TTL after the first write, and got it from the second. */
@@ -18,7 +23,7 @@ export interface TtlGap {
 }
 
 export class Recording implements WireListener {
-  /** Those that had an effect, in order. */
+  /** The writes that had an effect, in order. */
   readonly writes: Write[] = [];
   readonly #gaps: TtlGap[] = [];
   /** For each key without a TTL, the write that created it or took its TTL away. */
@@ -44,7 +49,7 @@ export class Recording implements WireListener {
       bare.delete(key);
       if (after === 'bare' && name !== 'PERSIST') bare.set(key, write);
       if (first === undefined || first === write || before !== 'bare' || after !== 'expiring') return;
-      // SETNX and then SETEX with the same value is the same mistake.
+      // SETNX followed by SETEX with the same value has the same gap as SETNX followed by EXPIRE.
       const keepsValue =
         SETS_TTL.test(name) || (typeof value === 'string' && value === database.peekStored(key));
       if (keepsValue && write.atMs - first.atMs <= LONGEST_GAP_MS)
@@ -60,7 +65,10 @@ export class Recording implements WireListener {
   }
 }
 
-/** A script that changes the value of the key and other keys too has made a decision of its own, as when it finishes a job. */
+/**
+ * Whether the TTL comes from a script that also changes the key's value and other keys. Such a late TTL is
+ * deliberate, as when the script finishes a job.
+ */
 function isNewStage({ key, second: { kind, calls } }: TtlGap): boolean {
   const changed = calls.flatMap(({ name, hasChanged, keys }) =>
     hasChanged && !SETS_TTL.test(name) ? keys : [],

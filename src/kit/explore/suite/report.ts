@@ -36,7 +36,10 @@ const REMARKS: readonly (readonly [Trial['result'], string])[] = [
   ['not-reached', 'Not tried, because the write did not come again'],
 ];
 
-/** @param commandOf the command line that repeats a finding. */
+/**
+ * Formats the result of `run --explore`.
+ * @param commandOf returns the command line that repeats a finding.
+ */
 export function reportOf(
   result: SuiteResult,
   secrets: Secrets,
@@ -113,7 +116,7 @@ function detailsOf(
     ...(reread ? [{ ...stepOf(reread.again), isResent: true }] : []),
     { ...stepOf(repeat.again), isResent: true },
   ];
-  // A deletion in the pipeline of the first attempt has come before the retry.
+  // A deletion in the same pipeline as the first attempt ran before the retry, so show it there.
   if (discard?.connection === repeat.first.connection) {
     if (discard !== repeat.first) steps.splice(steps.length / 2, 0, { ...stepOf(discard), lost: 'reply' });
   } else if (discard !== undefined) steps.push(stepOf(discard));

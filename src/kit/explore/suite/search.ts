@@ -1,4 +1,7 @@
-/** `run --explore`: records one run of the command, and then tries each place that writes, as mutation testing tries each line. */
+/**
+ * `run --explore`: records one run of the test command, and then loses replies at each call site that writes,
+ * as mutation testing tries each line.
+ */
 import { invalid, show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { counted } from '../../../base/words.js';
@@ -25,7 +28,7 @@ import { Wire } from './wire.js';
 const FIRST_RUN_MS = 600_000;
 /** A later run counts as hung after twice the time of the first, plus this. */
 const SPARE_MS = 10_000;
-/** A patient run gets this many times as long. */
+/** The factor by which the timeout is extended for a replay, or for repeating a run that timed out. */
 const PATIENCE = 5;
 /** Once a failure has not repeated, each finding has to fail in this many more runs. */
 const RECHECKS = 3;
@@ -38,7 +41,7 @@ export interface SuitePlan {
   readonly secrets: Secrets;
   readonly signal: AbortSignal;
   readonly progress: Pick<Progress, 'show' | 'clear'>;
-  /** Runs the command on new nodes. It rejects once the signal has aborted. */
+  /** Runs the test command on new nodes. It rejects once the signal has aborted. */
   readonly run: (run: CommandRun) => Promise<RunOutcome>;
 }
 
@@ -51,9 +54,11 @@ export interface SuiteResult {
   readonly findings: readonly SuiteFinding[];
   readonly accepted: readonly SuiteFinding[];
   readonly places: Places;
-  /** A place without a trial was harmless or had no turn. */
+  /**
+   * The result for each call site that was tried. The others were harmless, or the search ended before them.
+   */
   readonly trials: ReadonlyMap<Place, Trial>;
-  /** Of the run without faults. */
+  /** The test command's output in the run without faults. */
   readonly output: string;
   readonly runs: number;
   readonly realMs: number;
@@ -72,7 +77,7 @@ export class SuiteSearch {
   #candidates: readonly Place[] = [];
   #runs = 0;
 
-  /** @throws RedisTestClusterError INVALID_ARGUMENT */
+  /** @throws RedisTestClusterError INVALID_ARGUMENT if the replay string is malformed. */
   constructor(plan: SuitePlan) {
     this.#plan = plan;
     this.#replay = REPLAY.exec(plan.replay ?? '');
@@ -80,7 +85,11 @@ export class SuiteSearch {
       invalid('run', `--replay must be copied from the Replay line of a finding, got ${show(plan.replay)}`);
   }
 
-  /** @throws RedisTestClusterError EXPLORATION_FAILED if there is nothing to learn from the command. */
+  /**
+   * Records the test command, and then tries its call sites.
+   * @throws RedisTestClusterError EXPLORATION_FAILED if it fails without faults, or if no call site can be
+   * tried.
+   */
   async run(): Promise<SuiteResult> {
     const { secrets, timeoutMs, accept, signal } = this.#plan;
     const recording = new Recording();
@@ -150,14 +159,16 @@ export class SuiteSearch {
       if (oneWay.result !== 'harmless' && oneWay.result !== 'not-reached')
         this.#note(place, oneWay, 'one-way');
     }
-    // Many reconnects can fail a test by their delay alone.
+    // Try undecided call sites again with a single lost reply, because many reconnects can fail a test by
+    // their delay alone.
     for (const [place, trial] of this.#trials) {
       if (trial.result !== 'other-cause' || !trial.mayPassWithFewer || this.#isLate) continue;
       const single = await trials.try(place, 'first', false);
       if ('repeat' in single) this.#note(place, single, 'first');
     }
     parts.unshift(...[...trials.accompanied].map((place) => [place, 'alone'] as const));
-    // These seldom find more, so they come when every place has had its turn.
+    // Runs that lose only some of the replies seldom find more, so they come after every call site has been
+    // tried.
     for (const [place, part] of parts) {
       if ('repeat' in (this.#trials.get(place) as Trial)) continue;
       if (this.#isLate) return 'timeout';
@@ -208,7 +219,8 @@ export class SuiteSearch {
       const [place, later] = [places.of(first), places.of(second)];
       if (place === undefined || later === undefined || seen.has(place)) continue;
       const [one = null, other = null] = [first, second].map(({ position }) => senders.of(position)?.test);
-      // A test that makes two calls has chosen to set the TTL later.
+      // Skip a gap whose writes come from two lines of a test, which sets the TTL later on purpose, or from
+      // one pipeline.
       if (
         (one !== null && other !== null && one !== other) ||
         senders.areTogether(first.position, second.position)

@@ -10,7 +10,10 @@ import type { SenderNote } from './note-senders.js';
 
 const READ_BYTES = 65_536;
 const PROMISES = packagesWith('promises');
-/** A library that wraps emit() is on the stack of what a client sends once it has connected, but has not called the client. */
+/**
+ * Matches the frame of a library that wraps emit(). It is on the stack of what a client sends once it has
+ * connected, but has not called the client.
+ */
 const EMIT_OF_LIBRARY = /(\(node:events:.*)\n.*\bemit\]? \(.*node_modules.*/g;
 const TEST_FOLDER = /(?:^|\/)(?:tests?|specs?|e2e|__(?:tests?|mocks|fixtures)__|test-(?:utils|helpers))\//;
 const TEST_NAME =
@@ -18,19 +21,19 @@ const TEST_NAME =
 
 /** Where a command and its reply are in the bytes of their connection. */
 export interface Position {
-  /** The client's end. */
+  /** The client's local port. */
   readonly port: number;
   readonly nthOfPort: number;
   readonly requestAt: number;
   replyAt: number;
-  /** Equal for commands whose replies leave together. */
+  /** The number of the command's batch. The replies of one batch are sent together. */
   readonly batch: number;
-  /** The command that got NOSCRIPT, if this one brings its script. */
+  /** For an EVAL that follows a NOSCRIPT error, the position of the refused EVALSHA. */
   readonly refused?: Position | undefined;
 }
 
 export interface Sender {
-  /** The innermost line of the project, or without one the library that called the client. */
+  /** The innermost stack frame in the project, or else the frame of the library that called the client. */
   readonly frame: Frame;
   readonly isTest: boolean;
   /** `file:line` of the test that has led to the call, if the stack reaches that far. */
@@ -39,17 +42,20 @@ export interface Sender {
 
 type Origin = Pick<Position, 'port' | 'nthOfPort'>;
 
-/** What a client sends at once: all until it returns to its event loop, or one write to its socket. */
+/**
+ * How commands are batched: all that a client sends until it returns to its event loop (`burst`), or one
+ * socket write.
+ */
 export type Unit = 'burst' | 'write';
 
 interface Conversation {
   readonly pauses: { readonly at: number }[];
   readonly writes: Extract<SenderNote, { kind: 'write' }>[];
-  /** The ids of stacks, by the first byte of the reply. */
+  /** The stack id of the call that each reply settled, by the reply's byte offset. */
   readonly replies: Map<number, string>;
 }
 
-/** Relative to the working directory, and the same on every system. */
+/** The frame's file path, relative to the working directory and with `/` on every system. */
 export function fileOf({ file }: Frame): string {
   return relative(process.cwd(), file).replaceAll(sep, '/');
 }
@@ -64,7 +70,7 @@ export class Senders {
   readonly #deferred = new Set<string>();
   /** For each stack, the client libraries that it passes through. */
   readonly #clients = new Map<string, readonly string[]>();
-  /** A port can be used again. */
+  /** The connections of each client port, oldest first, because a port can be reused. */
   readonly #byPort = new Map<number, Conversation[]>();
   readonly #file: string;
   readonly #buffer = Buffer.allocUnsafe(READ_BYTES);
@@ -77,9 +83,11 @@ export class Senders {
     this.catchUp();
   }
 
-  /** Reads the new notes. A write is noted before its bytes leave. */
+  /**
+   * Reads the lines appended to the notes file. A client process logs each write before it sends the bytes.
+   */
   catchUp(): void {
-    // The folder of a run is removed while its last connections close.
+    // The file can be missing, because the folder of a run is removed while its last connections close.
     if ((statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0) <= this.#readBytes) return;
     const file = openSync(this.#file, 'r');
     try {
@@ -115,24 +123,31 @@ export class Senders {
     }
   }
 
-  /** Null if no stack shows it, as for a program in another language. */
+  /** The code that sent a command. Null if no stack shows it, as for a program in another language. */
   of(position: Position): Sender | null {
     const stack =
       this.#conversationOf(position)?.replies.get(position.replyAt) ?? this.#writeOf(position)?.stack;
     const sender = this.#senders.get(stack ?? '') ?? null;
     if (position.refused === undefined) return sender;
-    // A client that answers NOSCRIPT by itself no longer has its caller on the stack, or has only the line of the `await`.
+    // Prefer the sender of the refused EVALSHA. When a client falls back to EVAL by itself, its stack lacks
+    // the caller or has only the line of the `await`.
     const caller = this.of(position.refused);
     const isElsewhere = sender?.frame.library === null && sender.frame.file !== caller?.frame.file;
     return isElsewhere ? sender : (caller ?? sender);
   }
 
-  /** ioredis 2 and 3 send some commands from a callback of bluebird, whose promises keep no stack of their call. */
+  /**
+   * Whether the command was sent from a bluebird callback, as ioredis 2 and 3 do. Its promises keep no call
+   * stack.
+   */
   isDeferred(position: Position): boolean {
     return this.#deferred.has(this.#writeOf(position)?.stack ?? '');
   }
 
-  /** The code that may have sent a command which has no reply yet: that which wrote it, and the calls that were waiting then. */
+  /**
+   * The code that may have sent a command which has no reply yet: the caller of the socket write, and the
+   * client calls that were pending then.
+   */
   candidatesFor(position: Position): Sender[] {
     const write = this.#writeOf(position);
     const stacks =
@@ -143,7 +158,10 @@ export class Senders {
     return position.refused === undefined ? own : [...this.candidatesFor(position.refused), ...own];
   }
 
-  /** Where the unit with that byte ends. Infinity: the client is still sending it. Null: there are no notes on it. */
+  /**
+   * The byte offset at which the batch that contains offset `at` ends. Infinity if the client is still
+   * sending it, and null if the client process logged nothing about it.
+   */
   endOf(unit: Unit, origin: Origin, at: number): number | null {
     const { writes = [], pauses = [] } = this.#conversationOf(origin) ?? {};
     const next = unit === 'write' ? writes[countUpTo(writes, at)] : undefined;
@@ -157,7 +175,10 @@ export class Senders {
     return first.batch === second.batch || (this.#writeOf(second)?.read ?? Number.NaN) <= first.replyAt;
   }
 
-  /** A client sends no call of another library. Such a call can wait for good once its reply is lost. */
+  /**
+   * Whether a socket write can belong to a pending call, which requires the same client library. Another
+   * library's call can stay pending forever once its reply is lost.
+   */
   #maySend(write: string, call: string): boolean {
     const [writers, called] = [this.#clients.get(write) ?? [], this.#clients.get(call) ?? []];
     return writers.length === 0 || called.length === 0 || writers.some((one) => called.includes(one));

@@ -1,4 +1,7 @@
-/** Tries one place: a run that loses its replies and, if the command fails, the experiment that proves the repeat to be the cause. */
+/**
+ * Tests one call site: a run loses its replies and, if the tests fail, an experiment proves that the retry is
+ * the cause.
+ */
 import {
   type Reread,
   suspicionOf,
@@ -17,22 +20,27 @@ import { MAX_WRITES } from './recording.js';
 import type { Sender, Senders } from './senders.js';
 import { Wire, type Write } from './wire.js';
 
-/** Parts separate any two writes of a place that are fewer than 2 ** MOST_PARTS apart. */
+/**
+ * How many subsets of a call site's writes are tried. They separate any two writes fewer than 2 ** MOST_PARTS
+ * apart.
+ */
 const MOST_PARTS = 4;
-/** A run that has mixed up the writes of two lines is made at most this many times. */
+/** How often a run is attempted if it attributes writes to the wrong source line. */
 const MOST_AIMS = 3;
 
 export type Choice = LossPlan['choice'];
 type Aim = Pick<LossPlan, 'choice' | 'undoes'>;
 
-/** A `patient` run gets more time before it counts as hung. So does a `replay`, whose output is printed. */
+/**
+ * Selects a run's timeout. `extended` and `replay` get more time, and the output of a `replay` is printed.
+ */
 export type RunMode = 'usual' | 'patient' | 'replay';
 
 export interface CommandRun {
   readonly wire: Wire;
-  /** Real time after which the command is killed. */
+  /** Real time after which the test command is killed. */
   readonly limitMs: number;
-  /** Its output is printed. */
+  /** Whether the test command's output is printed. */
   readonly isShown: boolean;
 }
 
@@ -56,14 +64,16 @@ export interface FailedRun {
   readonly outcome: RunOutcome;
   /** How many replies were lost. */
   readonly losses: number;
-  /** The output of the experiment. Null in a replay, which makes none. */
+  /** The output of the experiment in which the tests passed. Null in a replay, which runs no experiment. */
   readonly passing: string | null;
 }
 
 /**
- * - `harmless`, `unnoticed`: the command passes. In the second case a retry changed data again, or its data was lost.
+ * The result of losing the replies at one call site.
+ * - `harmless`, `unnoticed`: the test command passes. In the second case a retry changed data again, or its
+ *   data was lost.
  * - `not-resent`, `other-cause`, `recoverable`, `unconfirmed`: it fails, and that proves nothing.
- * - `mixed-up`: the lost replies were not those of the place.
+ * - `mixed-up`: the lost replies were not those of the call site.
  */
 export type Trial =
   | {
@@ -82,7 +92,10 @@ export interface TrialTools {
 }
 
 export class Trials {
-  /** The places that have lost a reply together with a write that was sent separately. Their replies can also be lost alone. */
+  /**
+   * The call sites that lost a reply together with a command from another socket write. They are tried again
+   * alone.
+   */
   readonly accompanied = new Set<Place>();
   readonly #tools: TrialTools;
 
@@ -108,7 +121,10 @@ export class Trials {
     return isReplay ? { result: 'finding', ...failed } : await this.#prove(place, choice, failed);
   }
 
-  /** One run for several places. @returns null if the command fails, and each has to be tried alone. */
+  /**
+   * Tests several call sites in one run.
+   * @returns null if the tests fail, and each has to be tried alone.
+   */
   async tryTogether(places: readonly Place[]): Promise<Map<Place, Trial> | null> {
     const { outcome, losses, placeOf, strays, missed } = await this.#run(
       places,
@@ -119,12 +135,16 @@ export class Trials {
     const trials = places
       .filter((place) => !strays.has(place) && !missed.has(place))
       .map((place) => [place, passed(losses.filter(({ first }) => placeOf.get(first) === place))] as const);
-    // The others may have used up the losses, or have hidden a repeat.
+    // Leave out doubtful results: other call sites may have used up the limit on lost replies, or masked a
+    // retry's effect.
     const undecided = mayHide(losses.filter(didHarm)) ? ['not-reached', 'unnoticed'] : ['not-reached'];
     return new Map(trials.filter(([, { result }]) => !undecided.includes(result)));
   }
 
-  /** A flaky test can fail and pass in just the runs of a proof, but seldom goes on failing. */
+  /**
+   * Whether the tests fail in each of `runs` further runs. A flaky test can fail and pass in just the runs of
+   * a proof, but seldom goes on failing.
+   */
   async keepsFailing(place: Place, choice: Choice, runs: number): Promise<boolean> {
     for (let run = 0; run < runs; run++) {
       const { outcome, strays } = await this.#aim(place, { choice, undoes: 'none' });
@@ -134,22 +154,24 @@ export class Trials {
   }
 
   async #prove(place: Place, choice: Choice, failed: FailedRun): Promise<Trial> {
-    // The connections close and the retries come as before, so only the repeat is gone.
+    // In the experiment, connections close and clients retry as before, but the retries have no effect.
     const experiment = await this.#aim(place, { choice, undoes: 'all' });
     if (experiment.strays.size > 0) return { result: 'mixed-up' };
-    // A suite can use one place with two clients, of which only the second one retries.
+    // A suite can use one call site with two clients, of which only the second one retries.
     if (experiment.outcome.code !== 0 && experiment.losses[0]?.again === null)
       return { result: 'not-resent' };
     // With --bail, the experiment gets further than the failed run, and so can lose more replies.
     if (experiment.outcome.code !== 0)
       return { result: 'other-cause', mayPassWithFewer: Math.max(failed.losses, experiment.closed) > 1 };
     if (experiment.losses.every(({ again }) => again === null)) return { result: 'unconfirmed' };
-    // It must fail again, and without the help of other writes in the same pipeline.
+    // The tests must also fail when only this call site's retries take effect, and not others in the same
+    // pipeline.
     const { outcome, losses, strays } = await this.#aim(place, { choice, undoes: 'others' });
     if (strays.size > 0) return { result: 'mixed-up' };
     if (outcome.code === 0 || suspectsIn(losses).length === 0) return { result: 'unconfirmed' };
-    // A failure can slow the tests down, as when it leaves something open that keeps the clock at real speed. Many runners print
-    // the failed assertion only at their end.
+    // Extend the timeout if the run was killed before it printed a failure. A failure can slow the tests
+    // down, as when it leaves something open that keeps the clock at real speed. Many runners print the
+    // failed assertion only at their end.
     const isCutShort = failed.outcome.hasHung && !this.#tools.showsFailure(failed.outcome);
     const last = await this.#aim(place, { choice, undoes: 'none' }, isCutShort ? 'patient' : 'usual');
     if (last.strays.size > 0) return { result: 'mixed-up' };
@@ -201,8 +223,9 @@ export class Trials {
   }
 
   /**
-   * After a run, the replies show who has really sent each write.
-   * @returns the places for which a reply of another line was lost, and those with a write that was not recognized.
+   * Checks the guessed call sites after a run, when the replies show who really sent each write.
+   * @returns the call sites for which a reply of another line was lost, and those with a write that was not
+   * recognized.
    */
   #mistakesIn(
     places: readonly Place[],
@@ -253,20 +276,26 @@ function mayCancel(losses: readonly Loss[]): boolean {
   return !losses.every(({ changes }) => tally.add(changes));
 }
 
-/** A test may only compare two counters or lists, so even repeats in one direction can hide each other. */
+/**
+ * Whether the retries can mask each other. Even changes in one direction can, if a test only compares two
+ * counters or lists.
+ */
 function mayHide(losses: readonly Loss[]): boolean {
   const targets = losses.map(({ first, changes }) => JSON.stringify([first.keys, changes]));
   return new Set(targets).size > 1 || mayCancel(losses);
 }
 
-/** Those that have some of these losses, but not all. */
+/** The `partN` choices that select some of these lost replies, but not all. */
 function partsOf(losses: readonly Loss[]): Choice[] {
   return Array.from({ length: MOST_PARTS }, (_, bit) => bit)
     .filter((bit) => new Set(losses.map(({ nth }) => (nth >> bit) & 1)).size > 1)
     .map((bit) => `part${bit}` as const);
 }
 
-/** The repeats that can explain a failed run. Those that seem harmless count only if there are no others. */
+/**
+ * The retried writes that can explain a failed run. Those that seem harmless count only if there are no
+ * others.
+ */
 function suspectsIn(losses: readonly Loss[]): Repeat[] {
   const repeats = losses.flatMap(repeatOf);
   if (repeats.length > 0) return repeats;
@@ -283,18 +312,27 @@ function repeatOf({ first, again, isRedundant, reread, discard }: Loss): Repeat[
   return verdict === null ? [] : [{ ...verdict, first, again, reread, discard }];
 }
 
-/** Queues take such an item back after a while, and a test seldom waits that long. */
+/**
+ * Whether the item that the client missed is still in Redis. Queues take such an item back after a while, and
+ * a test seldom waits that long.
+ */
 function isRecoverable({ cause, first, discard }: Repeat): boolean {
   return cause === 'lost-result' && discard === undefined && keepersOf(first).length > 0;
 }
 
-/** A test that has failed also deletes its keys, by itself or with another call of the application. */
+/**
+ * Whether a deletion is a test's cleanup. A failed test also deletes its keys, directly or through the
+ * application.
+ */
 function isCleanup(discard: Write, { first, again }: Loss, senders: Senders): boolean {
   const test = senders.of(discard.position)?.test ?? null;
   return test !== null && ![first, again].some((write) => write && senders.of(write.position)?.test === test);
 }
 
-/** The application has sent the write again by itself, as from a `catch`. That line says nothing about the first attempt. */
+/**
+ * Whether the application has sent the write again by itself, as from a `catch`. That line says nothing about
+ * the first attempt.
+ */
 function isOwnRetry(first: Write, sender: Sender | null, senders: Senders): boolean {
   const lines = senders.candidatesFor(first.position).map(({ frame }) => lineOf(frame));
   return sender !== null && !sender.isTest && lines.length > 0 && !lines.includes(lineOf(sender.frame));

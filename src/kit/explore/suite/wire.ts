@@ -1,4 +1,7 @@
-/** Stands between the clients of one run and its nodes. Commands run as they arrive, and a listener can have replies lost. */
+/**
+ * A proxy between the clients of one run and its nodes. Commands run as they arrive, and a listener can drop
+ * replies.
+ */
 import { nextLoopTurn, realMonotonicMs } from '../../../runtime/natives.js';
 import type { Database } from '../../../server/keyspace/database.js';
 import type { CallObserver } from '../../../server/node/execution/execution.js';
@@ -16,29 +19,32 @@ import type { Secrets } from '../secrets.js';
 import type { CommandFacts, Executed } from '../trace.js';
 import type { Position, Senders, Unit } from './senders.js';
 
-/** A repeat of these leaves the same data and gets the same reply, unless they have a condition. */
+/** Writes whose retry leaves the same data and gets the same reply, unless they have a condition. */
 const OVERWRITES = /^(?:M?SET|HMSET|P?SETEX|LSET|P?EXPIRE(?:AT)?|JSON\.SET|FLUSH(?:DB|ALL))$/;
 const CONDITION = /^(?:NX|GET|GT|LT|IF\w+)$/i;
-/** Smaller replies of a batch leave in one write. */
+/** The replies of a batch are joined into one socket write if each is smaller than this. */
 const JOINED_BYTES = 16_384;
 /** A write is compared with this many of the reads before it. */
 const MOST_READS = 1000;
-/** Real time for which replies wait for the rest of a burst. Its end may never be noted. */
+/** The longest real time that replies wait for the rest of their batch. The client may never log its end. */
 const LONGEST_BURST_MS = 2000;
 const ARRIVAL = { epoch: 0, follows: null, atMs: 0, step: 0 };
 
 /** A command that may write, or a transaction. */
 export interface Write extends CommandFacts, Executed {
-  /** Its name and script, or those of the commands in the transaction. */
+  /** The command's name and script, or those of the commands in the transaction. */
   readonly kind: string;
-  /** Connections are numbered in the order in which they were opened. */
+  /** The number of the write's connection, in the order in which connections were opened. */
   readonly connection: number;
   readonly position: Position;
   readonly atMs: number;
   frame: ReplyFrame;
-  /** It only overwrites, so a repeat does no harm. */
+  /** Whether the write only overwrites unconditionally, so that a retry does no harm. */
   isBlind: boolean;
-  /** The earlier reads of its batch whose data it has changed. If they are sent again, they see it. */
+  /**
+   * The earlier reads of the same batch whose data this write has changed. If they are resent, they see the
+   * change.
+   */
   reads: readonly Read[];
 }
 
@@ -58,15 +64,27 @@ export interface KeyUse {
 }
 
 export interface WireListener {
-  /** @returns a reply, if the client is to get that and the command is to have no effect. */
+  /**
+   * Called before a write runs.
+   * @returns a reply to send instead of running the write, or undefined to run it.
+   */
   beforeRun?(write: Write): ReplyFrame | undefined;
-  /** As beforeRun(), for any command with keys. */
+  /** Called before any command with keys runs. A returned reply is sent instead of running the command. */
   beforeRead?(read: Read): ReplyFrame | undefined;
-  /** For each key that the write uses, also inside its script. @returns a function to call after that use. */
+  /**
+   * Called for each key that the write uses, also inside its script.
+   * @returns a function to call after that use.
+   */
   onKey?(write: Write, use: KeyUse): (hasChanged: boolean) => void;
-  /** @returns whether the reply is to be lost, with those that would leave together with it. */
+  /**
+   * Called after a write has run.
+   * @returns whether to drop its reply, and the other replies of its batch.
+   */
   afterRun(write: Write): boolean;
-  /** The connection has closed. @param newest the number of the last connection that was opened. */
+  /**
+   * Called when a connection was closed to drop the replies to these writes.
+   * @param newest the number of the last connection that was opened.
+   */
   onLost?(writes: readonly Write[], newest: number): void;
 }
 
@@ -78,7 +96,7 @@ interface Shared {
   readonly listener: WireListener;
   readonly secrets: Secrets;
   readonly observe: CallObserver;
-  /** By the address of the client. */
+  /** The write that each client is running, by the client's address. */
   readonly running: Map<string, Write>;
   readonly portUses: Map<number, number>;
   readonly unit: Unit;
@@ -90,7 +108,7 @@ interface Shared {
 export class Wire {
   readonly #shared: Shared;
 
-  /** @param unit the commands that form a batch, whichever chunks they arrive in. */
+  /** @param unit how commands are grouped into batches, regardless of the TCP chunks in which they arrive. */
   constructor(listener: WireListener, secrets: Secrets, unit: Unit = 'burst') {
     const running = new Map<string, Write>();
     const observe: CallObserver = (client, database, call) => {
@@ -123,12 +141,12 @@ export class Wire {
     };
   }
 
-  /** A client has used CLIENT REPLY. */
+  /** Whether a client has used CLIENT REPLY, after which its commands are not recorded. */
   get hasUnseenCommands(): boolean {
     return this.#shared.hasUnseenCommands;
   }
 
-  /** Null until attach(). */
+  /** Tells which code sent each command. Null until attach() is called. */
   get senders(): Senders | null {
     return this.#shared.senders;
   }
@@ -167,14 +185,14 @@ class Relay {
   /** The output of the batch that is running. Null between batches. */
   #output: Parameters<ClientTransport['write']>[0][] | null = null;
   #writes: Write[] = [];
-  /** Those of the batch that no write has affected so far. */
+  /** The reads of the current batch that no write has affected so far. */
   #reads: Read[] = [];
   #batch = 0;
   #requestBytes = 0;
   #replyBytes = 0;
   /** The first byte of the batch, and the real time at which it began. */
   #start = { at: 0, ms: 0 };
-  /** The end of the last burst was not noted in time. */
+  /** Whether the client process failed to log the end of its last batch within LONGEST_BURST_MS. */
   #isOverdue = false;
   #isDue = false;
   #isClosed = false;
@@ -224,7 +242,7 @@ class Relay {
     this.#pump.traffic++;
     if (this.#isDue || this.#isClosed) return;
     this.#isDue = true;
-    // Not synchronously: this may be called from inside a node.
+    // Run the batch in a microtask, because a node may call this while it runs a command.
     queueMicrotask(() => this.#runBatch());
   }
 
@@ -253,7 +271,8 @@ class Relay {
       this.#endBatch();
       return;
     }
-    // This delays nothing, because a client reads no reply during a burst.
+    // Wait for the rest of the batch. That delays nothing, because the client reads no reply while it is
+    // still sending.
     this.#pump.traffic++;
     void nextLoopTurn().then(() => this.#runBatch());
   }
@@ -289,7 +308,7 @@ class Relay {
   #noteRead(read: Read, frame: ReplyFrame): void {
     const { keys, name } = read.facts;
     read.frame = frame;
-    // WATCH returns no data, and a connection needs it again.
+    // WATCH does not count as a read: it returns no data, and must really run again on a new connection.
     if (this.#output === null || keys.length === 0 || name === 'WATCH') return;
     if (this.#reads.push(read) > MOST_READS) this.#reads.shift();
   }
@@ -351,7 +370,8 @@ class Relay {
       if (hasWritten(write)) this.#claimReads(write);
       else this.#noteRead(read, frame);
       if (listener.afterRun(write)) connection.isMuted = true;
-      // The reply to a blocked command leaves at once.
+      // The reply to a blocked command is sent at once, outside any batch, so list the write only if that
+      // reply is dropped.
       if (this.#output !== null || connection.isMuted) this.#writes.push(write);
     });
   }
