@@ -114,7 +114,7 @@ const grep: Program = (args, streams, shell) => {
   return text === null ? 2 : found.length > 0 ? 0 : 1;
 };
 
-/** Only its command `s`, with which scripts fill in a configuration file. */
+/** Emulates only the `s` command of sed, with which scripts fill in a configuration file. */
 const sed: Program = (args, streams, shell) => {
   const words = args.filter((arg) => arg !== '-i' && arg !== '-e');
   const scripts = words.splice(0, Math.max(1, args.filter((arg) => arg === '-e').length));
@@ -191,7 +191,7 @@ const test: Program = (given, streams, shell) => {
 };
 
 export const TOOLS: Readonly<Record<string, Program>> = {
-  // A stand-in has no owners or permissions.
+  // chmod and chown do nothing, because an emulated container has no file owners or permissions.
   ...Object.fromEntries([':', 'true', 'chmod', 'chown'].map((name) => [name, succeed])),
   false: () => 1,
   echo,
@@ -216,13 +216,13 @@ function read(program: string, path: string, { printError }: Streams, shell: Sur
   return text;
 }
 
-/** @returns the system's words if no file can be written there. */
+/** Returns the operating system's error text if no file can be written at a path, and otherwise null. */
 export function whyNotWritable(files: Files, path: string): string | null {
   if (files.hasFolder?.(posix.dirname(path)) === false) return 'No such file or directory';
   return files.isReadOnly?.(path) ? 'Read-only file system' : null;
 }
 
-/** @returns false after it has printed why it cannot. */
+/** Writes a file on behalf of a program. If that fails, it prints the error and returns false. */
 export function write(
   program: string,
   path: string,
@@ -240,14 +240,19 @@ function linesOf(text: string | null): string[] {
   return text?.match(/[^\n]*\n|[^\n]+/g) ?? [];
 }
 
-/** In a basic regular expression, these characters are special only behind a backslash, and `$` only at the end. */
+/**
+ * Converts a POSIX basic regular expression to JavaScript syntax. In the basic form, `+?|(){}` are special
+ * only after a backslash, and `$` only at the end.
+ */
 function fromBasic(pattern: string): string {
   return pattern.replace(/\\.|[+?|(){}]|\$(?!$)/g, (one) =>
     one.length === 1 ? `\\${one}` : one.replace(/^\\(?=[+?|(){}])/, ''),
   );
 }
 
-/** JavaScript would give these a meaning that they lack in GNU's tools. */
+/**
+ * Rejects `\d`, `\D` and `(?` in a pattern, which have a meaning in JavaScript but not in GNU grep or sed.
+ */
 function assertPosix(program: string, pattern: string): void {
   const foreign = pattern.match(/\\.|\(\?/g)?.find((part) => /^(\\[dD]|\(\?)$/.test(part));
   if (foreign !== undefined) throw lacksForm(program, foreign);
@@ -258,7 +263,7 @@ function expressionOf(program: string, source: string, flags: string | undefined
   try {
     if (!/\[:\w+:\]/.test(translated)) return new RegExp(translated, flags);
   } catch {
-    // It is refused below.
+    // An invalid pattern is reported as unsupported below.
   }
   throw lacksForm(program, source);
 }

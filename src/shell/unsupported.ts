@@ -1,2 +1,5 @@
-/** A container or its script needs something that no stand-in has. The message completes "because". */
+/**
+ * Thrown if a container or its script needs a feature that is not emulated. The message is a clause that is
+ * printed after "because".
+ */
 export class UnsupportedContainer extends Error {}

@@ -1,7 +1,13 @@
-/** The wrappers that are written at run time. The build copies those in wrappers/ into the package. */
+/**
+ * The wrapper scripts that are generated at run time. The static ones are in wrappers/, which the build
+ * copies.
+ */
 import { quote } from './quote.js';
 
-/** It leaves the PATH first, because the `node` of a version manager may look for the next one there. */
+/**
+ * Returns a wrapper script for `node` that restores the preload flags. The script removes itself from the
+ * PATH, because the `node` of a version manager may search the PATH again.
+ */
 export function nodeWrapper(flags: string): string {
   return `#!/bin/sh
 case " $NODE_OPTIONS $* " in
@@ -18,12 +24,15 @@ exec node "$@"
 `;
 }
 
-/** It runs one program if a file exists, and else the other. */
+/** Returns a wrapper script that runs `program` if `file` exists, and otherwise `other`. */
 export function switchingWrapper(file: string, program: string, other: string): string {
   return `#!/bin/sh\n[ -e ${quote(file)} ] && exec ${quote(program)} "$@"\nexec ${quote(other)} "$@"\n`;
 }
 
-/** A copy of a packaged wrapper for another place. @param entries the folder of the package's entry points. */
+/**
+ * Rewrites the relative paths in a wrapper script, so that a copy works in another folder.
+ * @param entries the folder of the package's entry points.
+ */
 export function relocatedWrapper(script: string, entries: string): string {
   return script.replaceAll('"$folder/../..', () => `${quote(entries)}"`);
 }

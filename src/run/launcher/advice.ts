@@ -1,4 +1,4 @@
-/** Ends a failed run with one thing to paste, if clients have expected nodes that the launcher did not have. */
+/** Suggests a setting or command after a failed run, if clients have expected nodes that were not started. */
 
 import { escaped } from '../../base/arguments.js';
 import { isSecretName, REDACTED } from '../../base/secrets.js';
@@ -13,7 +13,7 @@ import { quoteForTerminal, type RunArguments } from './arguments.js';
 
 type Topology = Expectation['topology'];
 
-/** What a client has expected at one address, and what the launcher has there. */
+/** The topology that a client has expected at one address, and the topology that was found there. */
 export interface Visit extends Omit<Expectation, 'addresses'> {
   readonly address: Address;
   readonly found: Topology | null;
@@ -21,15 +21,18 @@ export interface Visit extends Omit<Expectation, 'addresses'> {
 
 /** A cluster has three masters with a replica each by default. */
 const CLUSTER_NODES = 6;
-/** Linux gives the ports from here on to any connection, so one that is free now can be taken in the next run. */
+/** The start of Linux's ephemeral port range, where a port that is free now may be taken in the next run. */
 const FIRST_EPHEMERAL_PORT = 32_768;
 
-/** A plain client can talk to a node of any topology. */
+/** Whether a client has found the topology that it expected. A standalone client accepts any node. */
 function isMet({ topology, found }: Pick<Visit, 'topology' | 'found'>): boolean {
   return found === topology || (topology === 'server' && found !== null);
 }
 
-/** @param failedPorts those of all failed connections, also of clients that are not recognised. */
+/**
+ * Returns advice on how to start the nodes that clients have missed, or null if there is none.
+ * @param failedPorts the ports of all failed connections, including those of unrecognised clients.
+ */
 export async function adviceFor(
   visits: readonly Visit[],
   failedPorts: readonly number[],
@@ -47,7 +50,10 @@ export async function adviceFor(
   return `Clients have asked for nodes that were not started. Unless the tests expect that, put this setting into package.json:\n\n  ${settingText(redacted(setting))}\n`;
 }
 
-/** With --compose, the file's other services stay as they are. @param vacancies the topologies that may replace a skipped service. */
+/**
+ * Returns advice on replacing a skipped Compose service with nodes, while keeping the file's other services.
+ * @param vacancies the topologies that may replace a skipped service.
+ */
 export function skippedServiceAdviceFor(
   visits: readonly Visit[],
   vacancies: readonly Topology[],
@@ -70,7 +76,10 @@ function redacted(setting: SetupOptions): SetupOptions {
   );
 }
 
-/** The output of a run never shows a password, so the user has to fill it in. */
+/**
+ * Returns advice to configure a password. It has a placeholder, because the output never shows real
+ * passwords.
+ */
 export function passwordAdviceFor(topologies: readonly Topology[]): string | null {
   if (topologies.length === 0) return null;
   const setting = redacted(readOptions(undefined, [process.cwd()]));
@@ -110,7 +119,7 @@ async function composeAdvice(
   return `${escaped(cause)}\n\n  ${escaped(command)}\n`;
 }
 
-/** @param present the options that the project has. */
+/** Returns the project's `present` options, extended by the nodes and addresses that clients have missed. */
 export function settingFor(
   visits: readonly Visit[],
   present: SetupOptions,
@@ -122,7 +131,8 @@ export function settingFor(
   const addressesFor = (kind: Topology): Address[] =>
     unmet.flatMap(({ topology, address }) => (topology === kind ? address : []));
   const [seeds, sentinels] = [addressesFor('cluster'), addressesFor('sentinel')];
-  // The nodes of a local cluster have consecutive ports, and tests connect to those that are no seeds too.
+  // A local cluster gets consecutive ports from its first seed on, because tests also connect to non-seed
+  // nodes.
   const first = present.cluster === undefined && seeds[0]?.host === 'localhost' ? seeds[0].port : undefined;
   const block =
     first === undefined
@@ -141,7 +151,8 @@ export function settingFor(
     plain,
   );
 
-  // Without a server, the addresses of plain clients would lead to the new cluster, and those in `addresses` to the new Sentinels.
+  // A standalone server is added if standalone clients would otherwise be redirected to the new cluster, or
+  // the option `addresses` to the new Sentinel group.
   const hasPlainClients =
     without(
       visits.flatMap(({ topology, address }) => (topology === 'server' ? address : [])),

@@ -10,7 +10,7 @@ import { acceptedOf, flagValues } from '../../cli/start-arguments.js';
 import { quote } from '../../shell/quote.js';
 
 export interface RunArguments {
-  /** All of them, as they were given. */
+  /** All command-line arguments after `run`, as they were given. */
   readonly words: readonly string[];
   /** The program and its arguments. */
   readonly command: readonly [string, ...string[]];
@@ -21,7 +21,7 @@ export interface RunArguments {
   readonly hazards: boolean;
   readonly isUnaccepted: ReturnType<typeof unaccepted>;
   readonly report: string | undefined;
-  /** Null without --explore. */
+  /** The settings of --explore, or null without that flag. */
   readonly explore: {
     readonly timeoutMs: number;
     readonly replay: string | undefined;
@@ -68,7 +68,10 @@ export function runFlags(): Entries {
   };
 }
 
-/** @throws CommandLineError, RedisTestClusterError INVALID_ARGUMENT */
+/**
+ * Parses the arguments of `run`.
+ * @throws CommandLineError, RedisTestClusterError INVALID_ARGUMENT
+ */
 export function parseRunArguments(args: readonly string[]): RunArguments {
   const end = args.indexOf('--');
   const [program, ...rest] = end < 0 ? [] : args.slice(end + 1);
@@ -131,7 +134,7 @@ function exploreArgumentsOf(
   };
 }
 
-/** For a command that the user is going to paste. */
+/** Quotes a word, if necessary, for a command that the user will paste into a terminal. */
 export function quoteForTerminal(word: string): string {
   if (/^[\w./:=@,+-]+$/.test(word)) return word;
   return process.platform === 'win32' ? `"${word.replaceAll('"', '""')}"` : quote(word);

@@ -1,4 +1,7 @@
-/** Decides whether every process and thread that has been started is a member, or only waits for one. Any other runs in real time. */
+/**
+ * Decides whether child processes allow the clock to jump. Each must either be a member (a Node.js process or
+ * thread that is connected to the launcher), or only wait for one. Any other program needs real time.
+ */
 import { basename } from 'node:path';
 import { isRunning } from '../../cli/starters.js';
 import type { Journal } from '../member/journal.js';
@@ -11,44 +14,51 @@ import { hasProcTable, ProcTable } from './process-table/proc-table.js';
 import type { ProcessEntry, ProcessTable } from './process-table/process-table.js';
 import { PsTable } from './process-table/ps-table.js';
 
-/** Jest starts this daemon where it is installed. It only answers Jest. */
+/**
+ * The file watcher that Jest starts if it is installed. It only answers Jest, so it prevents no clock jump.
+ */
 const WATCHER = 'watchman';
-/** The real time for which the reading of a slow table is used at most, if it allows jumps and if it does not. */
+/** How long a snapshot from `ps` is reused at most: if it allows clock jumps, and if it does not. */
 const [IDLE_READING_MS, BUSY_READING_MS] = [1000, 250];
 const STARTING: Hold = { kind: 'starting', what: '' };
 
 interface Started extends Child {
-  /** Undefined for the command, and for a process whose parent has ended. */
+  /**
+   * The process or thread that started the child. It is undefined for the user's command and for an orphan.
+   */
   readonly starter?: Member;
-  /** The real time at which the launcher has heard of it. Undefined for the command. */
+  /** The real time at which the launcher learned of the child. It is undefined for the user's command. */
   readonly sinceMs?: number;
 }
 
 interface Verdict {
   readonly hold: Hold | null;
-  /** The members that may wake a program by writing to it. */
+  /** The Node.js processes that have started other programs, and may wake them by writing to their input. */
   readonly starters: readonly (Member | undefined)[];
-  /** Any member may wake a program by printing. */
+  /** Whether a program is waiting for input, so that the output of any Node.js process may wake it. */
   readonly hasReader: boolean;
   readonly untilMs: number;
 }
 
 export class Children implements MemberListener {
   readonly #journal: Journal;
-  /** By token. `parent` is the id of a member. */
+  /** The reported children, keyed by spawn token. `parent` is the id of the thread that started the child. */
   readonly #known = new Map<string, Started & { readonly parent: string }>();
   /** The command itself, and the processes whose parent has ended. */
   readonly #orphans = new Set<Child>();
   readonly #table: ProcessTable;
-  /** A script that has put a program in the background. Without a process table, the launcher cannot see it end. */
+  /**
+   * Set once a script has started a background program. Without a process table, its end cannot be seen, so
+   * it keeps the clock from jumping.
+   */
   #unseen: Hold | null = null;
   #verdict: Verdict = { hold: STARTING, starters: [], hasReader: false, untilMs: 0 };
-  /** What has happened since the last reading began. */
+  /** The events since the process table was last read, which may make that snapshot outdated. */
   #news = { hasChanged: false, hasPrinted: false, active: new Set<Member | undefined>() };
   #busySinceMs = 0;
   #patienceMs: number | null = null;
 
-  /** Call it before the command starts. @param folder that of the run. */
+  /** Construct it before the user's command starts. `folder` is the run's temporary folder. */
   constructor(journal: Journal, folder: string) {
     this.#journal = journal;
     this.#table = openProcessTable(basename(folder));
@@ -85,15 +95,17 @@ export class Children implements MemberListener {
     }
   }
 
-  /** As of the last look(). */
+  /** Why a child process keeps the clock from jumping, as of the last look(). It is null if none does. */
   get hold(): Hold | null {
     return this.#verdict.hold ?? (this.#news.hasChanged ? STARTING : null);
   }
 
   /**
-   * Call it when all members are idle.
-   * @param patienceMs set once advance() has waited that long. A child that has run for as long no longer holds the clock.
-   * @returns whether they have to be asked again: a program may have written to one before it fell asleep, or time has passed.
+   * Checks the process table for programs that prevent a clock jump. Call it when all members are idle.
+   * @param patienceMs set once advance() has waited this long. A child that has run for as long is then
+   * ignored.
+   * @returns whether the members must be polled again, because a program may have written to one before it
+   * went to sleep, or time has passed.
    */
   async look(members: readonly Member[], patienceMs: number | null): Promise<boolean> {
     this.#journal.catchUp();
@@ -154,7 +166,8 @@ export class Children implements MemberListener {
 
   #holdOf(child: Started, entries: readonly ProcessEntry[], programs: IdlePrograms): Hold | null {
     const { pid, name, waitsFor, starter, sinceMs = 0 } = child;
-    // A thread or a synchronous child has no pid, and is pending work.
+    // A thread or a synchronous child has no pid here. It counts as pending work, which advance() never
+    // ignores.
     const isProgram = pid !== null && waitsFor !== 'any';
     const isLeftBehind = isProgram && this.#patienceMs !== null && machineMs() - sinceMs >= this.#patienceMs;
     const entry = entries.find((one) => one.pid === pid);
@@ -164,7 +177,10 @@ export class Children implements MemberListener {
     return { ...(waitsFor === 'any' ? STARTING : hold), who: starter?.name };
   }
 
-  /** The pid of a synchronous child is unknown, so it is checked with the programs in the background. */
+  /**
+   * Whether a synchronous child has a Node.js descendant that is connected to the launcher. The child's pid
+   * is unknown, so its state is checked together with the background programs.
+   */
   #blocksForMember({ token, starter }: Started, programs: IdlePrograms): boolean {
     if (!starter?.answer?.isBlocked || token !== starter.answer.offspring.at(-1)) return false;
     return programs.leadsToMember(starter.pid, pidsOf([...this.#known.values()]));
@@ -176,9 +192,9 @@ function openProcessTable(mark: string): ProcessTable {
   return hasProcTable() ? new ProcTable(mark) : new PsTable(mark);
 }
 
-/** Whether the child is a member, or its command shows that it only waits for one that has joined. */
+/** Whether the child is connected to the launcher, or only waits for a descendant that is. */
 function isAwaited({ token, pid, waitsFor }: Child, members: readonly Member[]): boolean {
-  // After process.execve(), the child has another token.
+  // The pid is compared too, because a child has another spawn token after process.execve().
   return members.some(
     (member) =>
       member.pid === pid ||

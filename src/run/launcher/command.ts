@@ -26,7 +26,10 @@ export interface StartedCommand {
   readonly program: Program;
 }
 
-/** @throws RedisTestClusterError START_FAILED */
+/**
+ * Spawns the user's command with the redirects.
+ * @throws RedisTestClusterError START_FAILED
+ */
 export async function startCommand(
   [file, ...args]: RunArguments['command'],
   { boundary, services }: TreeNodes,
@@ -84,22 +87,27 @@ function notStarted(message: string, cause: unknown): RedisTestClusterError {
   return new RedisTestClusterError('START_FAILED', message, { cause });
 }
 
-/** @param paths they are removed if the launcher is killed. @returns a function that dismisses it. */
+/**
+ * Starts a watchdog process that kills the command and removes `paths` if the launcher is killed.
+ * @returns a function that stops the watchdog.
+ */
 export function startWatchdog(pid: number, paths: readonly string[]): () => void {
   const program = join(dirname(PRELOAD as string), 'thread', 'watchdog.cjs');
   const args = [program, String(pid), ...paths];
-  // A shell can wait in its place, which saves the start of a Node.js process in every run that ends normally.
+  // A shell does the waiting and starts Node.js only when needed, which saves a process start in a normal
+  // run.
   const hasShell = process.platform !== 'win32' && existsSync(SHELL);
   if (hasShell) args.unshift('-c', EXEC_AFTER_INPUT, process.execPath);
-  // In a process group of its own, it survives a signal to that of the launcher.
+  // The watchdog is detached, so that it survives a signal to the launcher's process group.
   const watchdog = spawn(hasShell ? SHELL : process.execPath, args, {
     detached: true,
     windowsHide: true,
-    // Preloads and certificates would only compete with the start of the command.
+    // The watchdog loads no preloads or certificates, which would take CPU time from the starting command.
     env: { ...process.env, NODE_OPTIONS: undefined, NODE_EXTRA_CA_CERTS: undefined },
     stdio: ['pipe', 'ignore', 'ignore'],
   });
-  // Without it, the members still end themselves.
+  // A failure to start the watchdog is ignored, because Node.js processes also exit when the launcher is
+  // gone.
   watchdog.on('error', () => undefined);
   return () => void watchdog.kill('SIGKILL');
 }

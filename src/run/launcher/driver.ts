@@ -1,6 +1,8 @@
 /**
- * Moves the common clock. In a round, each member says whether it has run any code since its last answer. All those answers were given
- * before the round began, so if none has, there was a moment at which all were idle, and whatever they had sent by then has been read.
+ * Moves the clock that all processes of a run share. In a polling round, each Node.js process and thread
+ * reports whether it has run any code since its previous answer. Those previous answers all precede the
+ * round. So if none has run code, there was a moment at which all were idle, and all data sent by then has
+ * been read.
  */
 
 import { SKIPPED_PAST_CLIENT } from '../../kit/waiting/outside-clients.js';
@@ -17,22 +19,34 @@ import { Patience } from './patience.js';
 import type { SocketTable } from './socket-table.js';
 import type { Summary } from './summary.js';
 
-/** A shorter gap passes in real time, since a jump takes about as long. */
+/**
+ * The shortest idle gap that is skipped. A shorter one passes in real time, since a jump takes about as long.
+ */
 const MIN_GAP_MS = 3;
-/** If no timer is set, the nodes still get to their deadlines in steps of this length. */
+/**
+ * The longest clock jump. If no process has a timer, the nodes reach their deadlines in steps of this length.
+ */
 const MAX_GAP_MS = 3_600_000;
-/** The pause between two tries grows by a millisecond for this many that have failed. */
+/** The pause between attempts to jump grows by one millisecond for every this many failed attempts. */
 const TRIES_PER_MS = 4;
-/** The longest pause beside busy or starting processes. Busy ones reach it after two seconds without a jump, so it delays a run little. */
+/**
+ * The longest pause between attempts to jump while processes are busy or starting. With busy processes it is
+ * reached after two seconds without a jump, so it delays a run little.
+ */
 const BUSY_PAUSE_MS = 32;
 const SILENCE_MS = 2;
-/** The other members learn of a jump after this long at the latest, even if the one that it has woken is still computing. */
+/**
+ * The longest delay before all processes learn of a clock jump, even if the one that it woke is still busy.
+ */
 const TELL_MS = 4;
-/** The longest pause while no member runs any code. */
+/** The longest pause between attempts to jump while no Node.js process runs any code. */
 const IDLE_PAUSE_MS = 100;
 /** The pause before each jump of a run that seems to hang. */
 const REST_MS = 50;
-/** On Windows a pipe delivers through other threads, so its bytes may be late for a round. */
+/**
+ * The number of idle polling rounds that a jump requires. On Windows, pipes deliver through other threads, so
+ * data can miss a round.
+ */
 const QUIET_ROUNDS = process.platform === 'win32' ? 3 : 1;
 
 const HANG: Hold = { kind: 'hang', what: '' };
@@ -74,15 +88,18 @@ export class TreeDriver {
     this.#isStopped = true;
   }
 
-  /** Resolves after stop(), once the members have left. */
+  /**
+   * Skips idle time in a loop. It resolves after stop(), once the polled processes have answered or exited.
+   */
   async run(): Promise<void> {
     const { summary } = this.#parts;
     let lastMs = machineMs();
     for (let failures = 0, idleFailures = 0, hasJumped = false; !this.#isStopped; ) {
-      // Members learn of a jump through the next question, so nothing may delay that.
+      // There is no wait after a jump, because processes learn of the jump only from the next poll.
       if (!hasJumped) await this.#awaitSilence();
       const silentMs = machineMs();
-      // The first round usually finds that code has run since the last try.
+      // Up to two polling rounds are made, because the first usually finds that code has run since the last
+      // attempt.
       const first: Hold | null = await (hasJumped ? this.#wakeDue() : this.#round());
       const askedMs = machineMs();
       const busy: Hold | null = first && (await this.#round());
@@ -97,7 +114,7 @@ export class TreeDriver {
         await sleep(pauseAfter(hold, failures, idleFailures));
       }
       const nowMs = machineMs();
-      // Up to the first answer, the time belongs to whoever was computing.
+      // In the summary, the time until the first round ends is attributed to the process that was busy.
       if (first !== null) summary.addRealTime(first, askedMs - lastMs);
       else summary.addRealTime({ kind: 'computing', what: '' }, silentMs - lastMs);
       summary.addRealTime(hold ?? { kind: 'short', what: '' }, nowMs - (first === null ? silentMs : askedMs));
@@ -106,7 +123,10 @@ export class TreeDriver {
     }
   }
 
-  /** While the nodes get commands, no round can succeed, and its questions would only slow the members down. */
+  /**
+   * Waits until the nodes have no traffic. Before that, polling cannot find all processes idle and only slows
+   * them.
+   */
   async #awaitSilence(): Promise<void> {
     const { nodes } = this.#parts;
     while (nodes.traffic !== this.#trafficAtPause && !this.#isStopped) {
@@ -115,7 +135,10 @@ export class TreeDriver {
     }
   }
 
-  /** After a jump, the first round is only for the members whose timers are due. It proves nothing, so a full one follows. */
+  /**
+   * After a jump, polls only the processes whose timers are due. That cannot prove that all are idle, so a
+   * full round follows.
+   */
   async #wakeDue(): Promise<Hold | null> {
     const { members } = this.#parts;
     const soonMs = machineMs() + this.#offsetMs + 2 * TELL_MS;
@@ -128,7 +151,7 @@ export class TreeDriver {
     return { kind: 'computing', what: '', who: slowest?.name };
   }
 
-  /** @returns null if nothing has happened since the round before. */
+  /** Polls all processes and threads. Returns null if nothing has happened since the previous round. */
   async #round(): Promise<Hold | null> {
     const { members, nodes } = this.#parts;
     const [{ changes }, { activity }] = [members, nodes];
@@ -153,12 +176,12 @@ export class TreeDriver {
     return (await children.look(members.all, patienceMs)) ? await this.#round() : null;
   }
 
-  /** Why the clock may not jump although no member runs any code. */
+  /** Returns why the clock may not jump although all Node.js processes are idle, or null if it may. */
   #obstacle(): Hold | null {
     const { members, connections, children, nodes, journal, maxHoldMs } = this.#parts;
     const { all } = members;
     journal.catchUp();
-    // It also forgets closed connections, so it comes before any return.
+    // connections.hold() also prunes closed connections, so it is called before any early return.
     const onSockets = connections.hold(nodes.isAdvanceOverdue(maxHoldMs));
     for (const { doubt, answer, name: who } of all) {
       if (doubt !== null) return { kind: 'timers', what: doubt, who };
@@ -167,16 +190,17 @@ export class TreeDriver {
     return children.hold ?? onSockets ?? (nodes.isCalled ? { kind: 'call', what: '' } : null);
   }
 
-  /** @returns null if it has jumped. */
+  /** Jumps the clock to the next timer. Returns null on success, and otherwise the reason for not jumping. */
   #jump(): Hold | null {
     const { members, connections, nodes, file, summary, maxHoldMs } = this.#parts;
     if (this.#isStopped) return HANG;
     const answers = members.all.map(({ answer }) => answer as Answer);
     const { activity, traffic } = nodes;
-    // advance('30d') has an end, so it is no hang.
+    // A pending wait such as advance('30d') counts as activity, so that it is not mistaken for a hang.
     if (traffic !== this.#traffic || Number.isFinite(nodes.msToNextWait)) this.#patience.onTraffic();
     this.#traffic = traffic;
-    // From here on, a member that wakes waits for the new offset. One that has woken before had a timer that is due, so there is no gap.
+    // The lock makes a process that wakes now wait for the new clock offset. If one has woken earlier, its
+    // timer is due, so no gap is found below.
     file.lock();
     try {
       nodes.sync();
@@ -209,7 +233,10 @@ export class TreeDriver {
   }
 }
 
-/** @param idleFailures the latest of the failed tries, in which no member ran any code. */
+/**
+ * Returns the milliseconds to wait before the next attempt to jump.
+ * @param idleFailures how many attempts in a row have failed although all Node.js processes were idle.
+ */
 function pauseAfter(hold: Hold, failures: number, idleFailures: number): number {
   if (hold === HANG) return REST_MS;
   const pauseMs = Math.min(
@@ -217,7 +244,8 @@ function pauseAfter(hold: Hold, failures: number, idleFailures: number): number 
     BUSY_PAUSE_MS + idleFailures / TRIES_PER_MS,
     IDLE_PAUSE_MS,
   );
-  // Node.js takes tens of milliseconds to start, and each try reads the process table.
+  // The pause grows faster for a starting process: Node.js takes tens of milliseconds to start, and each
+  // attempt reads the process table.
   return hold.kind === 'starting' ? Math.max(pauseMs, Math.min(2 ** idleFailures, BUSY_PAUSE_MS)) : pauseMs;
 }
 

@@ -1,4 +1,6 @@
-/** `redis-test-cluster run --explore -- npm test`: the command runs many times, each time in a tree of its own. */
+/**
+ * Implements `redis-test-cluster run --explore`, which runs the command many times, each time with new nodes.
+ */
 
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -27,7 +29,9 @@ import { Tree } from './tree.js';
 
 /** Of the output of one run, this many characters are kept from its beginning, and as many from its end. */
 const KEPT_CHARACTERS = 2 ** 20;
-/** A background process that the command left behind can keep its output open. */
+/**
+ * How long to wait for the output to close after the command exits. A background process can keep it open.
+ */
 const OUTPUT_GRACE_MS = 500;
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
@@ -42,7 +46,7 @@ class Notices extends Summary {
   }
 }
 
-/** @returns the exit code. */
+/** Runs the search of --explore, prints its findings, and returns the exit code. */
 export async function exploreRuns(
   given: RunArguments,
   { timeoutMs, replay, flags }: NonNullable<RunArguments['explore']>,
@@ -75,7 +79,7 @@ export async function exploreRuns(
     progress,
     run: (run) => runOnce(new Tree(options, notices), given, maySkip, run, signal),
   });
-  // It keeps the process alive, so nothing may throw between this and the try.
+  // The signal watcher keeps the process alive until `finally`, so nothing may throw before the try block.
   const endings = new Endings(true);
   endings.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
   try {
@@ -158,7 +162,10 @@ class Watched {
     });
   }
 
-  /** Call it when the command has exited. */
+  /**
+   * Waits for the remaining output of the command and returns all of it. Call it after the command has
+   * exited.
+   */
   async end(): Promise<Pick<RunOutcome, 'output' | 'hasHung'>> {
     const timer = startRealTimer(OUTPUT_GRACE_MS, () => {
       for (const stream of [this.#child.stdout, this.#child.stderr]) stream?.destroy();

@@ -1,4 +1,7 @@
-/** Decides from one reading of the process table whether the programs that are not members only wait for members. */
+/**
+ * Decides from a snapshot of the process table whether other programs only wait for the run's Node.js
+ * processes.
+ */
 import { type Hold, REDIS_PROGRAM } from './hold.js';
 import type { Member } from './members.js';
 import { type ProcessEntry, SHELL } from './process-table/process-table.js';
@@ -12,7 +15,7 @@ export class IdlePrograms {
     this.#members = members;
   }
 
-  /** The topmost programs. Those below a child whose command shows that it only waits are left out. */
+  /** Returns the topmost programs in the snapshot, except those below a child that is known only to wait. */
   rootsBeside(accounted: ReadonlySet<number>): ProcessEntry[] {
     return this.#entries.filter(
       ({ parent }) =>
@@ -21,12 +24,14 @@ export class IdlePrograms {
     );
   }
 
-  /** Whether a program waits for input, which a member's output may be. */
+  /** Whether a program is waiting for input, which may be the output of a Node.js process. */
   get hasReader(): boolean {
     return this.#entries.some(({ pid, state }) => state === 'passive' && !this.leadsToMember(pid));
   }
 
-  /** Whether a member descends from this process. @param except children that do not count. */
+  /**
+   * Whether a process has a descendant that is connected to the launcher. The pids in `except` are ignored.
+   */
   leadsToMember(ancestor: number, except: ReadonlySet<number> = new Set()): boolean {
     return (
       this.#members.some(({ pid, parentPid }) => parentPid === ancestor && !except.has(pid)) ||
@@ -36,16 +41,20 @@ export class IdlePrograms {
     );
   }
 
-  /** Null if the program and all its descendants are idle. @param isLeftBehind only a real Redis and a new member count. */
+  /**
+   * Returns why a program or one of its descendants prevents a clock jump, or null if all are idle.
+   * @param isLeftBehind whether to ignore everything but a real Redis and a starting Node.js process.
+   */
   holdOf({ pid, name, state }: ProcessEntry, isLeftBehind: boolean): Hold | null {
     for (const entry of this.#entries) {
       const hold = entry.parent === pid ? this.holdOf(entry, isLeftBehind) : null;
       if (hold !== null) return hold;
     }
     const isWrapper = this.leadsToMember(pid);
-    // A sleeping program without a member below it may be a server or a compiler, with timers of its own.
+    // A sleeping program is idle only if it has a Node.js descendant. Otherwise it may be a server or a
+    // compiler with timers of its own.
     if (state === 'passive' || (state === 'asleep' && isWrapper)) return null;
-    // These are on their way to the next member.
+    // Node.js, a running shell or a running wrapper is probably about to produce the next connected process.
     const isStarting = name === 'node' || (state === 'running' && (isWrapper || SHELL.test(name)));
     return isStarting ? { kind: 'starting', what: name } : holdOfProgram(name, isLeftBehind);
   }

@@ -1,4 +1,4 @@
-/** The launcher's side of the lines to all processes and threads of the tree. */
+/** The launcher's connections to its members, which are all Node.js processes and threads of the run. */
 import { once } from 'node:events';
 import { writeSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
@@ -8,31 +8,31 @@ import { type Answer, type Hello, type Message, socketIn } from '../member/proto
 const QUESTION = Buffer.from('?');
 
 export interface Member extends Hello {
-  /** Null until it has been asked once. */
+  /** The latest status that this process or thread has reported, or null before the first poll. */
   answer: Answer | null;
 }
 
 interface Line {
   readonly socket: Socket;
-  /** -1 on Windows. */
+  /** The file descriptor of the socket, or -1 on Windows. */
   readonly fd: number;
-  /** Null until its hello. */
+  /** The process or thread at the other end, or null until its `hello` message arrives. */
   member: Member | null;
   isAsked: boolean;
 }
 
 export interface MemberListener {
   onJoin?(member: Member): void;
-  /** `member.answer` is still the one before. */
+  /** Called for each status report, while `member.answer` still holds the previous one. */
   onAnswer?(member: Member, answer: Answer): void;
   onConnecting?(key: string): void;
   onLeave?(member: Member): void;
 }
 
 export class Members {
-  /** Grows when one joins, leaves, blocks or goes on. */
+  /** A counter that grows whenever a process or thread connects, disconnects, blocks or unblocks. */
   changes = 0;
-  /** Those that have said hello, and have not left. */
+  /** The processes and threads that have sent `hello` and are still connected. */
   all: readonly Member[] = [];
   readonly listeners: MemberListener[] = [];
   readonly #lines = new Set<Line>();
@@ -40,7 +40,7 @@ export class Members {
   #round: { slowest: Member | null; readonly end: (slowest: Member | null) => void } | null = null;
   #lastGone: Member | null = null;
 
-  /** The newest one that owes an answer, or else the one that has left last. */
+  /** The newest process or thread that has not answered its poll, or else the last one that disconnected. */
   get lastBusy(): Member | null {
     return [...this.#lines].findLast(({ isAsked }) => isAsked)?.member ?? this.#lastGone;
   }
@@ -49,7 +49,7 @@ export class Members {
     await once(this.#server.listen(socketIn(folder)), 'listening');
   }
 
-  /** Resolves when all have ended, or after that much real time. */
+  /** Resolves when all processes and threads have disconnected, or after `limitMs` of real time. */
   whenGone(limitMs: number): Promise<void> {
     return new Promise((resolve) => {
       const limit = setTimeout(resolve, limitMs);
@@ -63,13 +63,16 @@ export class Members {
     });
   }
 
-  /** Members that are still running end themselves when their line closes. */
+  /** Closes all connections, which makes the processes that are still running exit. */
   close(): void {
     this.#server.close();
     for (const { socket } of this.#lines) socket.destroy();
   }
 
-  /** Asks all that can answer, or those of them that `isMeant` picks, and waits for them. @returns the one that answered last. */
+  /**
+   * Polls the unblocked processes and threads, optionally filtered by `isMeant`, and waits for their answers.
+   * @returns the one that answered last.
+   */
   ask(isMeant?: (answer: Answer) => boolean): Promise<Member | null> {
     this.tell(isMeant);
     return new Promise((end) => {
@@ -78,7 +81,7 @@ export class Members {
     });
   }
 
-  /** Adds members to the round. The question also makes them look at the offset. */
+  /** Sends a poll without waiting for the answers. A poll also makes its receiver read the clock offset. */
   tell(isMeant: (answer: Answer) => boolean = () => true): void {
     for (const line of this.#lines) {
       const answer = line.member?.answer;
@@ -143,13 +146,16 @@ export class Members {
   }
 }
 
-/** A member has at most one question to read, so the byte always fits, and the stream's bookkeeping can be left out. */
+/**
+ * Writes the poll byte directly to the file descriptor. At most one is unread, so the write needs no
+ * buffering.
+ */
 function sendQuestion({ socket, fd }: Line): void {
   if (socket.destroyed) return;
   try {
     if (fd < 0) socket.write(QUESTION);
     else writeSync(fd, QUESTION);
   } catch {
-    // The member has ended, and its line closes.
+    // The write fails if the process has exited, which the 'close' listener handles.
   }
 }

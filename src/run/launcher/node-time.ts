@@ -1,4 +1,7 @@
-/** The launcher's nodes on the common clock. Their time flows, and the waits of their handles are sleeps. */
+/**
+ * Keeps the launcher's nodes on the clock that all processes share. That clock never stands still, and calls
+ * such as advance() sleep on it instead of moving it.
+ */
 import { RedisTestClusterError } from '../../base/error.js';
 import type { Kit } from '../../kit/testkit/kit.js';
 import { remediesFor } from '../../kit/testkit/time/remedies.js';
@@ -12,23 +15,26 @@ import type { RealTimePump } from '../../server/io/real-time-pump.js';
 
 /** The longest delay that Node.js timers accept. */
 const LONGEST_DELAY_MS = 2 ** 31 - 1;
-/** The timers of guests that one jump runs: a few milliseconds of CPU. */
+/** The most timers of stand-in servers that one clock jump runs. They take a few milliseconds of CPU time. */
 const MAX_STEPS = 2000;
 /**
- * Real time after which a suspension is interrupted. Members wait only 5 s for a jump, and during one neither a
- * signal nor the timeout of a test can end the call.
+ * The limit on the real time of a jump that suspends all processes. They wait only 5 s for a jump, and during
+ * one neither a signal nor a test's timeout can end the call.
  */
 const LONGEST_JUMP_MS = 3000;
 
-/** Servers that belong to no deployment, and share its clock. */
+/**
+ * The servers that stand in for containers and programs. They are in no deployment, but share the run's
+ * clock.
+ */
 export interface Guests {
-  /** Undefined until the first one starts. */
+  /** The driver of the stand-in servers' clock. It is undefined until the first of them starts. */
   readonly pump: RealTimePump | undefined;
   readonly traffic: number;
-  /** One is starting or stopping. */
+  /** Whether a stand-in server is starting or stopping. */
   readonly isCalled: boolean;
   readonly isAwaited: boolean;
-  /** The sum of all jumps. */
+  /** The total time that clock jumps have skipped. */
   skippedMs: number;
 }
 
@@ -48,7 +54,8 @@ export class NodeTime {
     for (const [index, { pump, log }] of kits.entries()) {
       const waits = this.#clocks.waits[index] as Waits;
       const begin = (start: () => Promise<void>): Promise<void> => {
-        // The clock of an idle node still shows its last input or timer.
+        // The clock is updated first, because that of an idle node still shows the time of its last input or
+        // timer.
         pump.sync();
         const wait = start();
         this.#arm();
@@ -78,12 +85,15 @@ export class NodeTime {
     return this.#clocks.traffic + this.#guests.traffic;
   }
 
-  /** Grows when the nodes or their handles have done something that a member could notice. */
+  /**
+   * A counter that grows with each event that a test process could notice: node traffic, or the end of a
+   * wait.
+   */
   get activity(): number {
     return this.traffic + this.#endedWaits;
   }
 
-  /** Infinite if no advance() or waitFor() is running. */
+  /** The time until the next advance() or waitFor() is due, or Infinity if none is pending. */
   get msToNextWait(): number {
     return this.#clocks.msToNextWait;
   }
@@ -98,7 +108,10 @@ export class NodeTime {
     );
   }
 
-  /** Whether a call of a handle is doing anything but sleep or block, or a fault is waiting for real time. */
+  /**
+   * Whether the nodes need real time: an API call is doing more than sleeping or blocking, or a fault has a
+   * real-time delay.
+   */
   get isCalled(): boolean {
     if (this.#guests.isCalled || this.#kits.some(({ network }) => network.heldInRealTime.size > 0))
       return true;
@@ -112,7 +125,7 @@ export class NodeTime {
     return this.#userAdvances.isOverdue(this.#kits, maxHoldMs);
   }
 
-  /** Whether that advance() is about to skip past a client outside the members, which is sending commands. */
+  /** Whether an overdue advance() is about to skip time although an external client is sending commands. */
   leavesClientBehind(maxHoldMs: number, isOfMember: (port: number) => boolean): boolean {
     return this.isAdvanceOverdue(maxHoldMs) && this.#userAdvances.leavesClientBehind(isOfMember);
   }
@@ -121,14 +134,15 @@ export class NodeTime {
     return remediesFor(this.#kits);
   }
 
-  /** Runs what is due by now. */
+  /** Brings the nodes' clocks up to date, and runs their due timers. */
   sync(): void {
     for (const { pump } of this.#kits) pump.sync();
     this.#guests.pump?.sync();
   }
 
   /**
-   * Runs the nodes for that long, or until a client could notice something. A suspension goes past both.
+   * Advances the nodes by `durationMs`, or until a client could notice something. A pending suspension of the
+   * processes ignores both limits.
    * @returns the whole milliseconds that were skipped.
    */
   skip(durationMs: number): number {
@@ -147,7 +161,7 @@ export class NodeTime {
     return skippedMs;
   }
 
-  /** Gives the clocks back, so that the nodes can be stopped. */
+  /** Detaches the nodes from the shared clock and ends all waits, so that the nodes can be stopped. */
   release(): void {
     this.#timer?.cancel();
     for (const { pump } of this.#kits) clockOwners.delete(pump);
@@ -164,7 +178,10 @@ export class NodeTime {
     return advance.finally(() => count(-1));
   }
 
-  /** Idle nodes leave out the expiry cycles of a jump, if no client listens for them. */
+  /**
+   * Expires the keys that are overdue after a jump, because idle nodes skip expiry cycles that no client
+   * observes.
+   */
   #expireOverdue(): void {
     if (this.#advances > 0 || this.#clocks.msToNextExpiry > -CRON_PERIOD_MS) return;
     for (const { pump, time } of this.#kits) {
@@ -174,7 +191,10 @@ export class NodeTime {
     }
   }
 
-  /** A member that wakes during a jump waits for its end, so one jump suspends them all. */
+  /**
+   * Skips a whole suspension in one jump. That suspends all processes, since any that wakes waits for the
+   * jump.
+   */
   #passSuspension(): void {
     const endMs = realMonotonicMs() + LONGEST_JUMP_MS;
     while (this.msToNextWait > 0 && realMonotonicMs() < endMs) this.#advance(Math.ceil(this.msToNextWait));
@@ -186,7 +206,10 @@ export class NodeTime {
     else this.#advanceWith(guests, durationMs);
   }
 
-  /** No clock can go back, so each step ends at the next timer of the guests. */
+  /**
+   * Advances the nodes and the stand-in servers together. No clock can go back, so each step ends at the next
+   * timer of a stand-in.
+   */
   #advanceWith(guests: RealTimePump, durationMs: number): void {
     const [clocks, { clock }, { traffic }] = [this.#clocks, guests, this];
     for (let [leftMs, steps] = [durationMs, 0]; leftMs > 0 && steps < MAX_STEPS; steps++) {
@@ -203,13 +226,14 @@ export class NodeTime {
   #endWaits(): void {
     if (this.#clocks.endDueWaits()) {
       this.#endedWaits++;
-      // advance(ttl) expires a key even if it has ended at real speed.
+      // The clock is marked as stopped, so that advance(ttl) expires the key even if that time passed at real
+      // speed.
       for (const { pump } of this.#kits) pump.clock.isRunning = false;
     }
     this.#arm();
   }
 
-  /** A wait also ends while the clock runs at real speed. */
+  /** Sets a real timer for the next pending wait, so that it also ends if the clock cannot jump. */
   #arm(): void {
     this.#timer?.cancel();
     this.#timer = null;
@@ -222,7 +246,7 @@ export class NodeTime {
   }
 }
 
-/** A node.command() that blocks waits for the clock, like the command of any client. */
+/** Counts the node.command() calls that are blocked. Like any blocked client, they allow clock jumps. */
 function blockedCommandsOf({ calls, clients }: Kit): number {
   const commands = calls.names.filter((name) => /\bcommand(Buffer)?\b/.test(name)).length;
   return commands === 0 ? 0 : Math.min(commands, clients.blockedClients.length);

@@ -15,13 +15,18 @@ type Started = Pick<
 
 export interface RunOptions extends SetupOptions {
   readonly hasStandIns: boolean;
-  /** Null without --compose. */
+  /** The addresses that the Compose file gives to each node, or null without --compose. */
   readonly seats: Composition['seats'] | null;
-  /** Those of `unreachable` that a Compose file has added. No test is known to expect their failure. */
+  /**
+   * The addresses that the Compose file has added to `unreachable`. No test is known to expect them to fail.
+   */
   readonly unserved: readonly string[];
 }
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT */
+/**
+ * Combines the project's options with the flags and the Compose file.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
 export function optionsOf(
   { hazards, report, hasStandIns }: RunArguments,
   composition?: Composition,
@@ -41,12 +46,12 @@ export function optionsOf(
     return { ...defaults, ...given, ...(hazards && { hazards }), ...(report !== undefined && { report }) };
   };
   const { servers = [], cluster, sentinel, passThrough = [], unreachable = [] } = options;
-  // The options overrule the file.
+  // The options `passThrough` and `unreachable` override the addresses in the Compose file.
   const isOfFile = (address: string): boolean => !isListed(address, [...passThrough, ...unreachable]);
   const list = typeof servers === 'number' ? Array.from({ length: servers }, () => ({})) : servers;
   const server =
     options.server ?? (list.length === 0 && cluster === undefined && sentinel === undefined ? {} : undefined);
-  // A cluster starts before the Sentinels.
+  // A cluster from the options starts before the Sentinels, which shifts their deployment index by one.
   const added = Number(cluster !== undefined && composition?.options.cluster === undefined);
   return {
     ...options,
@@ -70,7 +75,10 @@ function isListed(address: string, list: readonly string[]): boolean {
   return listed.includes(address) || listed.includes(address.replace(/.*:/, '*:'));
 }
 
-/** The services of the file replace all deployments, except one whose `addresses` stand for a skipped service. */
+/**
+ * Merges the options with a Compose file. Its services replace all configured deployments, except one whose
+ * `addresses` stand for a skipped service.
+ */
 function composed(own: SetupOptions, { options, vacancies }: Composition): SetupOptions {
   if (engineOf(undefined) !== null)
     invalid(

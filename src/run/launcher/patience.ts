@@ -1,20 +1,29 @@
 /** Notices a run that hangs or idles in a watch mode, whose timers would otherwise be skipped for ever at full speed. */
 
-/** Skipped time without a Redis command or any progress, if a timer keeps a process alive or a client is blocked. */
+/**
+ * How much time may be skipped without a Redis command or other progress before the run counts as hung. It
+ * applies while a timer keeps a process alive or a client is blocked.
+ */
 const AWAITED_LIMIT_MS = 24 * 3_600_000;
-/** The same if only unref()ed timers are left, which may be housekeeping. */
+/** How much time may be skipped without progress if only unref()ed timers, such as housekeeping, are left. */
 const UNAWAITED_LIMIT_MS = 60_000;
-/** After this many jumps without progress, they are slowed down. A worker that polls Redis never reaches the limits above. */
+/**
+ * The number of jumps without progress after which jumps are slowed down. It catches a worker that polls
+ * Redis forever, and so never reaches the limits on skipped time.
+ */
 const FAST_JUMPS = 10_000;
-/** A timer that has been awaited for this many jumps is a long sleep or a timeout, so the run is going somewhere. */
+/**
+ * A timer that stays pending for this many jumps is a long sleep or timeout, so nearing it counts as
+ * progress.
+ */
 const LASTING_JUMPS = 1000;
-/** The due times that a member reports for one timer differ by rounding. */
+/** The tolerance for comparing two reports of a timer's due time, which differ by rounding. */
 const SAME_MS = 2;
 
 export interface Prospect {
   readonly gapMs: number;
   readonly isAwaited: boolean;
-  /** When the last timer that is awaited and does not repeat is due; null if there is none. */
+  /** The due time of the latest one-shot timer that keeps a process alive, or null if there is none. */
   readonly goalMs: number | null;
 }
 
@@ -23,7 +32,7 @@ export class Patience {
   #jumps = 0;
   #goal: { readonly dueMs: number; jumps: number } | null = null;
 
-  /** A process has started or ended, or has printed something. */
+  /** Resets the hang detection, because a process has started, ended or printed something. */
   onProgress(): void {
     this.#jumps = 0;
     this.#skippedMs = 0;
@@ -39,14 +48,17 @@ export class Patience {
     if (this.#goal !== null && ++this.#goal.jumps >= LASTING_JUMPS) this.#jumps = 0;
   }
 
-  /** @returns how the next jump is made: at once, after a rest, or not at all. */
+  /**
+   * Decides whether the next jump is made at once (`jump`), after a pause (`rest`), or not at all (`stop`).
+   */
   judge({ gapMs, isAwaited, goalMs }: Prospect): 'jump' | 'rest' | 'stop' {
     if (goalMs === null) this.#goal = null;
     else if (Math.abs(goalMs - (this.#goal?.dueMs ?? 0)) > SAME_MS) this.#goal = { dueMs: goalMs, jumps: 0 };
     const isOver = isAwaited
       ? this.#skippedMs > AWAITED_LIMIT_MS
       : this.#skippedMs + gapMs > UNAWAITED_LIMIT_MS;
-    // A sleep of a week began before the limit was reached. A timer that starts itself again did not.
+    // Past the limit, jumps continue only for an older timer, such as a week's sleep, and not for a re-armed
+    // one.
     if (isOver && (this.#goal === null || this.#goal.jumps === 0)) return 'stop';
     return this.#jumps > FAST_JUMPS ? 'rest' : 'jump';
   }

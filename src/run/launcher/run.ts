@@ -1,4 +1,7 @@
-/** `redis-test-cluster run -- npm test`: the real run of any suite on built-in nodes, with its idle gaps cut out. */
+/**
+ * Implements `redis-test-cluster run -- npm test`, which runs any suite on built-in nodes and skips idle
+ * time.
+ */
 
 import { launchers } from '../../api/launcher.js';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -14,13 +17,13 @@ import { optionsOf } from './options.js';
 import { Summary } from './summary.js';
 import { Tree } from './tree.js';
 
-/** @returns the exit code. */
+/** Executes `redis-test-cluster run`, and returns its exit code. */
 export async function runCommand(args: readonly string[]): Promise<number> {
   const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
   if (own.includes('--help') || own.includes('-h')) return await help();
   const given = parseRunArguments(args);
   assertCanLaunch();
-  // The nodes may start only at their first use, which is too late to refuse a wrong value.
+  // The replay variable is validated now, because the nodes that read it may start only at their first use.
   readReplay();
   const composition =
     given.compose === undefined
@@ -28,10 +31,10 @@ export async function runCommand(args: readonly string[]): Promise<number> {
       : await (await import('../stand-ins/compose/compose.js')).readCompose(given.compose);
   const options = optionsOf(given, composition);
   const strict = given.strict ?? options.strict;
-  // The variable reaches the nodes of the launcher, and those that the command starts itself.
+  // `strict` is set in the environment, so that it also applies to nodes that the command starts itself.
   if (strict !== undefined)
     process.env[STRICT_VARIABLE] = strict === 'latest' ? strict : String(Number(strict));
-  // A reader that has gone, as after `| head`, must not end the nodes or change the exit code.
+  // Write errors, such as EPIPE after `| head`, must not stop the nodes or change the exit code.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const summary = new Summary((text) => process.stderr.write(text));
   const maySkip =
@@ -57,7 +60,7 @@ export async function runCommand(args: readonly string[]): Promise<number> {
     const exitCode = await conclude(tree, given, code, summary);
     const isSeeded = maySkip || isStrict() || tree.nodes.handles.some(({ parts }) => parts.foundation.strict);
     if (exitCode !== 0 && isSeeded) summary.noteRandomSeed(tree.hasHadClient);
-    // A setting to paste stays the last line.
+    // The advice is printed last, so that the setting to paste ends the output.
     const hasAdvised = await tree.advise(given, code !== 0, composition);
     if (!tree.hasHadClient && !hasAdvised) summary.noteUnusedNodes();
     return exitCode;

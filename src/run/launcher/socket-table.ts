@@ -1,6 +1,7 @@
 /**
- * Matches the ends of all connections. Idle processes prove nothing while bytes are on their way: with Nagle's algorithm, the kernel
- * holds a small write back for tens of milliseconds. An end that has no counterpart leads out of the tree, to a peer in real time.
+ * Pairs the two ends of each connection, to find data in flight between idle processes: with Nagle's
+ * algorithm, the kernel holds a small write back for tens of milliseconds. An end without a counterpart leads
+ * to an external peer, which runs in real time.
  */
 import type { OutsidePeers } from '../../api/types/time.js';
 import { UNIX } from '../../kit/routing/hosts.js';
@@ -23,28 +24,34 @@ const MAX_BEGUN = 100_000;
 
 interface Known {
   end: SocketEnd;
-  /** The key of the other end. */
+  /** The `local>remote` key of the other end of the connection. */
   readonly otherKey: string;
-  /** Null for the launcher. */
+  /** The process or thread that owns the socket, or null for the launcher. */
   readonly member: Member | null;
   isPaired: boolean;
-  /** The real time at which it was opened or last carried bytes; null once that has been taken into account. */
+  /**
+   * The real time at which the socket was opened or last carried data. It is null once that has been
+   * recorded.
+   */
   contactMs: number | null;
 }
 
 export class SocketTable implements MemberListener {
   readonly #rule: OutsidePeers;
-  /** The rule once advance() has waited long enough. */
+  /** The `outsidePeers` policy that applies once advance() has waited for `maxHold`. */
   readonly #overdueRule: OutsidePeers;
   readonly #own = new SocketEnds('launcher', null);
   readonly #ends = new Map<string, Known>();
-  /** The keys of the ends that members have begun to connect since all were last idle. */
+  /** The keys of the sockets that have begun to connect since all processes were last idle. */
   readonly #begun = new Set<string>();
-  /** The Unix sockets at which members have listened. A client that polls can connect to one before it has heard of it. */
+  /**
+   * The Unix socket paths at which the run's processes have listened. A retrying client can connect to one
+   * before its own process has learned of it.
+   */
   readonly #ownPaths = new Set<string>();
   #lastContact: (Contact & Hold) | null = null;
 
-  /** @param rule undefined unless the user has chosen one. */
+  /** @param rule the option `outsidePeers`, or undefined if the user has not set it. */
   constructor(rule: OutsidePeers | undefined, journal: Journal) {
     this.#rule = rule ?? 'databases';
     this.#overdueRule = rule ?? 'replies-only';
@@ -72,12 +79,15 @@ export class SocketTable implements MemberListener {
     for (const known of this.#ends.values()) if (known.member === member) known.end = closedEnd(known.end);
   }
 
-  /** Whether a member has a connection with this local port. */
+  /** Whether a Node.js process of the run has a connection with this local port. */
   isOfMember(port: number): boolean {
     return [...this.#ends].some(([key, { member }]) => member !== null && key.startsWith(`${port}>`));
   }
 
-  /** Call it only when all members are idle, so that each has reported its ends. */
+  /**
+   * Returns why a connection prevents a clock jump, or null. Call it only when all processes are idle, so
+   * that each has reported its sockets.
+   */
   hold(isAdvanceOverdue: boolean): Hold | null {
     const rule = isAdvanceOverdue ? this.#overdueRule : this.#rule;
     for (const end of this.#own.changes()) this.#update(null, end);
@@ -113,19 +123,21 @@ export class SocketTable implements MemberListener {
     const { end, otherKey, member } = known;
     const other = this.#ends.get(otherKey)?.end;
     const who = member?.name;
-    // A client that has ended, or has given up while it connected, never reports its end.
+    // A begun connection counts as paired, because a client that exits or gives up early never reports its
+    // socket.
     known.isPaired ||= other !== undefined || this.#begun.has(otherKey);
     if (known.isPaired || end.peer === 'inside') {
       const isUnread = other !== undefined && hasUnread(end, other);
       const isUnaccepted = !known.isPaired && !end.isClosed;
       return isUnread || isUnaccepted ? { ...IN_FLIGHT, who } : null;
     }
-    // Its member follows the conversation.
+    // A database connection is judged by the process that owns it, which parses its protocol.
     if (end.peer === 'database') return null;
     if (end.peer === 'unknown' && this.#ownPaths.has(end.name)) return null;
     const cause = causeOutside(end, rule);
     const contact = known.contactMs === null ? null : contactOf(end, this.#rule, known.contactMs);
-    // Only the command knows the launcher's ports. A client there that has gone was one of its programs, such as redis-cli.
+    // A closed connection to the launcher prevents no jump. Only the command knows those ports, so the client
+    // was one of its programs, such as redis-cli.
     if (member === null) return cause ?? (end.isClosed ? null : whileInEffect(contact, rule));
     if (contact !== null && contact.untilMs > (this.#lastContact?.untilMs ?? 0))
       this.#lastContact = { ...contact, who };

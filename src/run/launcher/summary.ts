@@ -8,13 +8,15 @@ import { type Hold, REDIS_PROGRAM } from './hold.js';
 import type { Member, MemberListener } from './members.js';
 
 const PREFIX = 'redis-test-cluster:';
-/** A cause is listed from this much real time on, and only this many are. */
+/** The summary lists at most MAX_LISTED causes of real time, each of which took at least this long. */
 const MIN_LISTED_MS = 300;
 const MAX_LISTED = 5;
 const MAX_NAMES = 4;
-/** Waits that took less real time do not explain a timeout. */
+/**
+ * The real time that waits must have taken before advice on them is printed. Less does not explain a timeout.
+ */
 const MIN_REMEDIED_MS = 1000;
-/** A smaller gap to the real date is not worth a line. */
+/** The smallest difference between Date.now() and the real date that the summary mentions. */
 const MIN_GAP_MS = 1000;
 
 const computing = (): string => 'computing, or talking to Redis or to other processes';
@@ -53,12 +55,12 @@ const DOUBTS = {
 };
 
 export class Summary implements MemberListener {
-  /** The member that was computing when the command ended. */
+  /** The name of the process or thread that was busy when the command ended. */
   lastBusy: string | undefined;
   readonly #print: (text: string) => void;
   readonly #said = new Set<string>();
   readonly #spent = new Map<string, number>();
-  /** By remedy, the real time of the waits that it would shorten. */
+  /** Maps each piece of advice to the real time of the waits that it would shorten. */
   readonly #remedies = new Map<string, number>();
   readonly #names = {
     'own-nodes': new Set<string>(),
@@ -74,7 +76,7 @@ export class Summary implements MemberListener {
     this.#print = print;
   }
 
-  /** Prints it once. @param topic default: the text. */
+  /** Prints a notice, at most once for each topic. */
   notice(text: string, topic = text): void {
     if (!this.#said.has(topic)) this.#print(`${PREFIX} ${text}\n`);
     this.#said.add(topic);
@@ -104,7 +106,7 @@ export class Summary implements MemberListener {
       this.#names[entry.kind].add(entry.name);
   }
 
-  /** Call it at the end of a run in which no built-in node or stand-in has accepted a connection. */
+  /** Warns that no client has used the nodes. Call it at the end of a run without any accepted connection. */
   noteUnusedNodes(): void {
     if (this.#names['own-nodes'].size + this.#names['shared-nodes'].size === 0)
       this.notice(
@@ -112,14 +114,17 @@ export class Summary implements MemberListener {
       );
   }
 
-  /** Call it after a failure. Test files with nodes of their own have printed their own seeds. */
+  /**
+   * Prints the random seed after a failure, unless only the test files' own nodes were used, which print
+   * theirs.
+   */
   noteRandomSeed(hasHadClient: boolean): void {
     if (!hasHadClient && this.#names['own-nodes'].size + this.#names['shared-nodes'].size > 0) return;
     const assignment = assignmentOf({ seed: rootSeed(), dates: null });
     this.notice(`To repeat the random choices of the nodes, but not the timing, run it with ${assignment}`);
   }
 
-  /** Call it after the list of hazards, which covers only the launcher's nodes. */
+  /** Notes that --hazards has not checked the nodes that test files have started themselves. */
   noteUncheckedNodes(): void {
     const own = this.#names['own-nodes'];
     if (own.size > 0)
@@ -128,7 +133,10 @@ export class Summary implements MemberListener {
       );
   }
 
-  /** Call it after a failure. Announcing the seed by default would lead clients that are not redirected to a real server. */
+  /**
+   * After a failure, suggests the option `port` if the cluster does not announce its seed address. Announcing
+   * it by default would lead clients without redirects to a real server.
+   */
   noteUnannouncedSeed({ cluster, server, servers, addresses }: SetupOptions): void {
     if (cluster === undefined || cluster.port || cluster.mapAddresses) return;
     const hasServers = Array.isArray(servers) ? servers.length > 0 : Boolean(servers);
@@ -154,9 +162,13 @@ export class Summary implements MemberListener {
     for (const text of remedies) this.#remedies.set(text, (this.#remedies.get(text) ?? 0) + ms);
   }
 
-  /** @param realMs how long the command ran. @param isVerbose the causes are also listed after a success. */
+  /**
+   * Prints how much time was skipped and, after a failure or with `isVerbose`, where the real time went.
+   * @param realMs how long the command ran.
+   */
   print(realMs: number, hasFailed: boolean, isVerbose: boolean): void {
-    // If the command ends while it is busy, the driver is still waiting, and has not counted that time.
+    // The remaining time counts as computing: if the command ends while busy, its last stretch is not
+    // recorded.
     const restMs = [...this.#spent.values()].reduce((rest, ms) => rest - ms, realMs);
     if (this.#spent.size > 0 && restMs > 0)
       this.addRealTime({ kind: 'computing', what: '', who: this.lastBusy }, restMs);

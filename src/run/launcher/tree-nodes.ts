@@ -1,4 +1,6 @@
-/** The launcher's nodes: the deployments of the setup entry, offered to the whole tree through the journal. */
+/**
+ * Starts the launcher's nodes, and publishes their addresses to all processes of the run through the journal.
+ */
 
 import { configOf } from '../../base/password-option.js';
 import { environmentOf, writeCaFile } from '../../cli/exec.js';
@@ -22,7 +24,9 @@ import type { Visit } from './advice.js';
 import type { RunOptions } from './options.js';
 
 const FORWARDS = 'forwards';
-/** Each child gets them in a variable, so only those of the newest containers are kept. */
+/**
+ * The limit on published container addresses. Only the newest are kept, to fit in an environment variable.
+ */
 const MAX_FORWARDS = 100;
 
 function topologyOf({ parts }: Deployment): Visit['topology'] {
@@ -34,7 +38,7 @@ export class TreeNodes {
   readonly #journal: Journal;
   readonly #options: RunOptions;
   readonly #deployments: Deployments;
-  /** Ports of this machine, by the made-up addresses that lead to them. */
+  /** Maps each synthetic container address to the local port that it is forwarded to. */
   readonly #forwards = new Map<string, number>();
   #services: Services | undefined;
 
@@ -44,12 +48,14 @@ export class TreeNodes {
     this.#deployments = new Deployments(this.boundary, options);
   }
 
-  /** If start() fails, those that did start. */
+  /** The started deployments. If start() has failed, these are the ones that did start. */
   get handles(): readonly Deployment[] {
     return this.#deployments.handles;
   }
 
-  /** Only after start(). */
+  /**
+   * The addresses and settings that the launcher shares with its processes. They are available after start().
+   */
   get services(): Services {
     return this.#services as Services;
   }
@@ -105,7 +111,10 @@ export class TreeNodes {
     }
   }
 
-  /** What is at each address of a client. It is empty if the client has used other nodes, or is meant to fail. */
+  /**
+   * Returns the topology found at each address of a client. The list is empty if the client has used other
+   * nodes, or is meant to fail.
+   */
   visitsOf({ addresses, ...expected }: Expectation, failedPorts: readonly number[]): Visit[] {
     const { book } = this.boundary;
     const isMeantToFail = (one: Address): boolean =>
@@ -125,20 +134,25 @@ export class TreeNodes {
     return [...this.#deployments.lackingPassword].map(topologyOf);
   }
 
-  /** Notes a server of the launcher that is no node. Its address is not redirected, not even after it has stopped. */
+  /**
+   * Records that a stand-in server has opened or closed an address, which is never redirected from then on.
+   */
   own(address: string, isOpen: boolean): void {
     const { own } = this.boundary.book;
     if (isOpen) own.opened(address, 'open');
     else own.closed(address);
   }
 
-  /** Leads a made-up address to a port of this machine. */
+  /** Forwards connections from a synthetic container address to a local port. */
   forward(address: string, port: number): void {
     this.#forwards.set(address, port);
     this.publish();
   }
 
-  /** Tells the tree where the nodes are, if roles, members or ports have changed. */
+  /**
+   * Publishes the addresses of the nodes to all processes, if the nodes, their roles or their ports have
+   * changed.
+   */
   publish(): void {
     this.boundary.announceNodes();
   }

@@ -31,9 +31,9 @@ import { SocketTable } from './socket-table.js';
 import type { Summary } from './summary.js';
 import { TreeNodes } from './tree-nodes.js';
 
-/** The path of a Unix socket has at most 103 bytes on macOS. */
+/** The longest usable path of the temporary folder. A Unix socket's path has at most 103 bytes on macOS. */
 const LONGEST_TEMPORARY_FOLDER = 60;
-/** How often notices are looked for while no round does it. */
+/** The interval at which the journal is checked for notices to print. */
 const NOTICE_MS = 250;
 /** Real time for which processes may go on handling a signal that has ended the command. */
 const CLEANUP_MS = 3000;
@@ -68,7 +68,7 @@ export class Tree {
     });
   }
 
-  /** It is shared with the members, and removed by close(). */
+  /** The run's temporary folder, which all its processes share. close() removes it. */
   get folder(): string {
     return this.#folder;
   }
@@ -81,8 +81,8 @@ export class Tree {
   }
 
   /**
-   * Call it once, after start().
-   * @param capture gets the command, which then has pipes in place of the terminal.
+   * Runs the user's command. Call it once, after start().
+   * @param capture receives the child process, whose output is then piped instead of inherited.
    * @returns the command's exit code, and the real time for which it ran.
    */
   async run(
@@ -120,13 +120,14 @@ export class Tree {
     for (const handle of nodes.handles) warmUp(handle, warmUpForSuite);
     const timer = setInterval(() => journal.catchUp(), NOTICE_MS);
     try {
-      // The driver ends first only by an error.
+      // The race only propagates an error of the clock driver, which otherwise runs until the command exits.
       const code = await (driver === null ? exited : Promise.race([exited, driver.run().then(() => exited)]));
       const realMs = machineMs() - startMs;
       driver?.stop();
       // After a signal to the group, the end of the command can be reported before the launcher's own signal.
       isInterrupted ||= /^SIG(INT|TERM|HUP)$/.test(child.signalCode ?? '');
-      // A shell ends at once, while the runner below it still needs the nodes, and must not get a second signal.
+      // After a signal, descendants get time to clean up. A shell exits at once, but the test runner below it
+      // still needs the nodes, and must not get a second signal.
       if (isInterrupted) await this.#members.whenGone(CLEANUP_MS);
       return { code, realMs };
     } catch (error) {
@@ -144,7 +145,8 @@ export class Tree {
     for (const { parts } of this.nodes.handles) parts.calls.cancelAll('the command has ended');
     for (const cleanup of this.#cleanups.splice(0)) cleanup();
     try {
-      // The stop() of a handle would first finish the commands of its clients, such as an endless script.
+      // The nodes are stopped directly, because the public stop() would wait for commands such as an endless
+      // script.
       await Promise.all([this.standIns.close(), ...this.nodes.handles.map(({ parts }) => parts.life.stop())]);
     } finally {
       this.#journal.close();
@@ -152,11 +154,14 @@ export class Tree {
     }
   }
 
-  /** Call it after run(). It prints what gives the clients the nodes that they have missed. @returns false if it has no advice. */
+  /**
+   * Prints advice on how to start the nodes that clients have missed during run(). Returns false if there is
+   * none.
+   */
   async advise(given: RunArguments, hasFailed: boolean, composition?: Composition): Promise<boolean> {
     if (!hasFailed && (composition !== undefined || this.#failedPorts.size === 0)) return false;
     const { own } = this.nodes.boundary.book;
-    // These have a server, so a test has stopped it.
+    // Ports that have had a server need no advice: a connection there fails because a test has stopped it.
     const ports = [...this.#failedPorts].filter(
       (port) => port !== REDIS_PORT && !own.stateOf(`localhost:${port}`),
     );

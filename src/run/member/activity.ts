@@ -1,4 +1,4 @@
-/** Knows whether a thread has run any code, and whether other threads are working for it. */
+/** Tracks whether a thread has run any code, and whether it has pending background work such as file I/O. */
 import { AsyncResource } from 'node:async_hooks';
 import { patchDatagrams } from '../../kit/waiting/datagrams.js';
 import { isOfAddon, mayBeWork, RealWork } from '../../kit/waiting/real-work.js';
@@ -13,17 +13,23 @@ import type { Patches } from '../../runtime/patches.js';
 import { FileEvents } from './file-events.js';
 import { machineMs } from './protocol.js';
 
-/** Resources that are no work here. The launcher follows children itself, and an idle pipe or UDP socket awaits nothing. */
+/**
+ * Matches the async resource types that do not count as pending work. The launcher tracks child processes
+ * itself, and an idle pipe or UDP socket awaits nothing.
+ */
 const NO_WORK =
   /^(PROCESSWRAP|PIPEWRAP|UDPWRAP|Timeout|Immediate|TickObject|\w*_(threadsafe_function|ts_fn))$/;
-/** An addon may keep a callback that it never calls. It counts as work until the process has hardly computed for this long. */
+/**
+ * How long an addon's pending callback counts as work while the process uses almost no CPU. An addon may keep
+ * a callback that it never calls.
+ */
 const ADDON_PATIENCE_MS = 5000;
 const COMPUTING_SHARE = 0.2;
 
 export class Activity implements WorkHolder {
-  /** The line to the launcher, which is no activity of the user's code. */
+  /** The connection to the launcher, whose callbacks do not count as activity. */
   line = { asyncId: -1, isConnecting: false };
-  /** The process has had a listener for a signal. */
+  /** Whether the process has ever had a signal listener. */
   hearsSignals = false;
   /** Called for each timer of the user's code. @param hook the async hook that has seen it. */
   onTimer: ((timer: object, hook: (...args: never[]) => void) => void) | undefined;
@@ -69,7 +75,7 @@ export class Activity implements WorkHolder {
         .filter((type) => type !== 'Immediate' || own-- <= 0)
         .filter((type) => type !== 'ConnectWrap' || connecting-- <= 0);
     });
-    // What an addon creates while it is loaded is a callback for later.
+    // Async resources that an addon creates while it loads are long-lived callbacks, and not pending work.
     patches.intercept('process.dlopen', (real, self, args) => {
       this.#isLoadingAddon = true;
       try {
@@ -80,7 +86,7 @@ export class Activity implements WorkHolder {
     });
   }
 
-  /** Code is about to run. */
+  /** Marks the thread as active, because the user's code is about to run. */
   note(): void {
     if (this.#isActive) return;
     this.#isActive = true;
@@ -94,7 +100,7 @@ export class Activity implements WorkHolder {
     return isActive;
   }
 
-  /** The callbacks that `run` schedules do not count. */
+  /** Calls `run`, and excludes the callbacks that it schedules from the thread's activity. */
   unnoticed(run: () => void): void {
     outsideVirtualTime(() => {
       const wasOwn = this.#isOwn;
@@ -109,17 +115,22 @@ export class Activity implements WorkHolder {
 
   hold(promise: unknown, what: string): Promise<unknown> {
     const wake = (): void => this.note();
-    // V8 continues without a callback that a hook could see.
+    // The settlement is noted explicitly, because V8 resolves this promise without a callback that async
+    // hooks see.
     void Promise.resolve(promise).then(wake, wake);
     return this.#work.hold(promise, what);
   }
 
-  /** Such as "a file operation"; null if no other thread works for this one. */
+  /**
+   * A description of the thread's pending background work, such as "a file operation", or null if it has
+   * none.
+   */
   get pendingWork(): string | null {
     if (awaitsFirstTick()) return 'the first sample of monitorEventLoopDelay()';
     const [work] = this.#work.pending;
     const isWriting = this.#isWriting();
-    // No jump follows an answer that reports activity, so the files need no look then.
+    // Watched files are checked only while the thread is idle, because an active thread prevents a jump
+    // anyway.
     if (work === undefined)
       return isWriting
         ? 'the reader of a pipe'
@@ -136,7 +147,10 @@ export class Activity implements WorkHolder {
     return work.what;
   }
 
-  /** A large message passes a pipe in pieces, between which both sides can look idle. */
+  /**
+   * Whether a pipe has queued data. A large message is sent in pieces, between which both sides can look
+   * idle.
+   */
   #isWriting(): boolean {
     let isWriting = false;
     for (const reference of this.#pipes) {
@@ -153,7 +167,7 @@ export class Activity implements WorkHolder {
     else if (type === 'SIGNALWRAP') this.hearsSignals = true;
     else if (type === 'FSEVENTWRAP') this.#fileEvents.onWatch(resource);
     else if (type === 'UDPWRAP' && !this.#hasDatagrams) {
-      // Loading node:dgram would slow down the start of every process.
+      // UDP is patched on first use, because loading node:dgram would slow down the start of every process.
       this.#hasDatagrams = true;
       const sender = { activity: 0, work: this.#work };
       patchDatagrams(this.#patches, () => sender);

@@ -1,19 +1,28 @@
-/** Puts the waits of Atomics on the common clock. They have timers of their own, and end without a callback. */
+/**
+ * Makes the timeouts of Atomics.wait() and waitAsync() follow the shared clock. Their native timers are
+ * invisible to async hooks.
+ */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { captureCallSites } from '../../runtime/call-sites.js';
 import { startClientTimer } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
 
-/** A slice is short after a question, because the next one follows at once, and grows while the launcher is silent. */
+/**
+ * Atomics.wait() is split into slices. They are this short after a poll by the launcher, because the next
+ * poll follows at once, and then grow.
+ */
 const FIRST_SLICE_MS = 0.2;
 const LONGEST_SLICE_MS = 16;
 
-/** Real time for which a changed value waits for its notification. That of WebAssembly is not counted, and may have been missed. */
+/**
+ * How long a thread waits for Atomics.notify() after the value has changed. The limit is needed because a
+ * notification from WebAssembly is not counted, and may have been missed.
+ */
 const NOTIFICATION_MS = 100;
 const NOTIFICATIONS = 'redis-test-cluster.notifications';
 
 const MODULE_HOOKS = 'node:internal/modules/esm/hooks';
-/** Those of our wrappers, and their caller. */
+/** The number of stack frames to capture: those of our wrappers, and their caller. */
 const FRAMES = 6;
 
 const [BEGUN, ENDED] = [0, 1];
@@ -24,16 +33,19 @@ const notifications = (getEnvironmentData(NOTIFICATIONS) ??
 setEnvironmentData(NOTIFICATIONS, notifications);
 
 export interface Waiter {
-  /** On the common clock. */
+  /** The current time on the clock that all processes of the run share. */
   readonly nowMs: number;
   /** @returns whether the launcher awaits an answer. */
   isAsked(): boolean;
   answerWhileWaiting(untilMs: number): void;
-  /** The code of the thread goes on. */
+  /** Called when Atomics.wait() ends, before the thread's code continues. */
   onWake(): void;
 }
 
-/** A thread in Atomics.wait(), such as one of an idle pool, has no event loop. It waits in slices, and answers between them. */
+/**
+ * Splits Atomics.wait() into short waits, and answers the launcher's polls between them. A waiting thread,
+ * such as an idle pool worker, runs no event loop that could answer.
+ */
 export function patchWait(patches: Patches, waiter: Waiter): void {
   patches.intercept('Atomics.wait', (real, self, [array, index, value, timeout]) => {
     const wait = (ms: number): unknown => real.call(self, array, index, value, ms);
@@ -41,21 +53,24 @@ export function patchWait(patches: Patches, waiter: Waiter): void {
     const first = wait(0);
     const timeoutMs = Number.isNaN(Number(timeout)) ? Number.POSITIVE_INFINITY : Number(timeout);
     if (first !== 'timed-out' || timeoutMs <= 0) return first;
-    // Node.js 20 waits like this for the thread of module hooks, which works meanwhile and is no member.
+    // Node.js 20 waits here for its module loader thread. The launcher does not poll that thread, so the wait
+    // stays in real time.
     if (isCalledByNode()) return wait(timeoutMs);
     const endMs = waiter.nowMs + timeoutMs;
     for (let sliceMs = FIRST_SLICE_MS; ; ) {
-      // The value is looked at after the question, so that the answer covers every change before it.
+      // The value is checked after the poll is read, so that the answer covers every change before the poll.
       const isAsked = waiter.isAsked();
       const result = wait(isAsked ? 0 : Math.min(sliceMs, endMs - waiter.nowMs));
-      // A store alone wakes nobody. A thread that went on now would take the notification that follows for the next one.
+      // A changed value alone must not end the wait, or the Atomics.notify() that follows would wake the next
+      // wait.
       for (let ms = 0; result === 'not-equal' && ms < NOTIFICATION_MS && !hasNotifiedSince(begun); ms++) {
         const present = Atomics.load(array as Int32Array, index as number);
         if (real.call(self, array, index, present, 1) === 'ok') break;
       }
       if (result !== 'timed-out' || waiter.nowMs >= endMs) {
         waiter.onWake();
-        // A value that has changed between two slices stands for the notification that was missed.
+        // 'not-equal' becomes 'ok', because a value that changed between two short waits means a missed
+        // notification.
         return result === 'timed-out' ? result : 'ok';
       }
       if (isAsked) waiter.answerWhileWaiting(endMs);
@@ -73,7 +88,10 @@ function hasNotifiedSince(begun: number): boolean {
   return ended !== begun && ended === Atomics.load(notifications, BEGUN);
 }
 
-/** @param atomics those of the thread or of a sandbox. */
+/**
+ * Counts the calls of Atomics.notify(), and makes the timeout of Atomics.waitAsync() follow the shared clock.
+ * @param atomics the Atomics object of the thread or of a sandbox.
+ */
 export function patchNotifications(patches: Patches, onWake: () => void, atomics: object): void {
   patches.intercept(
     'Atomics.notify',

@@ -1,29 +1,36 @@
 /**
- * Knows whether an event of fs.watch() may be on its way. Linux queues the event within the call that changes the file. Other systems
- * deliver it later, so there a watched file that has just changed holds the clock.
+ * Detects whether an event of fs.watch() may be pending. Linux queues the event within the call that changes
+ * the file. Other systems deliver it later, so there a recent change to a watched file prevents clock jumps.
  */
 import { lstatSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Patches } from '../../runtime/patches.js';
 import { withRealFiles } from '../../runtime/real-files.js';
 
-// By value: file times are real, and a test may replace the functions.
+// The original functions are saved, because file times are real and a test may mock these functions.
 const [realDateMs, stat, lstat, readFolder] = [Date.now, statSync, lstatSync, readdirSync];
-/** The real time that an event gets to arrive. On macOS, libuv collects events for 50 ms. */
+/** The real time allowed for an fs.watch() event to arrive. On macOS, libuv collects events for 50 ms. */
 const DELIVERY_MS = 500;
-/** The files that are checked before a jump, newest watcher first. A runner in watch mode watches thousands, and no test waits for those. */
+/**
+ * The most watched files that are checked before a jump, newest watcher first. A runner in watch mode watches
+ * thousands, and no test waits for those.
+ */
 const MAX_FILES = 200;
 
 interface Watch {
   readonly path: string;
-  /** How many levels of folders it sees into. */
+  /** How many levels of folders the watcher covers. */
   readonly depth: number;
 }
 
 export class FileEvents {
   readonly #watches = new Map<object, Watch>();
 
-  /** @param handle the async resource of fs.watch(), which gets `start(path, persistent, recursive)`: lib/internal/fs/watchers.js, 20 to 26. */
+  /**
+   * Tracks a new fs.watch() watcher.
+   * @param handle its async resource, on which Node.js 20 to 26 calls `start(path, persistent, recursive)` in
+   * lib/internal/fs/watchers.js.
+   */
   onWatch(handle: object): void {
     if (process.platform === 'linux') return;
     const patches = new Patches();
@@ -37,7 +44,8 @@ export class FileEvents {
       },
       handle,
     );
-    // Reading `initialized` of a closed handle would abort Node.js.
+    // close() is intercepted to detect the end, because reading `initialized` of a closed handle aborts
+    // Node.js.
     patches.intercept(
       'FSEvent.close',
       (real, self, args) => {
@@ -48,7 +56,7 @@ export class FileEvents {
     );
   }
 
-  /** Null if no event is on its way. */
+  /** A description for the summary if an fs.watch() event may be pending, and otherwise null. */
   get pending(): string | null {
     if (this.#watches.size === 0) return null;
     return withRealFiles(() => this.#hasRecentChange()) ? 'the events of fs.watch()' : null;

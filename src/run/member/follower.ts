@@ -20,7 +20,9 @@ import { OffsetFile } from './offset-file.js';
 import type { Offspring } from './offspring.js';
 import { type Answer, machineMs, type Services } from './protocol.js';
 
-/** A timer that is due this soon after a jump may have become due through it. */
+/**
+ * A timer that is due within this time after a clock jump gets to run before the thread answers the launcher.
+ */
 const DUE_MS = 2;
 
 export interface FollowerParts {
@@ -41,7 +43,7 @@ export class Follower implements Waiter {
   readonly #timeouts: HeldTimeouts;
   readonly #activity: Activity;
   readonly #databases: Databases | null;
-  /** The timers have been aged, and libuv does not know yet. */
+  /** Whether a clock jump has moved the timers' due times, and libuv's timer has yet to be rescheduled. */
   #needsRearming = false;
   #isAsked = false;
   #answers = 0;
@@ -92,35 +94,42 @@ export class Follower implements Waiter {
 
   /** @param realm the globals of a new context of node:vm. */
   onSandbox(realm: typeof globalThis): void {
-    // Nothing undoes these, so nothing keeps the sandbox in memory.
+    // These patches are never undone, so no reference to them is kept that would hold the sandbox in memory.
     const patches = new Patches();
     shiftRealm(realm, this.#offset);
     patchCompilation(patches, () => this.#activity, realm);
     patchNotifications(patches, () => this.#activity.note(), realm.Atomics ?? {});
   }
 
-  /** Answers after the event loop has read whatever was sent to this thread before the question, and has run the timers that are due. */
+  /**
+   * Handles a poll by the launcher. The answer is sent after the event loop has read all data that arrived
+   * before the poll, and has run the due timers.
+   */
   onQuestion(): void {
     this.#isAsked = true;
     this.#catchUp();
-    // A stand-in may have taken the address of one of its connections.
+    // The journal is read because a stand-in server may have started at an address that this thread is
+    // connected to.
     this.#parts.journal.catchUp();
     const turn = this.#answers;
     const afterTurn = (run: () => void): void => this.#activity.unnoticed(() => nextTurn(run));
     const answer = (): void => {
       if (turn === this.#answers) this.#answer();
     };
-    // A signal that arrives together with the question reaches its listeners only in the following turn.
+    // With signal listeners, the answer waits one more event loop turn, since a signal that arrives with the
+    // poll is delivered only then.
     const answerSoon = (): void => afterTurn(this.#activity.hearsSignals ? () => afterTurn(answer) : answer);
     const nextMs = this.#needsRearming ? this.#timers.outlook.nextMs : Number.POSITIVE_INFINITY;
     const isDue = nextMs < machineMs() + DUE_MS;
-    // Without a timer nothing can be late, since Node.js schedules a new one by itself.
+    // libuv needs no rescheduling if no timer is pending, because Node.js does that for each new timer.
     this.#needsRearming = Number.isFinite(nextMs);
     this.#rearm(isDue ? answerSoon : null);
     if (!isDue) answerSoon();
   }
 
-  /** The clock may jump while the child waits, although this thread does not answer. */
+  /**
+   * Runs a synchronous spawn, and tells the launcher that the clock may jump without this thread's answers.
+   */
   whileBlocked<Result>(wait: () => Result): Result {
     const { line } = this.#parts;
     if (!line.worksWhileBlocked) return wait();
@@ -144,7 +153,7 @@ export class Follower implements Waiter {
     }
   }
 
-  // Waiter
+  // The following members implement the interface Waiter.
 
   get nowMs(): number {
     return machineMs() + this.#offset.ms;
@@ -180,7 +189,10 @@ export class Follower implements Waiter {
     this.#needsRearming = false;
   }
 
-  /** @param untilMs the end of a wait that blocks the thread, so that its timers do not count. */
+  /**
+   * Sends this thread's status to the launcher.
+   * @param untilMs the end of a wait that blocks the thread. It is reported instead of the thread's timers.
+   */
   #answer(untilMs?: number, isBlocked = false): void {
     const { line, offspring } = this.#parts;
     if (!isBlocked) this.#isAsked = false;
@@ -191,7 +203,7 @@ export class Follower implements Waiter {
     const finite = (ms: number): number | null => (Number.isFinite(ms) ? ms : null);
     const answer: Answer = {
       kind: 'answer',
-      // Work can end without a callback that the hook sees.
+      // The end of background work counts as activity, because it may have no callback that async hooks see.
       isActive: this.#activity.take() || (this.#wasHeld && hold === null),
       hold,
       nextMs: finite(untilMs ?? nextMs + this.#offset.ms),

@@ -7,22 +7,25 @@ import { isConnectionCheck } from '../../runtime/internals/http.js';
 import type { TimerLists } from '../../runtime/internals/timer-lists.js';
 import { RunningTimeout } from '../../runtime/internals/timers.js';
 
-/** Enough to get from an async hook or a setter through Node.js to the runner. */
+/** The number of stack frames to capture: enough to get from an async hook or setter to the test runner. */
 const FRAMES = 12;
 
 export class HeldTimeouts implements TimeoutHolder {
   readonly #timers: TimerLists;
   readonly #offset: Offset;
-  /** The runners are known only to the code that calls hold(), so it judges these stacks. */
+  /**
+   * The stack that created each timer. It is evaluated later, since only the caller of hold() knows the
+   * runners.
+   */
   readonly #stacks = new WeakMap<object, CallSites>();
-  /** By timeout of the runner, the skipped time that does not count. */
+  /** For each timeout timer of the test runner, the skipped time that does not count against it. */
   readonly #creditsMs = new WeakMap<object, number>();
   readonly #deadlines = new WeakMap<object, RunnerDeadline>();
-  /** The timeouts of each pending call. */
+  /** The runner's timeout timers that each pending call, such as advance(), exempts from clock jumps. */
   readonly #holds = new Set<readonly object[]>();
   /**
-   * The intervals that are always held, or each would end a jump: the runner's progress display, and the check of
-   * an HTTP server, whose timeouts count real time anyway.
+   * The intervals that always stay in real time, because each tick would end a jump: the runner's progress
+   * display, and an HTTP server's connection check, whose timeouts count real time anyway.
    */
   #intervals: readonly object[] = [];
 
@@ -31,10 +34,13 @@ export class HeldTimeouts implements TimeoutHolder {
     this.#offset = offset;
   }
 
-  /** @param hook the async hook that has seen the timer. */
+  /**
+   * Records which code has created a timer. `hook` is the calling async hook, where the stack trace is cut.
+   */
   onTimer(timer: object, hook: (...args: never[]) => void): void {
     const { repeats, isOfAbortSignal } = new RunningTimeout(timer);
-    // node-redis creates a signal for each command, which is too often to capture a stack.
+    // AbortSignal timers are skipped, because node-redis creates one for each command and stacks are
+    // expensive.
     if (isOfAbortSignal) return;
     const sites = captureCallSites(hook, FRAMES);
     if (!repeats) this.#stacks.set(timer, sites);
@@ -73,7 +79,8 @@ export class HeldTimeouts implements TimeoutHolder {
     this.#stacks.delete(timer);
     if (sites === undefined || !frames.startsTimeout(sites)) return this.#creditsMs.has(timer);
     this.#creditsMs.set(timer, 0);
-    // vitest and Mocha read the clock right after they have cleared the timer, and fail a test that has taken too long.
+    // The skipped time is subtracted from the next clock reading, because vitest and Mocha measure a test's
+    // duration right after they clear its timer.
     const onCleared = (): void => {
       if (frames.checksDuration(captureCallSites(onCleared, FRAMES).slice(1)))
         this.#offset.reduceNextReading(this.#creditsMs.get(timer) ?? 0);

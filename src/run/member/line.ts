@@ -1,4 +1,4 @@
-/** A member's connection to the launcher. It also works while the thread is blocked, except on Windows. */
+/** A thread's connection to the launcher. It also works while the thread is blocked, except on Windows. */
 import { connect, type Socket } from 'node:net';
 import { identityOf } from '../../runtime/internals/callbacks.js';
 import { readReal, writeReal } from '../../runtime/real-files.js';
@@ -7,13 +7,13 @@ import { type Message, socketIn } from './protocol.js';
 const { stringify } = JSON;
 
 export class Line {
-  /** Of the callbacks that read it. */
+  /** The async id under which the socket's read callbacks run. */
   readonly asyncId: number;
   readonly #socket: Socket;
   readonly #fd: number;
   readonly #inbox = Buffer.alloc(16);
 
-  /** @param onClosed the launcher has ended. */
+  /** @param onClosed is called when the launcher has ended. */
   constructor(folder: string, onQuestion: () => void, onClosed: () => void) {
     const callback = (): boolean => {
       onQuestion();
@@ -51,12 +51,12 @@ export class Line {
       }
   }
 
-  /** Reads without the event loop. @returns whether the launcher has asked. */
+  /** Reads from the socket synchronously, and returns whether the launcher has sent a poll. */
   takeQuestion(): boolean {
     try {
       return !this.#socket.destroyed && readReal(this.#fd, this.#inbox) > 0;
     } catch {
-      // There is nothing to read.
+      // A non-blocking read throws if no data is available.
       return false;
     }
   }

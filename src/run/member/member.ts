@@ -1,4 +1,7 @@
-/** Joins a process or thread to the tree of `redis-test-cluster run`, before its own code runs. The package loads it outside all sandboxes. */
+/**
+ * Connects a process or thread to the launcher of `redis-test-cluster run` before its own code runs, which
+ * makes it a member of the run. The package loads this file outside the sandboxes of test runners.
+ */
 
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -31,7 +34,10 @@ import { noteNativeVisit, noteVisits } from './visits.js';
 
 /** Real time for which a process that has outlived the run may handle SIGTERM. */
 const GRACE_MS = 2000;
-/** A thread has no script in its arguments yet, so it inherits the name of its process under this key. */
+/**
+ * The key of the environment data from which a thread gets its process's name, since its argv has no script
+ * yet.
+ */
 const PROCESS_NAME = 'redis-test-cluster.process-name';
 
 export function joinLauncher({ folder, token }: LauncherLink): void {
@@ -49,11 +55,12 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   claimPublishedPorts(journal);
   const redirects = new Redirects(journal, name);
   const { services } = redirects;
-  // This process may be a task runner that starts its scripts from native code.
+  // The wrapper of `node` goes on the PATH, because a task runner may start its scripts from native code.
   if (isMainThread) wrapNode(process.env, folder);
-  // A task runner may have dropped it.
+  // The control address is restored, because a task runner may have dropped that variable.
   if (token === '') process.env[CONTROL] ??= services.variables[CONTROL];
-  // The thread of module hooks polls for its requests, so it would never be idle. Its parent knows when it works.
+  // The module loader thread (null token) does not connect, because it polls and so is never idle. Its parent
+  // reports when it is working.
   const line =
     token === null
       ? null
@@ -130,12 +137,14 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   });
 }
 
-/** Such as "vitest" for a file of that package, or else the name of the script. */
+/**
+ * Returns this thread's name for the summary: the package of its script, such as "vitest", or the file name.
+ */
 function nameOfThread(): string {
   if (!isMainThread) return `a thread of ${getEnvironmentData(PROCESS_NAME) ?? 'node'}`;
-  // The runner's first argument is one of its test files, or a pattern. Its children do not get this flag.
+  // Under `node --test`, argv[1] is a test file or a pattern. The runner's children do not get that flag.
   if (process.execArgv.includes('--test')) return 'node --test';
-  // With code on the command line, the first argument is no script.
+  // With --eval or --print, argv[1] is not a script.
   const hasCode = process.execArgv.some((flag) => /^(-e|-p|-pe|--eval|--print)(=|$)/.test(flag));
   const script = (hasCode ? undefined : process.argv[1]) ?? 'node';
   return (
@@ -146,7 +155,7 @@ function nameOfThread(): string {
 function peerAt(address: Address, book: AddressBook): SocketEnd['peer'] {
   const ownership = book.own.stateOf(address);
   if (ownership === 'open') return 'inside';
-  // A port that the suite has only found to be free may now be that of anything.
+  // A `closed` port was only probed by the suite, so any kind of server may be listening there now.
   return ownership !== 'closed' && book.isMeantAsReal(address) ? 'redis' : 'unknown';
 }
 
@@ -159,7 +168,9 @@ function watchSandboxes(patches: Patches, redirects: Redirects, follower: Follow
   watchRealms(patches, (realm) => follower?.onSandbox(realm));
 }
 
-/** The nodes and the clock have gone with the launcher, so no process of the tree stays. */
+/**
+ * Ends this process and its children after the launcher has exited, because the nodes and the clock are gone.
+ */
 function leave(offspring: Offspring): void {
   offspring.endAll();
   if (!isMainThread) return;

@@ -1,6 +1,7 @@
 /**
- * In a terminal, Nx starts its tasks through an addon, with the folder of Node.js at the front of their PATH. That would hide the wrapper
- * of node, and that of a redis-cli in the same folder.
+ * Keeps the wrapper scripts first on the PATH of Nx tasks. In a terminal, Nx starts them through an addon
+ * with the folder of Node.js in front, which would hide the wrappers of node and of a redis-cli in that
+ * folder.
  */
 import type { Variables } from '../../kit/addresses/environment.js';
 import { withWrappersFirst } from '../../kit/processes/wrappers.js';

@@ -1,22 +1,26 @@
 /**
- * The time that the tree has skipped so far. It is in a file because a member can be woken by another before any message of the
- * launcher reaches it. The launcher locks the file while it decides on a jump and runs the nodes, and a member that wakes waits.
+ * Shares the total skipped time between processes. It is in a file because one process can wake another
+ * before a message from the launcher arrives. The launcher locks the file during a jump, and a process that
+ * wakes meanwhile waits.
  */
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
 import { readReal, writeReal } from '../../runtime/real-files.js';
 import { machineMs } from './protocol.js';
 
-// It is saved by value, since the member replaces Atomics.wait().
+// The original Atomics.wait() is saved here, because it is patched later.
 const { wait } = Atomics;
 
-/** A launcher that was killed during a jump never unlocks the file. */
+/** How long a reader waits for the lock. A launcher that is killed during a jump never unlocks the file. */
 const PATIENCE_MS = 5000;
 const RETRY_MS = 0.05;
 
 export class OffsetFile {
   readonly #file: number;
-  /** The offset twice. The copies differ while the file is locked, and in a read that overlaps a write. */
+  /**
+   * Two copies of the clock offset. They differ while the file is locked, and in a read that overlaps a
+   * write.
+   */
   readonly #cells = new Float64Array(2);
   #pause: Int32Array | undefined;
 
@@ -37,7 +41,7 @@ export class OffsetFile {
     }
   }
 
-  /** Until the next publish(). */
+  /** Makes readers of the offset wait until the next publish(). */
   lock(): void {
     this.#cells[1] = -1;
     writeReal(this.#file, this.#cells, 0, this.#cells.byteLength, 0);

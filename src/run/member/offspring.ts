@@ -1,4 +1,7 @@
-/** The processes and threads that a member starts. Each holds the clock until it has joined the tree. */
+/**
+ * Tracks the processes and threads that this thread starts. Each prevents clock jumps until it has connected
+ * to the launcher.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
 import type { Worker } from 'node:worker_threads';
@@ -11,22 +14,25 @@ import { noteProgram, type Program, programOf, SERVICE } from './programs.js';
 import type { Child } from './protocol.js';
 
 export interface OffspringOwner {
-  /** A program without redirects is about to start with these variables. */
+  /** Called before a program other than Node.js starts with these environment variables. */
   onOtherProgram(variables: Variables): void;
-  /** Runs `wait`, during which this thread can do nothing. */
+  /** Runs `wait`, a synchronous spawn that blocks this thread. */
   whileBlocked<Result>(wait: () => Result): Result;
 }
 
 export class Offspring {
   readonly #id: string;
   readonly #journal: Journal;
-  /** By token: whether it may be working, or null once it has ended. */
+  /**
+   * For each child's spawn token, a function that returns whether the child may be working, or null if it
+   * ended.
+   */
   readonly #alive = new Map<string, () => boolean | null>();
   readonly #processes = new Set<ChildProcess>();
   readonly #loaders: Worker[] = [];
   #count = 0;
 
-  /** Call it after the guard is in place. @param id is unique in the tree. */
+  /** Construct it after guardThread(). `id` identifies this thread among all threads of the run. */
   constructor(patches: Patches, journal: Journal, id: string, owner: OffspringOwner) {
     this.#id = id;
     this.#journal = journal;
@@ -56,7 +62,8 @@ export class Offspring {
     patches.intercept('spawn_sync.spawn', (real, self, args) => {
       const program = inspect(args[0]);
       const wait = (): unknown => real.apply(self, args);
-      // Its timeout is a timer of libuv, which no jump reaches.
+      // No time is skipped during a spawnSync() with a timeout, because clock jumps cannot move that libuv
+      // timer.
       const isSkippable = program !== null && !(Object(args[0]).timeout > 0);
       const token =
         program === null
@@ -81,12 +88,12 @@ export class Offspring {
     });
   }
 
-  /** That of the process or thread that is being started. */
+  /** The token that identifies the process or thread that is being started. */
   get token(): string {
     return `${this.#id}.${this.#count}`;
   }
 
-  /** Those that are alive and may be working. */
+  /** The tokens of the children that are alive and may be working. */
   get tokens(): string[] {
     const tokens: string[] = [];
     for (const [token, isWorking] of this.#alive) {
@@ -97,7 +104,7 @@ export class Offspring {
     return tokens;
   }
 
-  /** The thread of module hooks is no member. Node.js ref()s it while it has a request. */
+  /** Whether the module loader thread is handling a request, during which Node.js keeps it ref()ed. */
   get isImporting(): boolean {
     return this.#loaders.some((worker) => worker.threadId > 0 && keepsProcessAlive(handleOf(worker)));
   }
@@ -106,7 +113,9 @@ export class Offspring {
     for (const child of this.#processes) child.kill();
   }
 
-  /** The launcher learns of it through the journal, because this member may end before it is asked again. */
+  /**
+   * Registers a child. It is reported through the journal, because this thread may end before its next poll.
+   */
   #add(child: Omit<Child, 'token'>, isWorking: () => boolean | null): string {
     const { token } = this;
     this.#journal.append({ kind: 'child', parent: this.#id, child: { ...child, token } });

@@ -1,4 +1,4 @@
-/** What the command line of a child says about its part in the tree. */
+/** Classifies a child process by its command line: whether it gets the redirects, and what it waits for. */
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { isNode, pathOf } from '../../kit/processes/program-paths.js';
@@ -12,7 +12,7 @@ import type { Child } from './protocol.js';
 /** Programs that never connect to Redis. */
 const HARMLESS =
   /^(\[|:|awk|basename|cat|cd|chmod|cp|cut|date|dirname|echo|esbuild|exit|export|false|find|fuser|getconf|git|grep|head|kill|killall|ldd|ln|ls|lsof|mkdir|mktemp|mv|netstat|npm|npx|pgrep|pidof|pkill|pnpm|printf|ps|pwd|rm|sed|seq|set|sleep|sort|ss|stat|tail|tar|taskkill|tee|test|touch|tr|true|turbo|uname|uniq|unset|wait|watchman|wc|which|yarn|yes|(redis|valkey)-(server|sentinel).*)$/;
-/** Reporters and libraries ask these about the terminal and the machine. */
+/** Matches the programs that reporters and libraries run to query the terminal and the machine. */
 const SYSTEM_QUERY =
   /^(arch|clear|df|du|free|hostname|id|locale|lsb_release|lscpu|nproc|readlink|realpath|resize|stty|sw_vers|sysctl|tasklist|tput|tty|vm_stat|where|whoami|wmic)$/;
 /** The browsers of end-to-end tests, with their drivers and video recorder. */
@@ -21,24 +21,26 @@ const BROWSER =
 /** Further commands that are built into shells, and start no program. */
 const BUILT_IN =
   /^(break|continue|declare|disown|getopts|hash|jobs|let|local|popd|pushd|read|readonly|return|shift|shopt|trap|type|ulimit|umask)$/;
-/** A tool of a package is Node.js, or it is not installed. */
+/** Matches a path in node_modules/.bin. Such a tool is assumed to run on Node.js. */
 const IN_BIN_FOLDER = /(^|[\\/])node_modules[\\/]\.bin[\\/]/;
 /** A name that the shell can only look up in the PATH. */
 const PLAIN_NAME = /^(?!(source|eval|trap|builtin)$)\w[\w.-]*$/;
 const INCLUDES = /^(\.|source|eval)$/;
 
-/** A compiler that stays in the background, and that its library ref()s for each request. */
+/** Matches esbuild, which stays in the background, and which its library ref()s only during a request. */
 export const SERVICE = LIBRARIES.esbuild.service;
 
 export interface Program extends Pick<Child, 'name' | 'waitsFor'> {
-  /** The names of those among its programs that have no redirects, and may connect to Redis. */
+  /** The names of the command's programs that get no redirects, and may connect to Redis. */
   readonly uncovered: readonly string[];
   readonly isNode: boolean;
-  /** It may leave a program running in the background. */
+  /** Whether the command may leave a program running in the background. */
   readonly mayDetach: boolean;
 }
 
-/** Tells the launcher what it has to know of a program that has been started. */
+/**
+ * Tells the launcher if a started command has programs without redirects, or may leave one in the background.
+ */
 export function noteProgram(journal: Journal, program: Program): void {
   const { name, uncovered, mayDetach } = program;
   for (const other of uncovered) journal.appendOnce({ kind: 'uncovered', name: other });
@@ -48,19 +50,19 @@ export function noteProgram(journal: Journal, program: Program): void {
 export function programOf(options: SpawnOptions): Program {
   const plan = planOf(options);
   const variables = variablesOf(options);
-  // `node --run` and a shell within a shell stand for the programs of their scripts.
+  // `node --run` and nested shells are judged by the programs in their scripts.
   const near = plan.steps.filter(
     ({ origin, words }) => (origin === 'command' || origin === 'inner') && words.length > 0,
   );
   const steps = near.filter((step) => !step.hasInner);
   const hasInner = steps.length < near.length;
   const others = plan.runsOnlyNode ? [] : steps.filter((step) => step.name !== 'cd' && !isNode(step));
-  // The program timeout ends its command after real time.
+  // A command under `timeout` does not merely wait for Node.js, because `timeout` has a real timer.
   const isSequential =
     !hasInner &&
     !steps.some((step) => step.isInPipeline || step.isInBackground || step.prefixes.includes('timeout'));
   const isOnlyNode = others.length === 0 && plan.keepsPreload;
-  // With pnpm, and on Windows, a shell script starts each tool of a package.
+  // Package tools are recognised by their .bin folder, since with pnpm and on Windows they are shell scripts.
   const folders = (variables['PATH'] ?? variables['Path'] ?? '')
     .split(delimiter)
     .filter((one) => one.endsWith('.bin'));
@@ -68,12 +70,14 @@ export function programOf(options: SpawnOptions): Program {
     [...folders, ...(hasInner ? [join(folder, 'node_modules/.bin')] : [])].some((one) =>
       existsSync(join(one, name)),
     );
-  // A shell may become its last program, or read a script into itself. Node.js can then be its child while it does something else.
+  // A shell may exec its last program or source a script. It may then do other work while Node.js is its
+  // child.
   const staysShell =
     plan.hasShell &&
     (process.platform === 'win32' ||
       others.every((step) => (step === steps.at(-1) ? isTool(step) : !INCLUDES.test(step.name))));
-  // The shell reports missing programs itself. Any other step could install a program, or change where it is looked for.
+  // If none of the programs exists, the shell's own error is enough. If one does, it could install the others
+  // or change the PATH.
   const areMissing =
     process.platform !== 'win32' &&
     'PATH' in variables &&
@@ -92,7 +96,7 @@ export function programOf(options: SpawnOptions): Program {
       isWrappedClient(name)
     )
       return true;
-    // A Makefile or a script file that has been read is covered if all its programs are.
+    // A Makefile or script file needs no warning about missing redirects if none of its programs does.
     const programs = descendants.filter((one) => one.words.length > 0 && !one.hasInner);
     return (
       programs.length > 0 &&
@@ -107,7 +111,8 @@ export function programOf(options: SpawnOptions): Program {
     waitsFor: isSequential && isOnlyNode ? 'any' : isSequential && staysShell ? 'child' : 'none',
     uncovered: (areMissing ? [] : others).filter((step) => !isCovered(step)).map(({ name }) => name),
     isNode: isOnlyNode,
-    // The script of a package manager is inspected when it is spawned.
+    // Only Linux's /proc shows every background program. A package manager's script is checked at its own
+    // spawn.
     mayDetach:
       process.platform !== 'linux' &&
       !plan.runsOnlyNode &&

@@ -23,42 +23,52 @@ export function socketIn(folder: string): string {
   return process.platform === 'win32' ? `\\\\.\\pipe\\${basename(folder)}` : join(folder, 'socket');
 }
 
-/** If `run --explore` has created this file in the folder, members note in it which code sends each command. */
+/**
+ * The name of the file in which processes record which code sends each command, if `run --explore` creates
+ * it.
+ */
 export const SENDERS_FILE = 'senders';
 
-/** `redis-test-cluster kill` and its like are Node.js programs, and need this one variable. */
+/**
+ * The variable with the address of the control API, which commands such as `redis-test-cluster kill` need.
+ */
 export const CONTROL = 'REDIS_TEST_CLUSTER_CONTROL';
 
-/** A member's first message. */
+/** The first message that a process or thread sends to the launcher. */
 export interface Hello {
   readonly kind: 'hello';
   readonly id: string;
   readonly token: string;
   readonly pid: number;
   readonly parentPid: number;
-  /** For the summary, such as "mocha". */
+  /** The name of the process or thread in the summary, such as "mocha". */
   readonly name: string;
   readonly doubt: 'unknown' | 'earlier' | null;
 }
 
-/** The reply to each question of the launcher, which is a single byte. */
+/** The status that a thread reports in reply to each poll by the launcher. A poll is a single byte. */
 export interface Answer {
   readonly kind: 'answer';
-  /** A callback has run since the last answer. */
+  /** Whether the thread has run a callback since its previous answer. */
   readonly isActive: boolean;
   /** What the thread waits for, other than timers, sockets and children. */
   readonly hold: Cause<'work' | 'database'> | null;
-  /** As in TimerOutlook, on the machine's clock plus the offset. Null if there is no such timer. */
+  /**
+   * The due time of the next timer on the shared clock, or null. See TimerOutlook for this and the next two.
+   */
   readonly nextMs: number | null;
   readonly goalMs: number | null;
   readonly isAwaited: boolean;
-  /** It has printed something since the last answer. */
+  /** Whether the thread has written to stdout or stderr since its previous answer. */
   readonly hasPrinted: boolean;
-  /** Those that have changed since the last answer. */
+  /** The thread's sockets whose state has changed since its previous answer. */
   readonly sockets: readonly SocketEnd[];
-  /** The tokens of its children and threads that are alive and may be working. */
+  /** The tokens of the thread's child processes and workers that are alive and may be working. */
   readonly offspring: readonly string[];
-  /** It answers unasked, and will not answer again until its synchronous child has ended. */
+  /**
+   * Whether the thread is entering a synchronous spawn. It then reports unasked, and is silent until that
+   * ends.
+   */
   readonly isBlocked: boolean;
 }
 
@@ -66,29 +76,34 @@ export type Message =
   | Hello
   | Answer
   | { readonly kind: 'unblocked' }
-  /** It has begun a connection, which may be gone before its next answer. `key` is as in SocketEnd. */
+  /**
+   * The thread has begun a connection, which may be gone before its next answer. `key` is as in SocketEnd.
+   */
   | { readonly kind: 'connecting'; readonly key: string };
 
-/** A process or thread that a member or the launcher has started. */
+/** A process or thread that has been started during the run. */
 export interface Child {
   readonly token: string;
-  /** Null for a thread and for a synchronous child. */
+  /** The process id, or null for a thread and for a synchronous child. */
   readonly pid: number | null;
   readonly name: string;
-  /** It only waits for its Node.js descendant: `any` one, one that is its own `child`, or `none` as far as its command shows. */
+  /**
+   * Which Node.js descendant the process merely waits for, judging by its command line: `any` descendant,
+   * only a direct `child`, or `none`.
+   */
   readonly waitsFor: 'any' | 'child' | 'none';
 }
 
-/** What the launcher offers. */
+/** The addresses and settings that the launcher shares with all processes of the run. */
 export interface Services {
-  /** The addresses for connectCluster() and its siblings. */
+  /** The address of each deployment, for functions such as connectCluster(). */
   readonly shared: readonly (readonly [TopologyKind, string])[];
-  /** Those of `start --exec`. */
+  /** The environment variables that describe the nodes, such as REDIS_URL, as `start --exec` sets them. */
   readonly variables: Variables;
-  /** False: the clock never jumps, so members leave timers and clocks alone. */
+  /** Whether idle time is skipped. If not, the timers and clocks of the processes are not patched. */
   readonly skips: boolean;
   readonly outsidePeers: OutsidePeers;
-  /** False: containers and programs are left as they are. */
+  /** Whether built-in nodes replace Redis containers and programs. */
   readonly hasStandIns: boolean;
 }
 
@@ -104,7 +119,9 @@ export type Entry =
   | { readonly kind: 'services'; readonly services: Services }
   | SharedEntry
   | { readonly kind: 'child'; readonly parent: string; readonly child: Child }
-  /** A member that ends at once may never be heard on its line. */
+  /**
+   * A process has joined the run. This is in the journal because it may exit before its socket is accepted.
+   */
   | { readonly kind: 'joined' }
   /** The launcher listens at this port for a Compose service, until a server of the suite has `wanted` it. */
   | { readonly kind: 'published'; readonly port: number; readonly state: 'open' | 'wanted' | 'closed' }
@@ -113,7 +130,13 @@ export type Entry =
   /** A connection to this port has failed. */
   | { readonly kind: 'refused'; readonly port: number }
   | { readonly kind: 'notice'; readonly text: string }
-  /** A script may have left a program in the `background`, or an address that a test may expect to fail was `redirected`. */
+  /**
+   * For the summary: a script may have left a program in the `background`, or an address was `redirected`
+   * although a test may expect it to fail.
+   */
   | { readonly kind: 'background' | 'redirected'; readonly name: string }
-  /** For the summary: a member has `own-nodes`, uses the `shared-nodes`, uses a `database`, or has started an `uncovered` program. */
+  /**
+   * For the summary: a process has started nodes (`own-nodes`), used the launcher's (`shared-nodes`), used a
+   * `database`, or started a program without redirects (`uncovered`).
+   */
   | { readonly kind: 'own-nodes' | 'shared-nodes' | 'database' | 'uncovered'; readonly name: string };

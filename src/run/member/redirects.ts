@@ -1,4 +1,4 @@
-/** Leads a member's connections to the launcher's nodes, and refuses those to any other Redis. */
+/** Redirects a thread's connections to the launcher's nodes, and refuses those to any other Redis. */
 
 import type { Variables } from '../../kit/addresses/environment.js';
 import { NO_NODES } from '../../kit/addresses/nodes.js';
@@ -11,7 +11,10 @@ import type { Journal } from './journal.js';
 import type { Services } from './protocol.js';
 
 export class Redirects {
-  /** This process only prepares the arguments of a program that is a member too, and that is refused when it writes. */
+  /**
+   * Whether unlisted addresses are let through, because this process only prepares the arguments of another
+   * Node.js program, which will refuse them itself.
+   */
   leavesRefusals = false;
   readonly #journal: Journal;
   readonly #name: string;
@@ -21,7 +24,7 @@ export class Redirects {
   /** The latest sandbox that has a `process` of its own, and those that are newer and may yet get one. */
   #sandboxes: WeakRef<object>[] = [];
 
-  /** @param name of this member. */
+  /** @param name the name of this process or thread in the summary. */
   constructor(journal: Journal, name: string) {
     this.#journal = journal;
     this.#name = name;
@@ -38,13 +41,13 @@ export class Redirects {
     this.#member = this.#boundary.follow(journal);
   }
 
-  /** It knows what any process of the tree has learnt so far. */
+  /** The thread's redirects, updated with all changes that other processes have written so far. */
   get boundary(): Boundary {
     this.#journal.catchUp();
     return this.#boundary;
   }
 
-  /** The launcher writes them before it starts the command. */
+  /** The launcher's addresses and settings, which it writes to the journal before it starts the command. */
   get services(): Services {
     this.#journal.catchUp();
     return this.#services as Services;
@@ -62,7 +65,8 @@ export class Redirects {
   }
 
   onSandbox(globals: object): void {
-    // A test may create contexts by the thousand, and they must not push out that of its file.
+    // Only contexts without `process` are pruned, so that thousands of them cannot displace the test file's
+    // own.
     if (this.#sandboxes.length > 100)
       this.#sandboxes = this.#sandboxes.filter((one) => 'process' in (one.deref() ?? {}));
     this.#sandboxes.unshift(new WeakRef(globals));
@@ -75,12 +79,13 @@ export class Redirects {
 
   refusalOf(address: Address, expected?: Expectation): Error | null {
     if (this.leavesRefusals) return null;
-    // A test file with the setup entry has a book of its own, which lacks the servers of other processes.
+    // The run's address book is checked too, because that of a test file lacks the servers of other
+    // processes.
     if (this.boundary.book.isMeantAsReal(address)) return null;
     return refuseUnlisted(address, expected, (text) => this.#journal.appendOnce({ kind: 'notice', text }));
   }
 
-  /** For the summary. */
+  /** Records a redirected connection for the launcher's summary. */
   #noteRedirect(address: Address): void {
     this.#journal.appendOnce({ kind: 'shared-nodes', name: this.#name });
     const [, , source = 'option'] = this.#boundary.book.placeOf(address) ?? [];

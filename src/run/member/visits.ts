@@ -25,7 +25,10 @@ export function noteVisits(patches: Patches, journal: Journal): void {
   });
 }
 
-/** Its errors cannot be seen, but the guard refuses every address that it does not know. */
+/**
+ * Reports a native client's addresses to the launcher. Its errors cannot be observed, so every unknown
+ * address is reported as refused, which is what the guard does with it.
+ */
 export function noteNativeVisit(journal: Journal, book: AddressBook, expectation: Expectation): void {
   journal.appendOnce({ kind: 'expected', expectation });
   for (const address of expectation.addresses)

@@ -4,16 +4,16 @@ import { procFile } from '../../../cli/starters.js';
 import { type ProcessState, sleepingStateOf } from './process-table.js';
 
 interface SystemCall {
-  /** Its number on each architecture that has it. */
+  /** The number of the system call on x64. `arm64` is absent if that architecture lacks the call. */
   readonly x64: number;
   readonly arm64?: number;
-  /** For `input`, the first argument is a file descriptor. */
+  /** What the system call waits for. With `input`, its first argument is a file descriptor. */
   readonly awaits: 'child' | 'input' | 'event';
-  /** The position of its timeout among the arguments. */
+  /** The index of the timeout among the system call's arguments. */
   readonly timeoutAt?: number;
 }
 
-/** The calls in which a program can wait without a timer. */
+/** The system calls in which a program can wait without a timer. */
 const CALLS: Readonly<Record<string, SystemCall>> = {
   wait4: { x64: 61, arm64: 260, awaits: 'child' },
   waitid: { x64: 247, arm64: 95, awaits: 'child' },
@@ -32,17 +32,20 @@ const CALLS: Readonly<Record<string, SystemCall>> = {
   epoll_pwait: { x64: 281, arm64: 22, awaits: 'event', timeoutAt: 3 },
   epoll_pwait2: { x64: 441, arm64: 441, awaits: 'event', timeoutAt: 3 },
 };
-/** A null pointer, or -1 milliseconds. */
+/** Matches a timeout argument that means "wait forever": a null pointer, or -1 milliseconds. */
 const NO_TIMEOUT = /^0x(0|f{8}|f{16})$/;
 
-/** Call it for a process whose main thread sleeps. Only that thread's timeout counts, since idle threads of a pool always have one. */
+/**
+ * Classifies a process whose main thread is asleep. Only that thread's timeout counts, because idle pool
+ * threads always have one.
+ */
 export function stateOfSleeper(pid: number, name: string, hasThreads: boolean): ProcessState {
   if (hasThreads && !areThreadsAsleep(pid)) return 'running';
   if (procFile(pid, 'timers') !== '') return 'real-time';
   const { arch } = process;
   const [number = '', ...args] = procFile(pid, 'syscall').trim().split(' ');
   if (number === 'running') return 'running';
-  // The event loop of `node --watch` has the timers of the garbage collector.
+  // Node.js is judged by name, because an idle `node --watch` still has the timers of the garbage collector.
   if (number === '' || name === 'node' || (arch !== 'x64' && arch !== 'arm64')) return sleepingStateOf(name);
   const call = Object.values(CALLS).find((one) => one[arch] === Number(number));
   if (call === undefined) return 'real-time';
@@ -61,7 +64,7 @@ function areThreadsAsleep(pid: number): boolean {
   }
 }
 
-/** Standard input or a pipe, as opposed to a connection. */
+/** Whether a file descriptor is standard input or a pipe, as opposed to a socket. */
 function isInput(pid: number, fd: number): boolean {
   try {
     return fd === 0 || !readlinkSync(`/proc/${pid}/fd/${fd}`).startsWith('socket:');

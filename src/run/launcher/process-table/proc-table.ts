@@ -11,14 +11,17 @@ import {
   SHELL,
 } from './process-table.js';
 
-/** A process that ends during a search may have left a child that the list did not have yet. */
+/**
+ * How often /proc is scanned in a row. A process that ends during a scan may leave a child that the scan
+ * missed.
+ */
 const MAX_SEARCHES = 3;
 /** The positions of `num_threads`, `vsize` and `startcode` among the numbers after the state in /proc/PID/stat. */
 const [THREADS, MEMORY_SIZE, CODE_START] = [16, 19, 22];
 
 interface Status {
   readonly title: string;
-  /** Such as S for sleeping, or Z for a zombie. */
+  /** The state letter in /proc/PID/stat, such as S for sleeping or Z for a zombie. */
   readonly letter: string;
   readonly threads: number;
   readonly parent: number;
@@ -40,10 +43,13 @@ export class ProcTable implements ProcessTable {
   #seen = new Set(allPids());
   /** The processes of the command that are alive. */
   readonly #ours = new Set<number>();
-  /** How many the searches have added. */
+  /** The total number of the command's processes that scans of /proc have discovered. */
   #found = 0;
 
-  /** Call it before the command starts. @param mark a text that is in the environment of every process of the command. */
+  /**
+   * Construct it before the command starts.
+   * @param mark a text that is in the environment of every process of the command.
+   */
   constructor(mark: string) {
     this.#mark = mark;
   }
@@ -56,29 +62,30 @@ export class ProcTable implements ProcessTable {
     const entries: ProcessEntry[] = [];
     for (const pid of pids) {
       const status = statusOf(pid);
-      // The parent of a zombie is about to go on.
+      // A zombie with a listed parent counts as running, because that parent is about to wake.
       if (status !== null && (status.letter !== 'Z' || pids.has(status.parent)))
         entries.push(entryOf(pid, status));
       else ours.delete(pid);
     }
     if (entries.length < pids.size) {
-      // The child of a process that has ended may have had its pid, but no entry in /proc, during the search.
+      // A new scan is forced, because an ended process may have left a child that had a pid but no /proc
+      // entry yet.
       this.#lastPid = 0;
       return 'changing';
     }
     if (pids.size === 0) return entries;
-    // A shell may have started a child after the search, and have fallen asleep again.
+    // /proc is scanned again, because a shell may have started a child since the scan and gone back to sleep.
     const found = this.#found;
     return this.#update() && found === this.#found ? entries : 'changing';
   }
 
-  /** @returns false if processes are coming and going. */
+  /** Scans /proc until a scan is complete. Returns false if processes keep starting and ending. */
   #update(): boolean {
     for (let searches = 0; searches < MAX_SEARCHES; searches++) if (this.#search()) return true;
     return false;
   }
 
-  /** @returns false if it has to be repeated. */
+  /** Scans /proc for new processes of the command. Returns false if the scan has to be repeated. */
   #search(): boolean {
     const last = lastPid();
     if (last > 0 && last === this.#lastPid) return true;
@@ -106,32 +113,39 @@ export class ProcTable implements ProcessTable {
     return isComplete;
   }
 
-  /** A program with an empty environment is still in the launcher's process group when its parent has ended. */
+  /**
+   * Whether a process is an orphan in the launcher's process group. This finds those with an empty
+   * environment.
+   */
   #isAdopted({ parent, group, session }: Status): boolean {
     return group === this.#own?.group && (parent === 1 || statusOf(parent)?.session !== session);
   }
 }
 
 function entryOf(pid: number, { parent, title, letter, threads }: Status): ProcessEntry {
-  // Node.js 24 names its first thread.
+  // Node.js 24 shows as "MainThread", and a stand-in under the real program's name, so the executable
+  // decides.
   const name = /^(redis|valkey)-|MainThread$/.test(title)
     ? (interpreterOf(pid) ?? title.replace(/.*MainThread$/, 'node'))
     : title;
   return { pid, parent, name, state: letter === 'S' ? stateOfSleeper(pid, name, threads > 1) : 'running' };
 }
 
-/** A stand-in has the name of the real program, also before it joins and after it has left. @returns null for a real one. */
+/**
+ * Returns `node` or the shell's name if that is the executable of a process, and otherwise null. This tells a
+ * stand-in script from the real Redis program of the same name.
+ */
 function interpreterOf(pid: number): string | null {
   try {
     const path = readlinkSync(`/proc/${pid}/exe`);
     return path === process.execPath ? 'node' : (SHELL.exec(basename(path))?.[0] ?? null);
   } catch (error) {
-    // A process that is ending has no program any more.
+    // /proc/PID/exe is missing while a process exits.
     return Object(error).code === 'ENOENT' ? 'node' : null;
   }
 }
 
-/** Null if there is no such process. */
+/** Parses /proc/PID/stat. Returns null if there is no such process. */
 function statusOf(pid: number): Status | null {
   const [, title = '', letter, rest = ''] = /^\d+ \((.*)\) (\w) (.*)/s.exec(procFile(pid, 'stat')) ?? [];
   if (letter === undefined) return null;
@@ -148,7 +162,9 @@ function allPids(): number[] {
 let loadFile: number | undefined;
 const loadText = Buffer.alloc(128);
 
-/** That of the newest process or thread of the machine; 0 if it is unknown. It is read before every jump. */
+/**
+ * Returns the pid of the machine's newest process or thread, or 0 if unknown. It is read before every jump.
+ */
 function lastPid(): number {
   try {
     loadFile ??= openSync('/proc/loadavg', 'r');

@@ -1,8 +1,9 @@
 /** What the operating system shows of the command's processes, including those in the background and those that an addon has started. */
 
 /**
- * - `running`: one of its threads is computing, or it is stopped or ending.
- * - `real-time`: it waits for a timer or the network, which no jump reaches.
+ * What a process is doing:
+ * - `running`: one of its threads is computing, or it is stopped or exiting.
+ * - `real-time`: it waits for a timer or the network, which clock jumps do not affect.
  * - `passive`: only its input or the end of a child can wake it.
  * - `asleep`: the table does not show what it waits for.
  */
@@ -16,17 +17,20 @@ export interface ProcessEntry {
 }
 
 export interface KnownProcesses {
-  /** The members, and the children that only wait for one. The table leaves them out. */
+  /** The pids to omit: processes that are connected to the launcher, and those that only wait for one. */
   readonly accounted: ReadonlySet<number>;
-  /** The other children of the members and of the launcher. */
+  /** The pids of the other children that the launcher and the connected processes have started. */
   readonly started: ReadonlySet<number>;
 }
 
-/** `changing`: processes began or ended during the reading. `unavailable`: the system has no table. */
+/**
+ * A snapshot of the process table. It is `changing` if processes started or ended during the read, and
+ * `unavailable` if the system has no table.
+ */
 export type Reading = readonly ProcessEntry[] | 'changing' | 'unavailable';
 
 export interface ProcessTable {
-  /** A reading takes too long to precede every jump. */
+  /** Whether reading the table takes too long to do before every clock jump. */
   readonly isSlow: boolean;
   read(known: KnownProcesses): Reading | Promise<Reading>;
 }
@@ -34,7 +38,7 @@ export interface ProcessTable {
 export const SHELL = /^(sh|bash|dash|zsh|ash|ksh)$/;
 const FILTER = /^(cat|tee|grep|sed|awk|head)$/;
 
-/** For a sleeping process whose system call cannot be seen. The standard tools of Unix are known by name. */
+/** Guesses the state of a sleeping process from its name, when its system call cannot be seen. */
 export function sleepingStateOf(name: string): ProcessState {
   if (/^g?timeout$/.test(name)) return 'real-time';
   return SHELL.test(name) || FILTER.test(name) ? 'passive' : 'asleep';

@@ -9,24 +9,33 @@ import {
   sleepingStateOf,
 } from './process-table.js';
 
-/** The name comes last, because it can contain spaces. */
+/** The output columns of `ps`. The process name comes last, because it can contain spaces. */
 const COLUMNS = ['pid', 'ppid', 'pgid', 'etime', 'state', 'ucomm'].flatMap((name) => ['-o', `${name}=`]);
 const ROW = /^ *(\d+) +(\d+) +(\d+) +([\d:-]+) +(\S+) *(.*)$/gm;
-/** After 20 s of sleep, macOS shows I instead of S. An E marks a process that is exiting. */
+/**
+ * Matches the `ps` state of a sleeping process: S, or I after 20 s on macOS, without the E of an exiting one.
+ */
 const SLEEPING = /^[SI][^E]*$/;
-/** For a process that has just started, the ps of Linux can compute a negative age, which it prints as millions of days. */
+/**
+ * Matches an age of millions of days, which is how Linux's `ps` prints the negative age of a very new
+ * process.
+ */
 const NEGATIVE_AGE = /^\d{7,}-/;
-/** Pids that are further apart have wrapped around. This is about half of the 32768 that Linux has by default. */
+/**
+ * The distance between two pids that indicates a wraparound: about half of Linux's default range of 32768.
+ */
 const MAX_PID_DISTANCE = 16_000;
 
 interface Row extends ProcessEntry {
   readonly group: number;
-  /** The digits of `[[dd-]hh:]mm:ss`, which only serve for comparisons. */
+  /**
+   * The elapsed time `[[dd-]hh:]mm:ss` with its separators removed. The number is only good for comparisons.
+   */
   readonly age: number;
   readonly isZombie: boolean;
 }
 
-/** @returns the output of `ps`, which is empty if it has failed. */
+/** Runs `ps` and returns its output, which is empty if it has failed. */
 export type Ps = (args: readonly string[]) => Promise<string>;
 
 export class PsTable implements ProcessTable {
@@ -35,9 +44,9 @@ export class PsTable implements ProcessTable {
   readonly #ps: Ps;
   /** The processes of the command. */
   readonly #ours = new Set<number>();
-  /** The processes whose environment lacks the mark. */
+  /** The pids of processes whose environment shows that they do not belong to the command. */
   readonly #others = new Set<number>();
-  /** The pids of the last reading, and which of them were passive. */
+  /** The pids and states of the previous snapshot as a string, to detect changes. */
   #listed = '';
 
   /** @param mark a text that is in the environment of every process of the command. */
@@ -60,7 +69,8 @@ export class PsTable implements ProcessTable {
     const entries = [...rows.values()].filter(
       (row) => isListed(row.pid) && (!row.isZombie || isListed(row.parent)),
     );
-    // ps reads the states after the list. A shell may have started a child in between, so a list counts when it repeats.
+    // A snapshot is trusted only when it repeats, because `ps` reads the states after the list of pids, and a
+    // shell may start a child in between.
     const listed = entries.map(({ pid, state }) => [pid, state === 'passive']).join();
     const isStable = listed === this.#listed;
     this.#listed = listed;
@@ -82,19 +92,21 @@ export class PsTable implements ProcessTable {
     }
     if (unknown.length === 0) return true;
     const args = ['-ww', '-o', 'pid=', '-o', 'command=', '-p', [own.pid, ...unknown].join()];
-    // Outside macOS, the option for the environment is `e`.
+    // `ps` prints the environment with `-E` on macOS, and with `e` elsewhere.
     const lines = ((await this.#ps(['-E', ...args])) || (await this.#ps(['e', ...args]))).split('\n');
     for (const pid of unknown) {
       const line = lines.find((one) => Number.parseInt(one, 10) === pid) ?? '';
       if (line.includes(this.#mark)) this.#ours.add(pid);
-      // The environment reads as empty during exec().
+      // A new process without PATH stays undecided, because the environment reads as empty during exec().
       else if (/ PATH=/.test(line) || (rows.get(pid) as Row).age > 0) this.#others.add(pid);
     }
     return unknown.every((pid) => this.#ours.has(pid) || this.#others.has(pid));
   }
 }
 
-/** Both processes must have started within a second. */
+/**
+ * Whether `pid` was assigned after `other`, allowing for wraparound. Both must have started within a second.
+ */
 function isLaterPid(pid: number, other: number): boolean {
   return Math.abs(pid - other) < MAX_PID_DISTANCE ? pid > other : pid < other;
 }
@@ -102,7 +114,7 @@ function isLaterPid(pid: number, other: number): boolean {
 function rowsIn(output: string): Map<number, Row> {
   const rows = new Map<number, Row>();
   for (const [, pid, parent, group, elapsed = '', state = '', title = ''] of output.matchAll(ROW)) {
-    // On Linux, Node.js 24 names its first thread.
+    // On Linux, Node.js 24 shows under the name of its first thread, "MainThread".
     const name = title.trim().replace(/.*MainThread$/, 'node');
     rows.set(Number(pid), {
       pid: Number(pid),
@@ -117,7 +129,7 @@ function rowsIn(output: string): Map<number, Row> {
   return rows;
 }
 
-/** It does not block, because the launcher also serves the nodes. */
+/** Runs `ps` asynchronously, because the launcher's thread also serves the nodes. */
 function runPs(args: readonly string[]): Promise<string> {
   return new Promise<string>((resolve) => {
     const options = { timeout: 10_000, maxBuffer: 2 ** 26 };
