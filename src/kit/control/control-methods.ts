@@ -1,4 +1,4 @@
-/** Methods that do more for another process than call the handle's method of the same name. */
+/** The control protocol methods that need more than a call of the cluster's method of the same name. */
 import { planOf } from '../../api/between-tests-plan.js';
 import type { ParamsOf } from '../../api/method.js';
 import type { METHODS, MethodName } from '../../api/methods/index.js';
@@ -37,7 +37,7 @@ type Implementations = {
     params: Decoded<ParamsOf<(typeof METHODS)[Name]>> & Subject<Name>,
   ) => unknown;
 };
-/** Methods that the handle lacks, and that therefore must be implemented here. */
+/** Methods that the cluster object lacks, and that therefore must be implemented here. */
 type OwnName = {
   [Name in MethodName]: (typeof METHODS)[Name] extends { only: 'control' | 'rpc' | 'http' } ? Name : never;
 }[MethodName];
@@ -78,7 +78,7 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
     await cluster.parts.time.runUntil(() => tries++ > 0 && (until !== 'news' || hasChanged()), options);
     return cluster.now() - startMs;
   },
-  // Not through the handle, which would write a report each time that the caller's poll times out.
+  // Bypass cluster.when(), which would write an HTML report each time that the caller's poll times out.
   whenNews: (context, { what: _, ...options }) =>
     context.cluster.parts.time.when(changeDetector(context), options),
   beforeTest: ({ cluster }, { resets, waitMs }) =>

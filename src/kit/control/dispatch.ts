@@ -9,7 +9,10 @@ import type { Deployment } from '../topologies/deployment.js';
 import { type CallContext, CONTROL_METHODS } from './control-methods.js';
 import { type Move, progressOf } from './handles.js';
 
-/** @throws RedisTestClusterError PROTOCOL_ERROR */
+/**
+ * Looks up the declaration of a control method.
+ * @throws RedisTestClusterError PROTOCOL_ERROR if this transport has no such method.
+ */
 export function declarationOf(cluster: Deployment, name: string, transport: 'rpc' | 'http'): Method {
   const method = methodOf(name, cluster.parts.topology.kind);
   if (method !== undefined && [undefined, 'control', transport].includes(method.only)) return method;
@@ -17,7 +20,10 @@ export function declarationOf(cluster: Deployment, name: string, transport: 'rpc
   throw new RedisTestClusterError('PROTOCOL_ERROR', `there is no method ${show(name)}${meant}`);
 }
 
-/** @param params decoded, but not yet checked. */
+/**
+ * Validates the parameters of a control method, and calls it.
+ * @param params the parameters, already decoded from JSON.
+ */
 export async function dispatch(
   context: CallContext,
   name: string,

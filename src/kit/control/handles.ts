@@ -12,11 +12,11 @@ import type { SlotMove } from '../topologies/cluster/moves/slot-move.js';
 export type Move = SlotMove | AtomicMove;
 type Held = InFlightMessage | HeldCall;
 
-/** Older messages can no longer be referred to. */
+/** How many messages keep their number. Older ones can no longer be referred to. */
 const MAX_MESSAGES = 100_000;
 
 export class Handles {
-  /** What this caller created. It is disposed of when the caller disconnects. */
+  /** The handles that this caller created. They are disposed of when it disconnects. */
   readonly #own = new Set<object>();
   readonly #objects = new Map<number, object>();
   readonly #messages = new Map<number, Held>();
@@ -39,7 +39,7 @@ export class Handles {
       : undefined;
   }
 
-  /** Numbers a handle without taking ownership of it. */
+  /** Gives a handle an id, without disposing of it when the caller disconnects. */
   show(object: object): number {
     const id = this.#idOf(object);
     this.#objects.set(id, object);
@@ -74,7 +74,7 @@ export class Handles {
     this.#own.clear();
     this.#objects.clear();
     this.#messages.clear();
-    // A migration cannot be rolled back without its nodes. reset() repairs that.
+    // Ignore errors: a migration cannot be rolled back while its nodes are down, and reset() repairs that.
     for (const object of objects) await endOf(object).catch(() => undefined);
   }
 

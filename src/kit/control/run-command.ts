@@ -4,7 +4,7 @@ import type { CommandArgument } from '../../api/types/nodes.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Deployment } from '../topologies/deployment.js';
 
-/** Nodes with stale views can redirect in a loop. */
+/** The limit on redirects to follow, because nodes with stale views can redirect in a loop. */
 const MAX_REDIRECTS = 16;
 
 export async function runCommand(
@@ -15,7 +15,8 @@ export async function runCommand(
 ): Promise<unknown> {
   let { node } = params;
   let isAsking = false;
-  // An abandoned blocking command would hold up every later command on the node's connection.
+  // Close the connection if the caller disconnects. An abandoned blocking command would hold up every later
+  // command on the node's connection.
   const abandon = (): void => node.forgetConnection();
   signal?.addEventListener('abort', abandon);
   try {
@@ -39,7 +40,10 @@ export async function runCommand(
   }
 }
 
-/** The address may be a mapped one, or have an announced hostname or no host. */
+/**
+ * Finds the node of a redirect by its port. The address may be a mapped one, or have an announced hostname or
+ * no host.
+ */
 function nodeAt({ nodes, parts }: Deployment, address: string): TestNode | undefined {
   return findNode(nodes, parts.addresses.natMap[address]?.port ?? address.split(':').at(-1));
 }

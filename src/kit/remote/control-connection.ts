@@ -23,7 +23,7 @@ export class ControlConnection {
   #onState: ((state: ClusterStateMessage) => void) | undefined;
   #lastId = 0;
   #isOpen = true;
-  /** Closed from this side. */
+  /** Whether this client has called close(). */
   #isEnded = false;
   readonly #closed: Promise<void>;
 
@@ -41,7 +41,11 @@ export class ControlConnection {
     lines.keepAlive(false);
   }
 
-  /** @param name identifies this client to others. @throws RedisTestClusterError INVALID_ARGUMENT, CONNECTION_LOST, PROTOCOL_ERROR */
+  /**
+   * Connects to a control server and sends `hello`.
+   * @param name identifies this client to others.
+   * @throws RedisTestClusterError INVALID_ARGUMENT, CONNECTION_LOST, PROTOCOL_ERROR
+   */
   static async open(
     address: string,
     name: string,
@@ -80,7 +84,10 @@ export class ControlConnection {
     onState(this.#state);
   }
 
-  /** Parameters and result are in their JSON form. A cancelled request is answered after its last step. */
+  /**
+   * Sends a request. Parameters and result are in their JSON form. A cancelled request is answered after its
+   * last step.
+   */
   call(method: string, params: object): Promise<unknown> {
     if (!this.#isOpen) return Promise.reject(this.#lost());
     const id = ++this.#lastId;
@@ -96,7 +103,7 @@ export class ControlConnection {
 
   close(): Promise<void> {
     this.#isEnded = true;
-    // The caller may await the result.
+    // Keep the process alive until the socket has closed, because the caller may await that.
     if (this.#isOpen) this.#lines.keepAlive(true);
     this.#lines.close();
     return this.#closed;
@@ -104,7 +111,7 @@ export class ControlConnection {
 
   #onMessage(message: Answer & { readonly ping?: number }): void {
     if (message.ping !== undefined) {
-      // Redis clients in this process first get to read their sockets and react.
+      // Delay the pong by one turn, so that Redis clients in this process first read their sockets and react.
       void nextLoopTurn().then(() => this.#lines.send({ pong: message.ping }));
       return;
     }

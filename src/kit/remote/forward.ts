@@ -1,4 +1,7 @@
-/** Gives a remote handle its methods from the declarations. Their types derive from the handle in process: see Forwarded. */
+/**
+ * Generates the methods of a remote handle from the declarations of the control methods. The type Forwarded
+ * derives their types from the local class.
+ */
 
 import type { TopologyKind } from '../../api/capabilities.js';
 import { type Method, type Params, paramsOf, shortName } from '../../api/method.js';
@@ -8,7 +11,7 @@ import { tracedAsync } from '../../base/call-site.js';
 /** Calls a method of the control protocol. */
 export type Call = <T>(method: string, params?: object) => Promise<T>;
 
-/** A function cannot be sent, so that of mapAddresses() is called here. */
+/** Turns a function passed to mapAddresses() into a list of addresses, because a function cannot be sent. */
 export function withAddressList(params: Params, nodes: readonly object[]): Params {
   const { addresses } = params;
   return typeof addresses === 'function'

@@ -12,7 +12,7 @@ import { type ConnectOptions, connectNodes } from './remote-nodes.js';
 
 export type { RemoteAtomicMove, RemoteSlotMove } from './remote-node.js';
 
-/** Methods that treat functions differently here. */
+/** Methods whose types are written by hand, because their callbacks cannot be sent to another process. */
 interface WrittenOut {
   /** Replaces every node with a new one. `onStep` is not available. */
   rollingReplace(options?: Readonly<Record<string, never>>): Promise<readonly ReplacementOf<RemoteNode>[]>;

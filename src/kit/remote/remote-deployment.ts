@@ -1,4 +1,4 @@
-/** What the handles of all topologies in another process have in common. */
+/** The base class of the handles for a cluster, server or Sentinel group in another process. */
 
 import type { BetweenTestsPlan } from '../../api/between-tests-plan.js';
 import type { PendingCalls } from '../../api/calls/pending-calls.js';
@@ -34,7 +34,9 @@ export interface ClusterLease extends AsyncDisposable {
   release(): Promise<void>;
 }
 
-/** Methods that the class implements, or that exist only in process. */
+/**
+ * The members that get no forwarded type: the class implements them itself, or they work only on local nodes.
+ */
 type NotDerived =
   | (keyof ShownCluster | keyof AsyncDisposable | 'node' | 'advance' | 'waitFor' | 'runUntil' | 'when')
   | ('Connector' | 'connect' | 'openControl' | 'inVirtualTime' | 'stop' | 'betweenTests');
@@ -58,7 +60,7 @@ function refuseVirtualTime(): Promise<never> {
 export abstract class RemoteDeployment extends ShownCluster implements AsyncDisposable {
   static {
     checkCalls(RemoteDeployment, '', ({ parts }) => parts.calls);
-    // Absent from the type, so that TypeScript reports the call.
+    // inVirtualTime() exists only to reject. It is absent from the type, so that TypeScript reports the call.
     Object.defineProperty(RemoteDeployment.prototype, 'inVirtualTime', { value: refuseVirtualTime });
   }
 
@@ -72,7 +74,7 @@ export abstract class RemoteDeployment extends ShownCluster implements AsyncDisp
   /** @internal */
   constructor(nodes: RemoteNodes) {
     super();
-    // Not enumerable, so that assertions neither compare nor print it.
+    // `parts` is not enumerable, so that assertions neither compare nor print it.
     Object.defineProperty(this, 'parts', {
       value: { nodes, time: new RemoteTime(nodes), calls: nodes.calls },
     });

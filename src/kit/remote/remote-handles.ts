@@ -21,7 +21,7 @@ class Handle implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.dispose().catch((error: { code?: string }) => {
-      // It ended with the connection.
+      // Ignore a closed connection, which has already disposed of the handle.
       if (error.code !== 'STOPPED' && error.code !== 'CONNECTION_LOST') throw error;
     });
   }
@@ -60,7 +60,9 @@ export function handleOf(call: Call, { id, type, ...fields }: HandleFields): obj
   return Object.assign(new Type(call, id), fields);
 }
 
-/** A held message or command, with methods in place of its number. */
+/**
+ * Turns a received held message or command into an object with methods that deliver or drop it by its number.
+ */
 export function heldOf(call: Call, { number, ...fields }: { readonly number: number }): object {
   const deliver = (): Promise<void> => call('message.deliver', { number });
   return 'call' in fields

@@ -37,9 +37,12 @@ export type RemoteClientFaultSpec = WireFaultSpec | RedirectSpec<RemoteNode>;
 /** A message that has been sent but not delivered. */
 export type RemoteInFlightMessage = InFlightMessageOf<RemoteNode, Promise<void>>;
 
-/** Ends with `await dispose()`, at the end of an `await using` block, on reset(), or when the connection closes. */
+/**
+ * A fault, migration or other resource in the cluster's process. It ends with `await dispose()`, at the end
+ * of an `await using` block, on reset(), or when the connection closes.
+ */
 export interface RemoteHandle extends AsyncDisposable {
-  /** Ends it. A second call does nothing. */
+  /** Ends the fault, migration or other resource. A second call does nothing. */
   dispose(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
@@ -49,7 +52,7 @@ export interface RemoteFault<Hit = unknown>
   extends RemoteHandle,
     Pick<Fault, 'description'>,
     Forwarded<Fault, 'count' | 'dispose' | keyof Disposable, 'hits' | 'isActive'> {
-  /** What it has triggered on, oldest first. */
+  /** The messages or commands that the fault has triggered on, oldest first. */
   readonly log: Promise<readonly Remote<Hit>[]>;
 }
 
@@ -63,7 +66,7 @@ export interface RemotePartition extends RemoteFault<MessageOf<RemoteNode>> {
 export interface RemoteHold extends RemoteFault<MessageOf<RemoteNode>> {
   /** The held messages, in the order in which they were sent. */
   readonly held: Promise<readonly RemoteInFlightMessage[]>;
-  /** Delivers them and ends the fault. */
+  /** Delivers the held messages and ends the fault. */
   release(): Promise<void>;
 }
 
@@ -71,7 +74,7 @@ export interface RemoteHold extends RemoteFault<MessageOf<RemoteNode>> {
 export interface RemoteClientFault extends RemoteFault<CommandCallOf<RemoteNode>> {
   /** The held commands or replies, oldest first. */
   readonly held: Promise<readonly HeldCallOf<RemoteNode, Promise<void>>[]>;
-  /** Releases them and ends the fault. */
+  /** Releases the held commands or replies and ends the fault. */
   release(): Promise<void>;
 }
 
@@ -138,7 +141,7 @@ type Received<T, Pairs = Counterparts> = Pairs extends [[infer Local, infer Coun
       ? RemoteHandle
       : { [Name in keyof T]: Received<T[Name]> };
 
-/** A type that the conversion does not change keeps its name in editors and in the reference. */
+/** Keeps `T` if the conversion does not change it, so that editors and the reference still show its name. */
 type Named<T, Converted> = [Required<Converted>] extends [Required<T>] ? T : Converted;
 
 type Outcome<T> = Named<Awaited<T>, Received<Awaited<T>>>;
@@ -169,7 +172,7 @@ export type Forwarded<Handle, Except, Properties = never> = {
     : Promise<Outcome<Handle[Name]>>;
 };
 
-/** Methods that exist only in process, or have the same type there. */
+/** The members that get no forwarded type: they work only on a local node, or keep their local type. */
 type NotDerived =
   | keyof ShownNode
   | 'createConnection'
@@ -180,7 +183,7 @@ type NotDerived =
   | 'command'
   | 'commandBuffer';
 
-/** The properties that are read from the last reply. */
+/** The node's properties that are mirrored from the control server's last reply. */
 const MIRRORED = [
   'id',
   'name',
@@ -247,23 +250,23 @@ export class RemoteNode extends ShownNode {
     return this.#state.assigned;
   }
 
-  /** Its address in the form that ioredis and valkey-glide take. */
+  /** The node's address in the form that ioredis and valkey-glide take. */
   get address(): { readonly host: string; readonly port: number } {
     return { host: this.host, port: this.port };
   }
 
-  /** False once it was killed; true while it is paused. */
+  /** False once the node was killed; true while it is paused. */
   get isRunning(): boolean {
     return this.state !== 'stopped';
   }
 
-  /** Its master. */
+  /** The master that this node replicates, or null. */
   get master(): RemoteNode | null {
     const { master } = this.#state;
     return master === null ? null : this.#owner.nodeOfKey(master);
   }
 
-  /** Its replicas, as it sees them, running or not. */
+  /** The node's replicas, running or not. */
   get replicas(): RemoteNode[] {
     return this.#owner.nodes.filter((node) => node !== this && node.master === this);
   }

@@ -36,7 +36,9 @@ export interface ConnectOptions {
   readonly name?: string;
 }
 
-/** Released programs may pass a name that is not a string, such as a worker number. */
+/**
+ * The schema of the options. `name` accepts any value, because existing programs may pass a worker number.
+ */
 const connectOptions = (): Record<keyof ConnectOptions, Schema> => ({ name: optional(v.unknown()) });
 
 export async function connectNodes(
@@ -73,8 +75,9 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
   readonly welcome: Welcome & { readonly hasVirtualTime: boolean };
   server: ClusterStateMessage['server'];
   group: ClusterStateMessage['group'];
-  /** Removed nodes too. */
+  /** The calls in progress, which `reset({ cancel: true })` cancels. */
   readonly calls: PendingCalls = new PendingCalls(startRealTimer);
+  /** Every node that this connection has seen, including removed ones. */
   readonly #byKey = new Map<string, RemoteNode>();
   readonly #connection: ControlConnection;
 
@@ -105,10 +108,14 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
 
   readonly call: Call = (method, params = {}) => this.send(`${shortName(method)}()`, method, params);
 
-  /** @param call as the user wrote it. */
+  /**
+   * Calls a method in the cluster's process, and decodes its result.
+   * @param call the name of the user's call for error messages, such as `reset()`.
+   */
   send<T>(call: string, method: string, params: object): Promise<T> {
     const exchange = async (): Promise<T> => {
-      // The other process cannot cancel a wait that takes its steps from this one.
+      // Cancel local calls too, because the cluster's process cannot cancel a wait that this process drives
+      // step by step.
       if (method === 'reset' && Reflect.get(params, 'cancel') === true) this.calls.cancelAll(BY_RESET);
       const json = toJson(call, params, (value) => this.#encode(value)) as object;
       const release = methodOf(method)?.skipsTime ? this.holdTimeouts() : undefined;
@@ -118,12 +125,15 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
       return (result as { number: number }[]).map((held) => heldOf(this.call, held)) as T;
     };
     return tracedAsync(call, this.send, (site) =>
-      // The code of a failed test may still end its faults.
+      // `dispose` cannot be cancelled, so that the code of a failed test can still end its faults.
       method === 'dispose' ? exchange() : this.calls.run(call, site, exchange),
     );
   }
 
-  /** Under `run`, the timeouts of the test runner count only real time until the returned function is called. */
+  /**
+   * Under `redis-test-cluster run`, the timeouts of the test runner count only real time until the returned
+   * function is called.
+   */
   holdTimeouts(): (() => void) | undefined {
     return this.welcome.hasCommonClock
       ? timeoutHolders[0]?.hold(RUNNER_FRAMES, deadlineOfPlaywright())
@@ -156,7 +166,10 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
     throw new RedisTestClusterError('PROTOCOL_ERROR', `the cluster sent a value of the kind ${tag}`);
   }
 
-  /** Keys repeat between clusters, so a node that came from elsewhere is sent by its address. */
+  /**
+   * Encodes a node by its `key`. Those are not unique across clusters, so a node of another handle is sent by
+   * its address.
+   */
   #encode(value: object): unknown {
     if (!(value instanceof ShownNode)) return undefined;
     return {
@@ -169,7 +182,7 @@ function has(ranges: RemoteNode['slots'], slot: number): boolean {
   return ranges.some(([first, last]) => first <= slot && slot <= last);
 }
 
-/** A node that was removed before this process connected. */
+/** A placeholder for a node that was removed before this process connected. */
 function unknownNode(key: string): NodeStateMessage {
   return {
     key,

@@ -47,7 +47,7 @@ export class RemoteSentinelGroup extends RemoteDeployment {
     return this.parts.nodes.nodeOfKey(this.#state.primary);
   }
 
-  /** Its name and seed, and one line per node and Sentinel. */
+  /** The group's name and seed, and one line per node and Sentinel. */
   override toString(): string {
     return [`Sentinel group ${this.name} (seed ${this.seed})`, ...this.nodes, ...this.sentinels].join('\n  ');
   }

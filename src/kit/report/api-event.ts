@@ -5,7 +5,7 @@ import { describeEvent } from '../testkit/events/timeline.js';
 import type { Deployment } from '../topologies/deployment.js';
 
 export interface ApiEvent {
-  /** Counts the events of the cluster, from 1 on. */
+  /** The event's sequence number in its cluster, counted from 1. */
   readonly number: number;
   readonly atMs: number;
   readonly node: string;

@@ -8,7 +8,10 @@ const PLACE = '<!--data-->';
 const ELEMENTS = { failure: 'recorded', exploration: 'exploration' };
 let written = 0;
 
-/** @returns the path; null if the package was built without its page. */
+/**
+ * Writes the HTML file.
+ * @returns the path; null if the package was built without its page.
+ */
 export function writePageFile(
   folder: string,
   kind: keyof typeof ELEMENTS,
@@ -18,7 +21,7 @@ export function writePageFile(
   const page = packageFile('dist', 'page', 'index.html');
   if (page === null) return null;
   mkdirSync(folder, { recursive: true });
-  // No tag can begin in users' text.
+  // Escape `<`, so that users' text cannot close the script element or open a tag.
   const json = JSON.stringify(data).replaceAll('<', '\\u003c');
   const file = resolve(folder, `${kind}-${process.pid}-${++written}-seed-${seed}.html`);
   writeFileSync(

@@ -10,7 +10,7 @@ import type { ReportDetails } from './write-page.js';
 
 const VARIABLE = 'REDIS_TEST_CLUSTER_REPORT';
 
-/** If the wait times out, its error gets the path of a report. */
+/** Awaits `wait`. If it times out, writes an HTML report and adds its path to the error. */
 export async function reported<T>(cluster: Deployment, wait: Promise<T>): Promise<T> {
   try {
     return await wait;
@@ -59,7 +59,7 @@ export async function writeReport(
   });
 }
 
-/** @returns null if neither the option nor the environment asks for reports. */
+/** The folder for HTML reports, or null if neither the option nor the environment names one. */
 export function reportFolderOf(option: string | null): string | null {
   return (option ?? variable(VARIABLE)) || null;
 }

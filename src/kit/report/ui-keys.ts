@@ -5,7 +5,7 @@ import type { TestNode } from '../testkit/nodes/test-node.js';
 
 export interface UiKeys {
   readonly total: number;
-  /** Keys in each 128th of the slots. */
+  /** The number of keys in each of 128 equal ranges of slots. */
   readonly byPart: readonly number[];
   /** The slots with most keys. */
   readonly fullest: readonly (readonly [slot: number, keys: number])[];
@@ -13,13 +13,13 @@ export interface UiKeys {
 
 interface NodeKeys {
   readonly total: number;
-  /** Only for a master. */
+  /** The number of keys in each slot. Empty for a replica. */
   readonly bySlot: ReadonlyMap<number, number>;
 }
 
 const PARTS = 128;
 const MAX_SLOTS = 24;
-/** A real server with more keys is not asked for their names. */
+/** The most keys whose names are fetched from a real server to count them by slot. */
 const MAX_KEYS = 10_000;
 
 export async function countKeys({ isRunning, instance, role, slots }: TestNode): Promise<NodeKeys> {

@@ -12,11 +12,14 @@ export interface UiGroup {
 }
 
 export interface UiSentinel extends Pick<SentinelView, 'configEpoch' | 'failoverState' | 'isTilted'> {
-  /** The node that it gives to clients. */
+  /** The node that this Sentinel reports to clients as the primary. */
   readonly primary: string | null;
-  /** Of that node. `silent`: the connection is lost, but down-after-milliseconds has not passed. */
+  /**
+   * This Sentinel's view of the primary. `silent`: the connection is lost, but down-after-milliseconds has
+   * not passed.
+   */
   readonly opinion: 'up' | 'silent' | 'sdown' | 'odown';
-  /** The other nodes and Sentinels that it has marked as sdown. */
+  /** The other nodes and Sentinels that this Sentinel has marked as sdown. */
   readonly down: readonly string[];
 }
 
@@ -24,7 +27,10 @@ export function uiGroupOf({ shape, primary }: SentinelTopology): UiGroup {
   return { name: shape.name, primary: primary.name, quorum: shape.quorum, downAfterMs: shape.downAfterMs };
 }
 
-/** @returns undefined for a data node, and for a Sentinel that is stopped or does not monitor the group. */
+/**
+ * A Sentinel's view of its group.
+ * @returns undefined for a data node, and for a Sentinel that is stopped or does not monitor the group.
+ */
 export function uiSentinelOf(topology: SentinelTopology, node: TestNode): UiSentinel | undefined {
   const view = topology.dataNodes.includes(node) ? undefined : topology.viewOf(node);
   if (view === undefined) return undefined;
@@ -37,7 +43,8 @@ export function uiSentinelOf(topology: SentinelTopology, node: TestNode): UiSent
     failoverState,
     isTilted,
     primary: primary?.name ?? null,
-    // A leader names the promoted replica while the old primary is still odown.
+    // Check `isDown` first: a failover's leader already names the promoted replica while the old primary is
+    // still odown.
     opinion: isDown ? (isOdown ? 'odown' : 'sdown') : isConnected ? 'up' : 'silent',
     down: [...topology.dataNodes, ...topology.sentinels]
       .filter((other) => other !== primary && seen(other)?.isDown === true)

@@ -2,26 +2,26 @@
 import type { Deployment } from '../topologies/deployment.js';
 import type { UiNode, UiState } from './ui-state.js';
 
-/** Omitted parts are unchanged. */
+/** An update of the web UI's state. Omitted fields are unchanged. */
 export interface UiStateChanges extends Partial<Omit<UiState, 'nodes'>> {
-  /** Pass it as `since` in the next request. */
+  /** The sequence number of this update. Pass it as `since` in the next request. */
   readonly number: number;
-  /** All nodes by name, in their order; left out while these are the same. */
+  /** The names of all nodes, in order. Omitted if the list is unchanged. */
   readonly names?: readonly string[];
-  /** Those that changed. */
+  /** The nodes that have changed. */
   readonly nodes: readonly UiNode[];
 }
 
-/** The prefix of a node's key among the parts. */
+/** The prefix under which ChangeTracker stores a node, to tell it from the other fields of the state. */
 const NODE = 'node ';
 
 interface Part {
   readonly json: string;
-  /** The picture in which it changed. */
+  /** The sequence number of the update in which this value last changed. */
   readonly number: number;
 }
 
-/** Keeps each part once for all clients, with the number of its last change. */
+/** Remembers each field and node of the state, once for all clients, with the number of its last change. */
 class ChangeTracker {
   readonly #parts = new Map<string, Part>();
   #number = 0;
@@ -37,7 +37,7 @@ class ChangeTracker {
     };
     const names = nodes.map(({ name }) => name);
     const hasNames = isNew('names', names);
-    // A node that comes back must be sent again, even if it is unchanged.
+    // Forget removed nodes, because one that comes back must be sent again, even if it is unchanged.
     for (const part of hasNames ? this.#parts.keys() : [])
       if (part.startsWith(NODE) && !names.includes(part.slice(NODE.length))) this.#parts.delete(part);
     return {
@@ -51,7 +51,10 @@ class ChangeTracker {
 
 const trackers = new WeakMap<Deployment, ChangeTracker>();
 
-/** @param since the number of the last result, or 0. */
+/**
+ * The parts of the state that a client does not have yet.
+ * @param since the number of its last update, or 0.
+ */
 export function changesOf(cluster: Deployment, picture: UiState, since: number): UiStateChanges {
   const tracker = trackers.get(cluster) ?? new ChangeTracker();
   trackers.set(cluster, tracker);

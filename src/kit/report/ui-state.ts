@@ -27,14 +27,14 @@ export interface UiState {
   readonly version: string;
   /** Virtual time, Unix milliseconds. */
   readonly nowMs: number;
-  /** Zero of the timeline. */
+  /** The virtual time from which the timeline counts. */
   readonly startMs: number;
   readonly isFlowing: boolean;
   /** Why the cluster is not ok; null if it is. */
   readonly problem: string | null;
-  /** Sentinels come after the data nodes. */
+  /** All nodes, with the Sentinels after the data nodes. */
   readonly nodes: readonly UiNode[];
-  /** Only with Sentinels. */
+  /** The Sentinel group. Absent for other topologies. */
   readonly group?: UiGroup;
   readonly clients: readonly UiClient[];
   readonly clientCount: number;
@@ -48,25 +48,26 @@ export interface UiState {
 
 export interface UiNode extends Omit<NodeSummary, 'slots' | 'role'> {
   readonly role: NodeSummary['role'] | 'sentinel';
-  /** What a Sentinel that has not stopped believes. */
+  /** A Sentinel's view of its group. Absent for a data node or a stopped Sentinel. */
   readonly sentinel?: UiSentinel;
   readonly slots: SlotRanges;
   readonly configEpoch: number;
   readonly currentEpoch: number;
-  /** cluster_state:ok by its own view. */
+  /** Whether the node reports cluster_state:ok. */
   readonly isOk: boolean;
   readonly offset: number;
-  /** Bytes that it is behind its master; null for masters, and where one of them does not run. */
+  /** How many bytes a replica is behind its master. Null for a master, or if either node is down. */
   readonly lag: number | null;
-  /** Of a replica: its link to the master is up. */
+  /** Whether the node is a replica whose link to its master is up. */
   readonly isLinked: boolean;
   readonly keys: number;
   readonly clients: number;
   /** Migrating slots: `42 to 127.0.0.1:7001`. */
   readonly moving: readonly string[];
   /**
-   * How it sees each node, a letter each in the order of nodes: `.` as most do, `p` possibly failing, `F` failing, `d`
-   * with another role, epoch or slots than most, `?` not at all, `h` in a handshake. Empty when it does not run.
+   * This node's view of each node, as one character per node in the order of `nodes`: `.` the same as the
+   * majority, `p` PFAIL, `F` FAIL, `d` a different role, epoch or slots, `?` unknown, `h` in a handshake.
+   * Empty if this node is down.
    */
   readonly sees: string;
 }
@@ -76,7 +77,7 @@ export interface UiClient {
   readonly id: number;
   readonly name: string;
   readonly address: string;
-  /** With its arguments, as in UiCommand. */
+  /** The client's last command with its arguments, truncated and without passwords. */
   readonly lastCommand: string;
   readonly idleMs: number;
   readonly isBlocked: boolean;
@@ -86,11 +87,11 @@ export interface UiCommand {
   /** Virtual time, Unix milliseconds. */
   readonly atMs: number;
   readonly node: string;
-  /** Name of the client; without one its address. */
+  /** The client's name, or its address if it has none. */
   readonly client: string;
   /** The command and its arguments, truncated and without passwords. */
   readonly text: string;
-  /** A summary; null if the node has not replied. */
+  /** A summary of the reply; null if the node has not replied. */
   readonly reply: string | null;
   /** The code of an error reply. */
   readonly error: string | null;
@@ -121,12 +122,15 @@ interface Numbering {
 
 const MAX_CLIENTS = 200;
 const MAX_COMMANDS = 50;
-/** Characters of a command, and of each argument. */
+/** The number of characters at which a displayed command is truncated. */
 const LONGEST_COMMAND = 300;
 const LONGEST_WORD = 100;
 const MAX_MESSAGES = 200;
 
-/** @param mostCommands of clients, over all nodes. */
+/**
+ * Collects the current state for the web UI.
+ * @param mostCommands how many recent client commands to include, over all nodes.
+ */
 export async function uiStateOf(
   cluster: Deployment,
   handles: Numbering,
@@ -135,7 +139,7 @@ export async function uiStateOf(
   const { topology } = cluster.parts;
   const group = TOPOLOGIES[topology.kind].hasSentinels ? (topology as SentinelTopology) : null;
   const nodes = [...cluster.nodes, ...(group?.sentinels ?? [])];
-  // This polls real servers, so it comes first.
+  // Count the keys first, because that also refreshes the state of real servers.
   const keys = await Promise.all(cluster.nodes.map(countKeys));
   const views = viewsOf(nodes);
   const clients = nodes.flatMap((node) => clientsOf(node));
@@ -236,7 +240,7 @@ function movingOf({ slots }: ClusterState): string[] {
   ];
 }
 
-/** See UiNode.sees. */
+/** For each node, its view of all nodes in the format of `UiNode.sees`. */
 function viewsOf(nodes: readonly TestNode[]): readonly string[] {
   const places = new Map(nodes.map(({ id }, place) => [id, place]));
   // One row per node, with its views in the order of `nodes`.
@@ -264,7 +268,7 @@ function letterOf(view: ClusterNode | null, usual: string | number | undefined):
 
 /** What nodes must agree on: a replica's master, or a master's epoch and slot count. */
 function claimOf(view: ClusterNode): string | number {
-  // A replica announces its master's epoch but keeps its own.
+  // Ignore a replica's epoch: it announces its master's but keeps its own, so the views can differ.
   if (view.isReplica) return view.replicaOf?.id ?? '';
   return view.configEpoch * (SLOT_COUNT + 1) + view.slots.count;
 }
@@ -331,7 +335,7 @@ function textOf(node: TestNode, { argv }: LatestCommand): string {
   return cut(words.join(' '), LONGEST_COMMAND);
 }
 
-/** As one would type it into redis-cli. */
+/** Truncates an argument, and quotes it as one would for redis-cli. */
 function shownWord(word: string): string {
   const short = cut(word, LONGEST_WORD);
   return /^[^\s"'\\]+$/.test(short) ? short : JSON.stringify(short);

@@ -18,7 +18,7 @@ export interface Recorded {
   readonly repeat: string;
   /** For a run of simulate(), a relative link that replays it in the playground. */
   readonly playground?: string;
-  /** Why there is none. */
+  /** Why the report has no link to the playground. */
   readonly whyNoPlayground?: string;
   /** The first entries of lostWrites(), and how many it has. */
   readonly lostWrites?: { readonly count: number; readonly first: readonly ShownLoss[] };
@@ -39,7 +39,10 @@ const PLAYGROUND = 'playground.html';
 /** Folders in which this process has put the playground. */
 const withPlayground = new Set<string>();
 
-/** @returns the path; null if the package was built without its web UI. */
+/**
+ * Writes the HTML report of a failure.
+ * @returns the path; null if the package was built without its web UI.
+ */
 export async function writePage(
   folder: string,
   cluster: Deployment,
@@ -51,7 +54,7 @@ export async function writePage(
   const target = resolve(folder);
   mkdirSync(target, { recursive: true });
   const recorded: Recorded = {
-    // Test runners colour their messages.
+    // Strip the colour codes that test runners put into their messages.
     failure: redactText(stripVTControlCharacters(failure)).replace(/[^\n\r\t]+/g, escaped),
     repeat: repeat ?? cluster.parts.events.repeatLine,
     ...(run === undefined ? {} : playgroundFor(target, run)),
@@ -71,7 +74,10 @@ function lostWritesOf({ parts }: Deployment): Pick<Recorded, 'lostWrites'> {
   return lost.length === 0 ? {} : { lostWrites: { count: lost.length, first } };
 }
 
-/** All reports in a folder share one copy, so the links survive when CI archives the folder. */
+/**
+ * Copies the playground into the folder, and returns a link that replays the run. All reports in a folder
+ * share one copy, so the links survive when CI archives the folder.
+ */
 function playgroundFor(
   folder: string,
   run: object | string,
@@ -90,6 +96,6 @@ function playgroundFor(
 export interface ReportDetails {
   /** The line that repeats the failure. */
   readonly repeat?: string;
-  /** What repeats a run of simulate(); or why the playground cannot repeat it. */
+  /** The options that repeat a run of simulate(), or a sentence on why the playground cannot repeat it. */
   readonly run?: object | string;
 }

@@ -1,7 +1,7 @@
-/** Random choices. */
+/** Helpers for seeded random choices. */
 import type { Random } from '../../server/time/random.js';
 
-/** One of several, which are at least one. */
+/** Picks a random item from a non-empty array. */
 export function pick<T>(items: readonly T[], random: Random): T {
   return items[random.below(items.length)] as T;
 }

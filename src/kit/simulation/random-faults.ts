@@ -9,7 +9,7 @@ import type { Run } from './run.js';
 import type { FaultKind } from './simulation-options.js';
 import type { SlotMigrations } from './slot-migrations.js';
 
-/** How often each kind is drawn, of all that are allowed. */
+/** The relative frequency with which each kind of fault is drawn. */
 const WEIGHTS: Readonly<Record<FaultKind, number>> = {
   crash: 6,
   pause: 4,
@@ -24,15 +24,21 @@ const WEIGHTS: Readonly<Record<FaultKind, number>> = {
   clock: 2,
   identity: 1,
 };
-/** Longest delay of a message, ms. */
+/** The longest delay that the `delay` fault adds to a message. */
 const LONGEST_DELAY_MS = 400;
-/** Most messages that may get lost, of a hundred. */
+/** The highest percentage of messages that the `drop` fault loses. */
 const MAX_LOST = 30;
 const ONE_WAY_OF = 5;
 const LONGEST_SUSPENSION_MS = 20_000;
-/** Longer than some node timeouts: a master that loads for so long is replaced. */
+/**
+ * The longest time that a restarted node loads its data. It exceeds some node timeouts, so a loading master
+ * can be replaced.
+ */
 const LONGEST_LOADING_MS = 9000;
-/** Back no further than a healed cluster is given to catch up, forward as far as one likes: every other jump. */
+/**
+ * The largest backward jump of a node's clock. Unlike a forward jump, it must fit into the time that a healed
+ * cluster gets to catch up.
+ */
 const LONGEST_JUMP_BACK_MS = 10_000;
 const LONGEST_JUMP_MS = 3_600_000;
 /** One restart in this many keeps the data. */
@@ -53,7 +59,7 @@ export class RandomFaults {
   readonly #random: Random;
   readonly #migrations: SlotMigrations;
   readonly #kinds: readonly FaultKind[];
-  /** Oldest first. */
+  /** The active partitions, oldest first. */
   readonly #partitions: Partition[] = [];
   #messageFault: Fault | null = null;
   #hasSettings = false;
@@ -65,7 +71,7 @@ export class RandomFaults {
     this.#kinds = kinds.flatMap((kind) => Array.from({ length: WEIGHTS[kind] }, () => kind));
   }
 
-  /** One fault begins or ends. */
+  /** Starts or ends one random fault. */
   async next(): Promise<void> {
     const kind = pick(this.#kinds, this.#random);
     switch (kind) {
@@ -123,7 +129,7 @@ export class RandomFaults {
     }
   }
 
-  /** The machine sleeps: time passes while no node runs. */
+  /** Pauses all nodes while time passes, as when the machine is suspended. */
   async #suspend(): Promise<void> {
     const running = this.#run.cluster.nodes.filter(({ state }) => state === 'running');
     const durationMs = 1 + this.#random.below(LONGEST_SUSPENSION_MS);
@@ -154,7 +160,10 @@ export class RandomFaults {
     await node.restart({ nodesConf: 'lost', data });
   }
 
-  /** Data in flight is lost, and data on new connections can overtake delayed data on old ones. */
+  /**
+   * Breaks all connections of a random node. Data in flight is lost, and data on new connections can overtake
+   * delayed data on old ones.
+   */
   #breakConnections(): void {
     const node = this.#anyNode();
     this.#run.note(`the connections of ${node.name} break`);
@@ -197,7 +206,7 @@ export class RandomFaults {
     oldest.heal();
   }
 
-  /** Refused while the master is down, which is as good. */
+  /** Sends CLUSTER FAILOVER to a random replica. A refusal, as when its master is down, is ignored. */
   #failOver(): void {
     const candidates = this.#run.cluster.replicas.filter(({ state }) => state === 'running');
     if (candidates.length === 0) return;
@@ -211,7 +220,7 @@ export class RandomFaults {
     router.sendOnce(replica, command, () => isTakeover && takeovers.pending.delete(replica));
   }
 
-  /** Slow or lossy messages, until the next time such a fault is drawn. */
+  /** Starts to delay or drop a node's messages, or ends such a fault if one is active. */
   #spoilMessages(kind: 'delay' | 'drop'): void {
     if (this.#messageFault !== null) {
       this.#run.note('end a message fault');

@@ -5,7 +5,10 @@ import type { Problem } from './invariants/convergence.js';
 import { stateOf } from './invariants/invariant.js';
 import type { Run } from './run.js';
 
-/** A run after its last fault. Virtual time passes during each of these calls. */
+/**
+ * A simulation run after its last fault, with the means to repair the cluster as an operator would. Virtual
+ * time passes during each method.
+ */
 export interface Operator extends Run {
   /** Sends a command and waits for the reply. */
   ask(node: TestNode, ...argv: readonly (string | number)[]): Promise<void>;
@@ -32,9 +35,10 @@ export async function coverAbandonedSlots({ cluster, abandonedSlots, ask }: Oper
 }
 
 /**
- * A replica that is promoted in place of a master without slots has none either, and stays so until an operator gives it a master.
- * CLUSTER FAILOVER TAKEOVER does that in every release. In Valkey 8.1 an election can too: a replica that hears of a new master
- * from the old one does not yet give it the slots (clusterProcessPacket).
+ * Turns promoted nodes without slots back into replicas. A replica that is promoted in place of a master
+ * without slots has none either, and stays so until an operator gives it a master. CLUSTER FAILOVER TAKEOVER
+ * causes this in every release. In Valkey 8.1 an election can too: a replica that hears of a new master from
+ * the old one does not yet give it the slots (clusterProcessPacket).
  */
 export async function attachEmptyWinners({ cluster, emptyWinners, ask }: Operator): Promise<void> {
   const owner = cluster.masters.find(({ slots }) => slots.length > 0);

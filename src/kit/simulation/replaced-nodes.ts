@@ -22,7 +22,8 @@ export async function rejoinReplacedNodes(operator: Operator): Promise<void> {
   const members = nodes.filter((node) => !newcomers.includes(node));
   await until(() => formerIdProblem(members, formerIds));
   const host = pick(members, random);
-  // While the host loads it refuses MEET; a newcomer answers too late, and then only it knows the others (clusterCron of cluster.c).
+  // Wait until no node is loading. A loading node refuses CLUSTER MEET, and a loading new node answers too
+  // late, so that it knows the others but they do not know it (clusterCron of cluster.c).
   while (nodes.some(({ process }) => process.node.loading)) await advance(ATTEMPT_MS);
   for (const newcomer of newcomers)
     await ask(host, 'CLUSTER', 'MEET', newcomer.host, newcomer.port, newcomer.busPort);
@@ -31,13 +32,14 @@ export async function rejoinReplacedNodes(operator: Operator): Promise<void> {
     const replicas = (): TestNode[] => nodes.filter((node) => stateOf(node).myself.replicaOf?.id === id);
     // A node with the same keys may have taken the newcomer's slots and become its master (clusterUpdateSlotsConfigWith of cluster.c).
     const successor = (await promoteOneOf(operator, replicas())) ?? newcomer.master ?? newcomer;
-    // A replica cannot forget its master.
+    // Move the replicas first, because CLUSTER FORGET refuses a replica's own master.
     for (const replica of replicas()) await ask(replica, 'CLUSTER', 'REPLICATE', successor.id);
     const ranges = stateOf(host).nodes.get(id)?.slots.ranges ?? [];
     for (const node of nodes) {
       const former = stateOf(node).nodes.get(id);
       if (former === undefined) continue;
-      // Not all nodes have heard of the slots that it got last.
+      // Collect the former id's slots from every node's view, because not all nodes know the ones that it got
+      // last.
       abandonedSlots.add(former.slots.snapshot());
       await ask(node, 'CLUSTER', 'FORGET', id);
     }
@@ -49,7 +51,10 @@ export async function rejoinReplacedNodes(operator: Operator): Promise<void> {
   formerIds.clear();
 }
 
-/** A replica that takes its master for a replica cannot be promoted (clusterHandleSlaveFailover). */
+/**
+ * Tries CLUSTER FAILOVER FORCE on each replica until one is promoted. It fails on one that believes its
+ * master to be a replica (clusterHandleSlaveFailover).
+ */
 async function promoteOneOf(
   { ask, advance }: Operator,
   replicas: readonly TestNode[],
@@ -64,7 +69,7 @@ async function promoteOneOf(
   return null;
 }
 
-/** A new master without slots becomes a replica of the master that has the fewest. */
+/** Makes a new master without slots a replica of the master with the fewest replicas. */
 async function attachIfEmpty({ cluster, ask }: Operator, newcomer: TestNode): Promise<void> {
   const { myself } = stateOf(newcomer);
   if (myself.isReplica || myself.slots.count > 0) return;
@@ -75,7 +80,10 @@ async function attachIfEmpty({ cluster, ask }: Operator, newcomer: TestNode): Pr
   await ask(newcomer, 'CLUSTER', 'REPLICATE', neediest.id);
 }
 
-/** L10: a node drops the address of an id when another id answers there (clusterProcessPacket of cluster.c). */
+/**
+ * Checks invariant L10: a node drops the address of an id when another id answers there (clusterProcessPacket
+ * of cluster.c).
+ */
 function formerIdProblem(members: readonly TestNode[], formerIds: ReadonlyMap<string, TestNode>): Problem {
   for (const member of members) {
     for (const [id, newcomer] of formerIds) {
@@ -86,7 +94,7 @@ function formerIdProblem(members: readonly TestNode[], formerIds: ReadonlyMap<st
   return null;
 }
 
-/** Every node knows every other one. */
+/** Checks that every node knows every other one. */
 function acquaintanceProblem(nodes: readonly TestNode[]): Problem {
   for (const node of nodes) {
     const stranger = nodes.find(({ id }) => stateOf(node).nodes.get(id)?.inHandshake !== false);

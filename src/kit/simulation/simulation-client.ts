@@ -46,7 +46,7 @@ export class SimulationClient {
   readonly #retryForMs: number;
   readonly #connections = new Map<TestNode, CommandClient>();
 
-  /** @param name by which the record of the run knows it. */
+  /** @param name the client's name in the record of the run. */
   constructor(owner: SimulationClientOwner, name: string, options: SimulationClientOptions = {}) {
     checkFields('newClient()', { timeout: nullish(duration()), retryFor: nullish(duration()) }, options);
     this.#owner = owner;
@@ -138,7 +138,7 @@ function mayPass(error: unknown): boolean {
   return (error as RedisTestClusterError).code === 'STOPPED' || PASSING.has(wordOf(error));
 }
 
-/** `MOVED`, `ERR`...: the first word of what a node refuses with. */
+/** The first word of an error reply, such as `MOVED` or `ERR`. */
 function wordOf(error: unknown): string {
   return (error as Error).message.split(' ', 1)[0] ?? '';
 }

@@ -101,9 +101,9 @@ export interface SimulationRun {
   readonly lostWrites: Readonly<Record<string, number>>;
 }
 
-/** One seed with everything decided. */
+/** The resolved options for the run of one seed. */
 export interface RunPlan {
-  /** A function of the test drives the run. */
+  /** Whether the test passed its own workload function. */
   readonly hasWorkload?: boolean;
   readonly seed: number;
   readonly masters: number;
@@ -126,7 +126,7 @@ const simulateOptions = (): Record<keyof SimulateOptions, Schema> => ({
   seeds: optional(
     v.union([seedCount(), nonEmpty(integer(0)), v.object({ from: integer(0), count: seedCount() })]),
   ),
-  // A majority needs three masters.
+  // A failover needs at least three masters, so that a majority is left when one dies.
   masters: countOrRange(integer(3, 50)),
   replicas: countOrRange(integer(0, 10)),
   steps: nullish(integer(0, 100_000)),
@@ -138,7 +138,10 @@ const simulateOptions = (): Record<keyof SimulateOptions, Schema> => ({
   onRun: nullish(callback()),
 });
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT */
+/**
+ * Validates the options, and returns a plan for each seed.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
 export function planRuns(options: SimulateOptions, hasWorkload = false): RunPlan[] {
   checkFields(CALL, simulateOptions(), options);
   const masters = range('masters', options.masters ?? 3);
@@ -154,7 +157,8 @@ export function planRuns(options: SimulateOptions, hasWorkload = false): RunPlan
     ...(options.report === undefined ? {} : { report: options.report }),
   };
   return seedsOf(options.seeds).map((seed) => {
-    // The size is drawn apart: a run with the same numbers given is the same run.
+    // Draw the node counts from a separate generator, so that passing the same counts explicitly repeats the
+    // run.
     const random = new Random(seed ^ 0x51_2e);
     const draw = ([least, most]: readonly [number, number]): number => least + random.below(most - least + 1);
     return { seed, masters: draw(masters), replicas: draw(replicas), ...shared };
@@ -187,7 +191,7 @@ export function repeatLine(plan: RunPlan): string {
 }
 
 function seedsOf(seeds: SimulateOptions['seeds'] = 10): readonly number[] {
-  // 0 is a seed here, not a switch.
+  // variable() treats "0" as off, but 0 is a valid seed.
   const only = process.env[SEED_VARIABLE]?.trim() === '0' ? '0' : variable(SEED_VARIABLE);
   if (only !== undefined) {
     checkValue(CALL, integer(0), Number.isNaN(Number(only)) ? only : Number(only), SEED_VARIABLE);

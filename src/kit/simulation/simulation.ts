@@ -34,15 +34,15 @@ const START_TIME = Date.UTC(2030, 0, 1);
 const SLOTS_OF_MASTER = 5;
 /** Virtual time between two rounds of writes, at most. */
 const LONGEST_ROUND_MS = 200;
-/** Virtual time between two faults. */
+/** The minimum virtual time between two faults. */
 const SHORTEST_STEP_MS = 300;
 const LONGEST_STEP_MS = 8300;
 const CLIENTS_OF_ROUND = 3;
 /** One-way latency of messages between nodes, at most. */
 const LONGEST_LATENCY_MS = 5;
-/** Sets the randomness of the simulation apart from that of the nodes. */
+/** An offset to the seed, so that the simulation draws other random numbers than the nodes. */
 const OWN_SEED = 1_000_003;
-/** How long a healed cluster has to stay well, in node timeouts. */
+/** How long a healed cluster has to stay healthy, in node timeouts. */
 const RESTING_TIMEOUTS = 10;
 const DAY_MS = 86_400_000;
 const SHOWN_EVENTS = 40;
@@ -141,7 +141,10 @@ export class Simulation {
     );
   }
 
-  /** @param beginRound returns the length of the round. */
+  /**
+   * Advances virtual time in short rounds, and checks the invariants after each.
+   * @param beginRound is called before each round, and returns its length.
+   */
   async #advanceInRounds(durationMs: number, beginRound = () => LONGEST_ROUND_MS): Promise<void> {
     const { router, monitor, nowMs } = this.#run;
     for (const endMs = nowMs() + durationMs; nowMs() < endMs; ) {
@@ -246,7 +249,8 @@ export class Simulation {
     };
     for (const node of nodes)
       for (const argv of this.#faults.resettingCommands) await operator.ask(node, ...argv);
-    // A node whose clock was set back may wait for a time that it has seen before.
+    // Wait until every clock that was set back has caught up, because its node may be waiting for an earlier
+    // deadline.
     await this.#waiters.wait(() => !nodes.some(({ process }) => process.repeatsTime), DAY_MS);
     await rejoinReplacedNodes(operator);
     await operator.until(() => meetingProblem(nodes));
@@ -260,7 +264,10 @@ export class Simulation {
     this.#check();
   }
 
-  /** The nodes agree on the owners of the slots. Only abandoned slots need the operator. */
+  /**
+   * Waits until the nodes agree on the owners of the slots, and assigns the slots that are known to have lost
+   * theirs.
+   */
   async #agree(operator: Operator): Promise<void> {
     const problem = (): Problem => convergenceProblem(this.cluster.nodes);
     const hasAgreed = await this.#waiters.wait(() => problem() === null, this.#plan.boundMs);
@@ -313,9 +320,10 @@ export class Simulation {
       await this.converge();
     } catch (error) {
       if (error instanceof SimulationFailure) throw error;
-      // What kept the cluster from going on may be what an invariant has seen already.
+      // Report a violated invariant first, because it may be the cause of this error.
       this.#check();
-      // Redis 7.2 may save shard ids that it refuses at its next start, when a master and its replica died apart.
+      // Tolerate a known defect: Redis 7.2 may save shard ids that it refuses at its next start, when a
+      // master and its replica died separately.
       if (!String(error).includes('corrupted cluster config file')) throw this.#failure(error);
     }
     this.#check();
@@ -333,7 +341,10 @@ export class Simulation {
     return [...events, ...this.#actions, ...this.#calls, JSON.stringify(this.#summary()), ...views];
   }
 
-  /** After every instant at which something happened, the invariants are checked. */
+  /**
+   * Advances virtual time until the condition holds, and checks the invariants after every instant with an
+   * event.
+   */
   async #moveTime(condition: () => boolean, limitMs: number): Promise<void> {
     await this.cluster.parts.time.runUntil(
       () => {

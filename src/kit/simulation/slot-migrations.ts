@@ -1,6 +1,7 @@
 /**
- * Migrates slots with the commands of redis-cli --cluster reshard, one command at a time while faults come and go. Where the release
- * can, every other migration is atomic. One that fails is left as it is, and repaired in the end as redis-cli --cluster fix does.
+ * Migrates slots with the commands of redis-cli --cluster reshard, one command at a time while faults come
+ * and go. If the server version supports it, about half of the migrations are atomic. One that fails is left
+ * as it is, and repaired in the end as redis-cli --cluster fix does.
  */
 
 import type { TestNode } from '../testkit/nodes/test-node.js';
@@ -14,19 +15,19 @@ interface Move {
   readonly slot: number;
   readonly source: TestNode;
   readonly target: TestNode;
-  /** What is left to do. The first step is repeated until it removes itself. */
+  /** The remaining steps of the migration. The first step is repeated until it removes itself. */
   readonly steps: (() => void)[];
-  /** A command has no reply yet. */
+  /** Whether the migration is waiting for the reply to a command. */
   isWaiting: boolean;
-  /** A fault or an error came between, so its keys may be anywhere. */
+  /** Whether a fault or an error interrupted the migration, so that the slot's keys may be on any node. */
   isDisturbed: boolean;
 }
 
 const MAX_MOVES = 2;
 const KEYS_OF_BATCH = '3';
-/** Rounds that look for keys that were left behind. */
+/** How often the final repair looks for keys that were left on the wrong node. */
 const MAX_REPAIRS = 10;
-/** Shorter than that of redis-cli, because a source that waits does nothing else. */
+/** The timeout of MIGRATE. It is shorter than redis-cli's, because MIGRATE blocks the source node. */
 const MIGRATE_TIMEOUT_MS = '500';
 
 export class SlotMigrations implements Invariant {
@@ -62,7 +63,10 @@ export class SlotMigrations implements Invariant {
       this.#disturb(move);
   }
 
-  /** Each migration may take a step, even a disturbed one: an operator does not know of every fault. */
+  /**
+   * Advances migrations by a step at random, even interrupted ones, because an operator does not notice every
+   * fault.
+   */
   afterRound(): void {
     for (const move of [...this.#moves])
       if (!move.isWaiting && onceIn(2, this.#run.random)) move.steps[0]?.();
@@ -82,7 +86,7 @@ export class SlotMigrations implements Invariant {
    */
   async repair({ ask }: Operator, untilAgreed: () => Promise<void>): Promise<void> {
     this.#moves.clear();
-    // Redis would retry an import forever.
+    // Cancel atomic imports, which Redis would retry forever.
     for (const node of this.#masters) {
       const { slotMigrations } = node.process.node;
       if (slotMigrations?.family === 'redis' && slotMigrations.isAnyImporting)
@@ -91,7 +95,8 @@ export class SlotMigrations implements Invariant {
     for (const slot of this.#toRepair) {
       for (const node of this.#masters) await ask(node, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
     }
-    // A master that waits for another one in MIGRATE may be replaced meanwhile, by a replica that still has the keys.
+    // Repeat until no key is misplaced. A master that waits for another one in MIGRATE may be replaced
+    // meanwhile, by a replica that still has the keys.
     let rounds = 0;
     do await untilAgreed();
     while (rounds++ < MAX_REPAIRS && (await this.#bringBackKeys(ask)));
@@ -100,7 +105,10 @@ export class SlotMigrations implements Invariant {
     this.#run.monitor.ledger.trustAllSlots();
   }
 
-  /** @returns false if all keys were at the owners of their slots. */
+  /**
+   * Migrates misplaced keys to the owners of their slots.
+   * @returns false if there were none.
+   */
   async #bringBackKeys(ask: Operator['ask']): Promise<boolean> {
     let isAnyAstray = false;
     for (const slot of this.#toRepair) {
@@ -153,7 +161,7 @@ export class SlotMigrations implements Invariant {
     });
   }
 
-  /** The source leads in Valkey, the target in Redis. */
+  /** The steps of an atomic migration. Valkey starts it on the source, and Redis on the target. */
   #atomicSteps(move: Move): Move['steps'] {
     const { slot, source, target } = move;
     const range = [String(slot), String(slot)];
@@ -163,7 +171,7 @@ export class SlotMigrations implements Invariant {
       if (leader === target) this.#send(move, target, ['CLUSTER', 'MIGRATION', 'IMPORT', ...range]);
       else this.#send(move, source, ['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', ...range, 'NODE', target.id]);
     };
-    // It is over when the slot has its new owner and the old one has deleted the keys.
+    // The migration is over when the slot has its new owner and the old one has deleted the keys.
     const checkEnd = (): void => {
       const latest = leader.process.node.slotMigrations?.latestOf(slot);
       if (latest?.isFinished !== true) return;
@@ -178,7 +186,10 @@ export class SlotMigrations implements Invariant {
     );
   }
 
-  /** @param onSuccess default: the migration goes on with its next step. */
+  /**
+   * Sends one command of a migration, and abandons the migration on an error.
+   * @param onSuccess default: the migration goes on with its next step.
+   */
   #send(
     move: Move,
     node: TestNode,
@@ -221,7 +232,7 @@ export class SlotMigrations implements Invariant {
   }
 }
 
-/** Undefined for a release without atomic migration. */
+/** Which kind of atomic slot migration the node supports, or undefined if it has none. */
 function familyOf(node: TestNode): 'redis' | 'valkey' | undefined {
   return node.process.node.slotMigrations?.family;
 }

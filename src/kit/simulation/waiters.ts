@@ -8,7 +8,7 @@ interface Waiter {
   reject(error: unknown): void;
 }
 
-/** Moves virtual time until the condition holds, at most so far. */
+/** Moves virtual time until the condition holds, for at most `limitMs`. */
 type RunUntil = (condition: () => boolean, limitMs: number) => Promise<unknown>;
 
 export class Waiters {
@@ -22,7 +22,10 @@ export class Waiters {
     this.#runUntil = runUntil;
   }
 
-  /** @returns whether the condition held within that virtual time. */
+  /**
+   * Waits for a condition while virtual time advances.
+   * @returns whether it held within `limitMs`.
+   */
   readonly wait = (condition: () => boolean, limitMs: number): Promise<boolean> =>
     new Promise((resolve, reject) => {
       this.#waiting.add({ condition, untilMs: this.#nowMs() + limitMs, resolve, reject });
@@ -46,7 +49,10 @@ export class Waiters {
     }
   }
 
-  /** A turn of the event loop lets the parts that were woken reach their next wait. */
+  /**
+   * Whether anything still waits, after one turn of the event loop in which resumed callers can start their
+   * next wait.
+   */
   async #hasWaiters(): Promise<boolean> {
     await nextLoopTurn();
     return this.#waiting.size > 0;

@@ -29,7 +29,11 @@ export class ApiSession {
     });
   }
 
-  /** @param signal aborts when the caller disconnects. @returns plain JSON. */
+  /**
+   * Calls an endpoint by its name.
+   * @param signal aborts when the caller disconnects.
+   * @returns plain JSON.
+   */
   call(short: string, given: unknown, signal?: AbortSignal): Promise<unknown> {
     const cluster = this.#cluster;
     return tracedAsync(`${short}()`, this.call, async () => {
@@ -49,7 +53,10 @@ export class ApiSession {
     });
   }
 
-  /** Commands queue here rather than on the node's connection, which is closed when a command is abandoned. */
+  /**
+   * Runs a node's commands one at a time. They queue here rather than on the node's connection, which is
+   * closed when a command is abandoned.
+   */
   #enqueue(node: object, run: () => unknown): Promise<unknown> {
     const result = Promise.resolve(this.#commands.get(node)).then(run);
     this.#commands.set(
@@ -75,7 +82,7 @@ export class ApiSession {
     };
   }
 
-  /** Disposes of the handles of all its callers. */
+  /** Ends the event streams, and disposes of the faults and other handles that callers have created. */
   async close(): Promise<void> {
     this.#stopListening();
     this.#listeners.clear();

@@ -1,4 +1,4 @@
-/** Converts the schemas of the declarations to JSON Schema. */
+/** Converts the valibot schemas of the control methods to JSON Schema. */
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema';
 import { type Kind, notesOf, type Schema } from '../../../api/schema.js';
 import { isLocal, type Structure } from '../../../api/structure.js';
@@ -54,7 +54,10 @@ const LEAVES: Partial<Record<Kind, readonly [name: string, schema: JsonSchema]>>
   ],
 };
 
-/** @param components receives the schemas that have a name. */
+/**
+ * Converts one schema.
+ * @param components receives the schemas that have a name.
+ */
 export function jsonSchemaOf(
   schema: Schema,
   use: 'parameter' | 'result',
@@ -78,7 +81,10 @@ export function jsonSchemaOf(
   return converted;
 }
 
-/** Without functions, and without bounds that only reflect the range of a double. */
+/**
+ * Removes from a JSON Schema the options that take functions, and bounds that only reflect the range of a
+ * double.
+ */
 function remotePart({ type, options = [], entries }: Structure, json: JsonSchema): JsonSchema {
   const { anyOf = [], properties = {}, maximum = 0 } = json;
   if (type === 'union')

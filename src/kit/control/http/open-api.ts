@@ -1,4 +1,4 @@
-/** The OpenAPI description of the HTTP API, derived from the declarations. */
+/** The OpenAPI description of the HTTP API, derived from the declarations of the control methods. */
 import type { JsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import type { TopologyKind } from '../../../api/capabilities.js';
@@ -38,7 +38,11 @@ const EVENT_STREAM = {
   },
 };
 
-/** @param version of this package. @param topology default: all of them. */
+/**
+ * Builds the OpenAPI document.
+ * @param version the version of this package.
+ * @param topology the topology whose endpoints are listed. Default: all topologies.
+ */
 export function openApi(version: string, topology?: TopologyKind) {
   const schemas: Record<string, JsonSchema> = { Failure: jsonSchemaOf(ERROR, 'result', {}) };
   const paths: Record<string, object> = { '/v1/events': EVENT_STREAM };
@@ -69,7 +73,10 @@ export function openApi(version: string, topology?: TopologyKind) {
   };
 }
 
-/** Takes the parameters of both. One that only one topology has is optional. */
+/**
+ * Merges an endpoint's parameters from two topologies. A parameter that only one of them has becomes
+ * optional.
+ */
 function merged(one: Endpoint, other: Endpoint): Endpoint {
   const entries = Object.entries({ ...one.entries, ...other.entries, ...one.entries }).map(
     ([name, schema]) => {

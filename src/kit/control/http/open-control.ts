@@ -20,14 +20,14 @@ import { ApiSession } from './api-session.js';
 
 /** Errors of the caller, which get status 400. */
 const MISUSE: ReadonlySet<ErrorCode> = new Set(['INVALID_ARGUMENT', 'INVALID_SLOT', 'NO_SUCH_NODE']);
-/** A client that does not read its event stream is disconnected. */
+/** A client is disconnected when this much of its event stream is unread. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 
 const LONGEST_BODY = 64 * 1024 * 1024;
-/** The longest string of V8: just under 512 MiB. */
+/** The size limit of a snapshot, which is V8's longest string: just under 512 MiB. */
 const LONGEST_SNAPSHOT = constants.MAX_STRING_LENGTH;
 
-/** See Cluster.openControl(). */
+/** Starts the HTTP server of the API and the web UI. It implements Cluster.openControl(). */
 export async function openControl(cluster: Deployment, options: ControlOptions = {}): Promise<Control> {
   cluster.parts.assertRunning();
   const { port = 0 } = options;
@@ -96,7 +96,7 @@ function refuse(response: ServerResponse, status: number, message: string): void
   sendJson(response, status, { error: { code: 'PROTOCOL_ERROR', message } });
 }
 
-/** Parameters may be in the query, in the body, or both. A repeated query parameter makes an array. */
+/** Reads a request's parameters from its query and its body. A repeated query parameter makes an array. */
 async function paramsOf(
   call: string,
   { name: method, entries }: Endpoint,
@@ -113,7 +113,10 @@ async function paramsOf(
   return { ...params, ...exactDataOf(call, entries, text), ...Object.fromEntries(fromQuery) };
 }
 
-/** The command arguments or push items of a body, parsed again if they may hold integers that a number rounds. */
+/**
+ * The command arguments or push items of a body, parsed again if they may hold integers too large for a
+ * JavaScript number.
+ */
 function exactDataOf(call: string, entries: Endpoint['entries'], body: string): object {
   const names = Object.entries(entries).flatMap(([name, schema]) => (isDataList(schema) ? name : []));
   const tagged = names.length === 0 ? body : tagLongIntegers(body);
@@ -122,7 +125,10 @@ function exactDataOf(call: string, entries: Endpoint['entries'], body: string): 
   return Object.fromEntries(params.filter(([name]) => names.includes(name)));
 }
 
-/** @throws RedisTestClusterError UNSUPPORTED for a snapshot that `restore` would refuse. */
+/**
+ * Sends a snapshot as JSON.
+ * @throws RedisTestClusterError UNSUPPORTED for one that is too large for `restore`.
+ */
 function sendSnapshot(response: ServerResponse, snapshot: unknown): void {
   let json: string | null = null;
   try {

@@ -10,7 +10,10 @@ import { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import type { Handles } from '../handles.js';
 
-/** @throws RedisTestClusterError NO_SUCH_NODE, INVALID_ARGUMENT */
+/**
+ * Decodes JSON parameters, and resolves the names of nodes in them.
+ * @throws RedisTestClusterError NO_SUCH_NODE, INVALID_ARGUMENT
+ */
 export function fromPlain(
   { parts: { nodes, members } }: Deployment,
   entries: Entries,
@@ -32,7 +35,7 @@ export function toPlain(handles: Handles, value: unknown): unknown {
   if (value instanceof TestNode) return value.name;
   if (Array.isArray(value)) return value.map((item) => toPlain(handles, item));
   if (ArrayBuffer.isView(value)) return Buffer.from(value as Uint8Array).toString('base64');
-  // An error inside the reply of EXEC.
+  // An Error value comes from a failed command inside the reply of EXEC.
   if (value instanceof Error) return { error: value.message };
   const handle = handles.describe(value);
   const fields =

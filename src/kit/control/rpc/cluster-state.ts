@@ -21,9 +21,13 @@ export class NodeKeys {
     return key;
   }
 
-  /** @param which a key, an id, `host:port` or a port. @throws RedisTestClusterError NO_SUCH_NODE */
+  /**
+   * Finds a node.
+   * @param which a key from keyOf(), an id, `host:port` or a port.
+   * @throws RedisTestClusterError NO_SUCH_NODE
+   */
   find(cluster: Deployment, which: unknown): TestNode {
-    // Removed nodes too: their events can still be asked for.
+    // Search removed nodes too, because their events can still be asked for.
     const known = [...cluster.parts.members, ...this.#keys.keys()].find((node) => this.keyOf(node) === which);
     if (known !== undefined) return known;
     if (typeof which === 'string' || typeof which === 'number') return cluster.parts.nodes.node(which);

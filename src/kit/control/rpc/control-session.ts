@@ -32,10 +32,10 @@ const WRONG_SECRET: WireError = {
     'hello: the secret is missing or wrong. Use the whole address that shareCluster() returned, and send its secret as params.secret',
 };
 
-/** What sessions share. */
+/** The state that all connections to one control server share. */
 export interface SessionOwner {
   readonly cluster: Deployment;
-  /** A client must send it with its first request. */
+  /** The secret that a client must send with its first request. */
   readonly secret: string;
   readonly keys: NodeKeys;
   readonly leases: Leases;
@@ -61,10 +61,10 @@ export class ControlSession {
   #lastPing = 0;
   #welcomed = false;
   #isOpen = true;
-  /** It missed a ping, and is not waited for until it sends something. */
+  /** Whether the client has missed a ping. It is then not waited for until it sends something. */
   #isLate = false;
   #name = 'another connection';
-  /** The JSON of the state that it last received. */
+  /** The JSON of the state that the client last received. */
   #sentState = '';
 
   /** @param onClosed called when the client has disconnected and its handles are disposed of. */
@@ -76,14 +76,15 @@ export class ControlSession {
     setMaxListeners(0, this.#caller.signal);
     let closing: Promise<void> | undefined;
     const close = (): Promise<void> => (closing ??= this.#close());
-    // The client's close() resolves once its faults and its lease have ended.
+    // Delay closing the socket, so that the client's close() resolves once its faults and its lease have
+    // ended.
     lines.closeAfter(() => {
       const limit = startRealTimer(CLOSE_LIMIT_MS, () => lines.close());
       return close().finally(() => limit.cancel());
     });
     lines.listen(
       (message) => {
-        // A message that cannot even be answered is not of this protocol.
+        // Drop the connection if a message is too malformed to be answered.
         this.#onMessage(message).catch(() => lines.destroy());
       },
       () => void close().then(onClosed),
@@ -176,7 +177,8 @@ export class ControlSession {
         return dispatch(context, name, declared, params);
       });
     } catch (error) {
-      // The client's next request must not overtake the last steps.
+      // Let the cancelled call finish its last steps before replying, so that the client's next request does
+      // not overtake them.
       if (isCancellation(error)) await calls.unwinding();
       throw error;
     }
@@ -241,15 +243,18 @@ export class ControlSession {
     for (const resolve of [...this.#pings.values()]) resolve();
     this.#caller.abort();
     await this.#handles.end();
-    // Its faults and its calls must be over before the next holder gets the lease.
+    // The client's faults and calls must be over before the next holder gets the lease.
     await nextLoopTurn();
     if (this.#owner.leases.holds(this)) await this.#endCalls();
-    // Those calls may have created more handles.
+    // Dispose again, because the calls that just ended may have created more handles.
     await this.#handles.end();
     this.#owner.leases.withdraw(this);
   }
 
-  /** Fast-forwards and topology changes finish; blocked commands are abandoned. */
+  /**
+   * Waits for the client's pending calls. Fast-forwards and topology changes finish; blocked commands are
+   * abandoned.
+   */
   async #endCalls(): Promise<void> {
     for (const node of this.#owner.cluster.parts.members) node.forgetConnection();
     await Promise.allSettled(this.#calls);

@@ -8,9 +8,12 @@ const SETTLE_MS = 1000;
 
 export class Handover {
   readonly #cluster: Deployment;
-  /** The last holder reset the cluster before each test, so what it left is of no use to anybody. */
+  /** Whether the previous test file reset the cluster before each test, so that its data can be discarded. */
   #hasLeftovers = false;
-  /** If not, as with `formed: false`, a reset would only undo the work of the global setup. */
+  /**
+   * Whether the cluster was healthy when it was shared. If not, as with `formed: false`, a reset would only
+   * undo the work of the global setup.
+   */
   readonly #wasHealthy: boolean;
   #ready: Promise<void> = Promise.resolve();
 
@@ -19,7 +22,10 @@ export class Handover {
     this.#wasHealthy = this.#areAllRunning() && cluster.problem('ok') === null;
   }
 
-  /** Call it when the lease is granted. @param isAlone false if it joins other holders, whose tests may be running. */
+  /**
+   * Resets the cluster for a test file, if necessary. Call it when the file's lease is granted.
+   * @param isAlone false if other files hold leases too, whose tests may be running.
+   */
   prepare(mode: HandoverMode, isAlone: boolean): Promise<void> {
     const mustReset = mode === 'reset' || this.#hasLeftovers;
     this.#hasLeftovers = mode === 'reset' || (this.#hasLeftovers && !isAlone);

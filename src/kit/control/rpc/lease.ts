@@ -26,7 +26,7 @@ export class Leases {
     this.#grant();
   }
 
-  /** For a holder that has disconnected: it stops waiting too. */
+  /** Releases the lease of a holder that has disconnected, and removes it from the queue. */
   withdraw(holder: object): void {
     this.#waiting = this.#waiting.filter((claim) => claim.holder !== holder);
     this.release(holder);

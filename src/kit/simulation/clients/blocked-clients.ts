@@ -1,4 +1,7 @@
-/** Clients that block on keys that are never written. S21: a node unblocks them when it no longer serves the key. */
+/**
+ * Clients that block on keys that are never written. They check invariant S21: a node unblocks them when it
+ * no longer serves the key.
+ */
 
 import { slotForKey } from '../../../../fixtures/keys.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -10,11 +13,14 @@ import type { WireConnection } from './wire-connection.js';
 interface BlockedClient {
   readonly connection: WireConnection;
   readonly key: string;
-  /** Since when the node cannot serve the key; null if it can. */
+  /** The time at which the node stopped serving the key; null while it serves it. */
   lostAtMs: number | null;
 }
 
-/** Redis checks blocked clients once a second, unless a MIGRATE is waiting for its target. */
+/**
+ * The time within which a node must unblock the client. Redis checks blocked clients once a second, unless a
+ * MIGRATE is waiting for its target.
+ */
 const BOUND_MS = 1000 + 1200;
 const MAX_CLIENTS = 4;
 

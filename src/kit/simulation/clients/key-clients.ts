@@ -1,4 +1,7 @@
-/** Clients that read and write keys of their own, and the checks of their replies: S9, S10, S13, S14 and S17 to S20. */
+/**
+ * Clients that read and write keys of their own, and the checks of their replies: invariants S9, S10, S13,
+ * S14 and S17 to S20.
+ */
 import { slotForKey } from '../../../../fixtures/keys.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { clockOf, isStored, serves, stateOf } from '../invariants/invariant.js';
@@ -74,7 +77,10 @@ export function crossSlots(run: Run, one: string, other: string, inTransaction: 
   });
 }
 
-/** @param fromReplicas the client sends READONLY. */
+/**
+ * Reads a key, and checks that the node was allowed to serve it.
+ * @param fromReplicas whether the client sends READONLY first.
+ */
 export function read({ router, report }: Run, key: string, fromReplicas: boolean): void {
   const onResponse = ({ node, replies: [, value] }: Response): void => {
     if (value !== null && value !== valueFor(key)) {
@@ -99,20 +105,26 @@ export function read({ router, report }: Run, key: string, fromReplicas: boolean
   });
 }
 
-/** Only a master that serves the slot, in a cluster that is ok, may accept a write. */
+/**
+ * Records an acknowledged write and checks its node. Only a master that serves the slot, in a cluster that is
+ * ok, may accept a write.
+ */
 function acknowledge({ report, monitor }: Run, node: TestNode, key: string): void {
   const { myself, ok, manualFailover } = stateOf(node);
   if (!myself.isMaster) report('S18', `the replica ${node.name} accepted ${key}`);
   if (!serves(node, slotForKey(key))) report('S17', `${node.name} accepted ${key} of a foreign slot`);
   if (!ok) report('S9', `${node.name} accepted ${key} while the cluster was down`);
-  // After a jump of its clock, the failover has timed out before the node notices.
+  // Check the deadline too: after a clock jump, a manual failover can have timed out before the node notices.
   if (manualFailover.replica !== null && manualFailover.endMs >= clockOf(node))
     report('S14', `${node.name} accepted ${key} while it hands over to its replica`);
   monitor.availability.onWrite(node, key);
   monitor.ledger.acknowledge(key, node);
 }
 
-/** S13: as many replicas have the write as WAIT reports. WAIT refers to the last write of its connection. */
+/**
+ * Checks invariant S13: as many replicas have the write as WAIT reports. WAIT refers to the last write of its
+ * connection.
+ */
 function confirm(
   { cluster, router, monitor, report }: Run,
   key: string,
@@ -141,7 +153,7 @@ function confirm(
   });
 }
 
-/** S19: a request that failed has written nothing. */
+/** Checks invariant S19: a request that failed has written nothing. */
 function checkNotWritten(
   { report }: Run,
   keys: readonly string[],

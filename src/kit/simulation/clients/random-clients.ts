@@ -55,7 +55,10 @@ export class RandomClients {
     else this.write();
   }
 
-  /** Disconnects all clients. L9: every retried request has succeeded, and the nodes keep no session. */
+  /**
+   * Disconnects all clients, and checks invariant L9: every retried request has succeeded, and the nodes keep
+   * no session.
+   */
   leave(): void {
     const { cluster, router, report } = this.#run;
     if (router.pendingRetries > 0)

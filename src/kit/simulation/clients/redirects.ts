@@ -1,4 +1,4 @@
-/** S17: MOVED, ASK and TRYAGAIN agree with the view of the node that sends them. */
+/** Checks invariant S17: MOVED, ASK and TRYAGAIN agree with the view of the node that sends them. */
 
 import { slotForKey } from '../../../../fixtures/keys.js';
 import { since } from '../../../server/releases/since.js';
@@ -6,13 +6,14 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { isStored, stateOf, type Watched } from '../invariants/invariant.js';
 import type { WireError } from './wire-reply.js';
 
-/** Replicas know which slots their masters are migrating. */
+/** Whether, in a server version, replicas know which slots their masters are migrating and reply ASK. */
 export const replicasAsk = since({ valkey: '8.0.0' });
 
 /** The address of a node that lost its nodes.conf, and so was replaced by another one. */
 export const NO_ADDRESS = ':0';
 
 /**
+ * Checks a MOVED, ASK or TRYAGAIN reply against the node's view.
  * @param askedFor the slot for which the client sent ASKING, if it did.
  * @returns what is wrong with an error reply of a running node; null if nothing is.
  */

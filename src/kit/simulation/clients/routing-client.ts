@@ -13,13 +13,16 @@ import { WireError, type WireReply } from './wire-reply.js';
 export interface Request {
   readonly commands: readonly (readonly string[])[];
   readonly keys: readonly string[];
-  /** It is retried until it succeeds. Otherwise a transient error or a timeout ends it. */
+  /** Whether the request is retried until it succeeds. Otherwise a transient error or a timeout ends it. */
   readonly isRetried?: boolean;
-  /** It has no timeout. */
+  /** Whether the request may block, and so has no timeout. */
   readonly isBlocking?: boolean;
   /** Gets the final replies, while the node is still in the state in which it wrote the last one. */
   onResponse(response: Response): void;
-  /** A node replied with a redirect or a transient error, so it must not have executed the request. */
+  /**
+   * Called when a node replies with a redirect or a transient error, so it must not have executed the
+   * request.
+   */
   onRejected?(response: Response): void;
   onSent?(connection: WireConnection): void;
 }
@@ -28,14 +31,14 @@ export interface Response {
   readonly node: TestNode;
   readonly connection: WireConnection;
   readonly replies: readonly WireReply[];
-  /** No earlier attempt may have been executed without a reply. */
+  /** Whether it is certain that no earlier attempt of the request was executed. */
   readonly isFirst: boolean;
 }
 
 interface Pending {
   readonly request: Request;
   redirects: number;
-  /** Those that were not rejected. */
+  /** How many attempts may have been executed, which excludes those that a node rejected. */
   attempts: number;
 }
 
@@ -49,7 +52,7 @@ const FOLLOWED_REDIRECTS = 5;
 const TIMEOUT_MS = 3000;
 const SHORTEST_RETRY_MS = 100;
 const LONGEST_RETRY_MS = 1000;
-/** Without a limit, retries would pile up while the cluster is down. */
+/** The most requests that wait for a retry. Without a limit, they would pile up while the cluster is down. */
 const MAX_RETRIES = 10;
 const TRANSIENT = new Set(
   'CLUSTERDOWN TRYAGAIN LOADING MASTERDOWN UNBLOCKED EXECABORT NOREPLICAS'.split(' '),
@@ -98,7 +101,10 @@ export class RoutingClient {
     this.#idle.set(node, this.#idle.get(node)?.filter((other) => other !== connection) ?? []);
   }
 
-  /** Replies arrive in the middle of a node's input, so reactions to them wait for drain(). */
+  /**
+   * Queues a reaction to a reply until drain(), because replies arrive while the node is still handling
+   * input.
+   */
   defer(act: () => void): void {
     this.#deferred.push(act);
   }
@@ -141,7 +147,10 @@ export class RoutingClient {
     else this.#send(pending, pick(running, this.#random), null);
   }
 
-  /** @param askedFor the slot of the ASK that led to this node, if one did. */
+  /**
+   * Sends one attempt of a request to a node.
+   * @param askedFor the slot of the ASK that led to this node, if one did.
+   */
   #send(pending: Pending, node: TestNode, askedFor: number | null): void {
     if (!node.isRunning) {
       this.#retry(pending);
@@ -163,7 +172,8 @@ export class RoutingClient {
         this.defer(() => this.#retry(pending));
         return;
       }
-      // Checked at once: a pause may hold back the rest of a pipeline until the node's view has changed.
+      // Check a redirect at once: a pause may hold back the rest of a pipeline until the node's view has
+      // changed.
       if (reply instanceof WireError && node.isRunning && !replies.some(isRedirect)) {
         const problem = redirectProblem(this.#watched, node, reply, request.keys, askedFor);
         if (problem !== null) this.#watched.report('S17', `${node.name} ${problem}`);

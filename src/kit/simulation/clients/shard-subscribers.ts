@@ -1,4 +1,7 @@
-/** Subscribers of shard channels. S22: a node unsubscribes them when the slot gets another owner. */
+/**
+ * Subscribers of shard channels. They check invariant S22: a node unsubscribes them when the slot gets
+ * another owner.
+ */
 import { slotForKey } from '../../../../fixtures/keys.js';
 import { since } from '../../../server/releases/since.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -11,7 +14,10 @@ const MAX_SUBSCRIBERS = 4;
 
 export class ShardSubscribers implements Invariant {
   readonly #run: Run;
-  /** By channel, with the owner of its slot in the node's view at the time of the subscription. */
+  /**
+   * The subscriber of each channel, with the owner of the channel's slot in the node's view at the time of
+   * the subscription.
+   */
   readonly #subscribers = new Map<string, { connection: WireConnection; ownerId: string | undefined }>();
 
   constructor(run: Run) {

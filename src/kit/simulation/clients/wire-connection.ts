@@ -1,6 +1,7 @@
 /**
- * A client's connection to a node, without sockets, promises or error objects. Each reply is passed on while the node writes it,
- * so the node's state is still the one that caused the reply. It checks S20: one reply per request.
+ * A client's connection to a node, without sockets, promises or error objects. Each reply is passed on while
+ * the node writes it, so the node's state is still the one that caused the reply. It checks invariant S20:
+ * one reply per request.
  */
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import { type ByteString, bytesToByteString } from '../../../server/resp/byte-string.js';
@@ -12,7 +13,7 @@ import { readReplies, type WireReply } from './wire-reply.js';
 /** Marks the simulation's sessions on a node. */
 export const CLIENT_ADDRESS = 'simulation:0';
 
-/** The reply; undefined = the connection ended without one. */
+/** Receives a reply, or undefined if the connection ended without one. */
 export type OnReply = (reply: WireReply | undefined) => void;
 
 /** Messages that the node sends unasked. */
@@ -20,7 +21,7 @@ const PUSHES = new Set(['smessage', 'sunsubscribe']);
 
 export class WireConnection {
   readonly node: TestNode;
-  /** Of a subscriber. */
+  /** Called with each Pub/Sub message that the node pushes to this connection. */
   onPush: (push: readonly WireReply[]) => void = () => undefined;
   onClosed: () => void = () => undefined;
   /** The node's side of the connection. */
@@ -29,7 +30,7 @@ export class WireConnection {
   readonly #waiting: OnReply[] = [];
   #closed = false;
 
-  /** The node must run. */
+  /** Connects to a node, which must be running. */
   constructor(node: TestNode, watched: Watched) {
     this.node = node;
     this.#watched = watched;
@@ -51,7 +52,7 @@ export class WireConnection {
     return !this.#closed && this.#waiting.length === 0;
   }
 
-  /** Sends commands in one piece. */
+  /** Sends commands as one pipeline. */
   send(commands: readonly (readonly ByteString[])[], onReply: OnReply): void {
     let request = '';
     for (const argv of commands) {

@@ -6,7 +6,7 @@ import { decodeReplies, type ReplyBuilder } from '../../../server/resp/reply-dec
 /** An error reply. It is a value, not an exception, because most are expected redirections. */
 export class WireError {
   readonly text: string;
-  /** `MOVED`, `ASK`, `ERR`... */
+  /** The error code, which is the first word: `MOVED`, `ASK`, `ERR` and so on. */
   readonly word: string;
 
   constructor(text: string) {
@@ -18,12 +18,12 @@ export class WireError {
     return this.word === 'MOVED' || this.word === 'ASK';
   }
 
-  /** Of MOVED and ASK. */
+  /** The slot of a MOVED or ASK error. */
   get slot(): number {
     return Number.parseInt(this.text.slice(this.word.length), 10);
   }
 
-  /** Of MOVED and ASK: where they point to. */
+  /** The `host:port` to which a MOVED or ASK error redirects. */
   get address(): string {
     return this.text.slice(this.text.lastIndexOf(' ') + 1);
   }
@@ -44,7 +44,7 @@ export function readReplies(bytes: ByteString): WireReply[] {
   return decodeReplies(bytes, PLAIN_VALUES);
 }
 
-/** For messages. */
+/** Formats a reply for the message of a violation. */
 export function textOf(reply: WireReply | undefined): string {
   return reply instanceof WireError ? reply.text : JSON.stringify(reply);
 }

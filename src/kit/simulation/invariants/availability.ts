@@ -1,4 +1,7 @@
-/** Failure detection and what follows: S8 FAIL takes a majority, S10 no writes in a minority, S11 no master is back too soon. */
+/**
+ * Checks the invariants of failure detection: FAIL needs a majority (S8), a minority accepts no writes (S10),
+ * and a master waits before it serves again (S11).
+ */
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -8,12 +11,12 @@ const CRON_MS = 100;
 const WRITABLE_DELAY_MS = 2000;
 const REJOIN_DELAY_MIN_MS = 500;
 const REJOIN_DELAY_MAX_MS = 5000;
-/** Latency, and timers that fall due a moment late. */
+/** The tolerance for network latency and for timers that fire slightly late. */
 const SLACK_MS = 200;
 
 export class Availability implements Invariant {
   readonly #watched: Watched;
-  // All times are those of the node's own clock, as they are in the node.
+  // The times in these maps are on each node's own clock, which may be skewed.
   readonly #startedAtMs = new Map<TestNode, number>();
   /** When a node saw a majority again, since its last start. */
   readonly #minorityEndedAtMs = new Map<TestNode, number>();
@@ -34,7 +37,8 @@ export class Availability implements Invariant {
         this.#minorityEndedAtMs.delete(node);
         this.#inMinority.delete(node);
         return;
-      // While it loads it pings no node: all its waits begin here (clusterCron of cluster.c does not run before).
+      // A loading node pings nobody, so its delays start when it has loaded (clusterCron of cluster.c does
+      // not run before).
       case 'loaded':
         this.#startedAtMs.set(node, clockOf(node));
         return;
@@ -42,7 +46,8 @@ export class Availability implements Invariant {
         if (event.step === 'paused') this.#pausedAtMs.set(node, clockOf(node));
         if (event.step === 'resumed') this.#onResumed(node);
         return;
-      // After a jump forward all have been silent for long: it asks them, and waits for their answers from then on.
+      // After a forward clock jump, all peers seem to have been silent for long. The node pings them, and its
+      // timeouts count from then.
       case 'clock-jumped':
         this.#countsFromMs.set(node, clockOf(node) + event.byMs);
         return;
@@ -64,12 +69,16 @@ export class Availability implements Invariant {
       this.#inMinority.add(node);
       return;
     }
-    // A master that waits after its start does not count reachable masters; its wait counts from its first cron.
+    // During its startup delay, which begins at its first cron, a master does not count reachable masters, so
+    // it notices no minority.
     if (this.#inMinority.delete(node) && !this.#isStarting(node))
       this.#minorityEndedAtMs.set(node, clockOf(node));
   }
 
-  /** S10: a node accepts no write after it has not heard from a majority for so long that it must have noticed. */
+  /**
+   * Checks invariant S10: a node accepts no write after it has not heard from a majority for so long that it
+   * must have noticed.
+   */
   onWrite(node: TestNode, key: string): void {
     const boundMs = 1.5 * this.#watched.nodeTimeoutMs + 2 * CRON_MS + SLACK_MS;
     const nowMs = clockOf(node);
@@ -95,7 +104,10 @@ export class Availability implements Invariant {
       );
   }
 
-  /** A resumed node reads the bus before it checks its state, so it knows of a minority only from before the pause. */
+  /**
+   * Updates a node's times after a pause. A resumed node reads the bus before it checks its state, so it
+   * knows of a minority only from before the pause.
+   */
   #onResumed(node: TestNode): void {
     this.#countsFromMs.set(node, clockOf(node));
     const pausedAtMs = this.#pausedAtMs.get(node);
@@ -109,7 +121,7 @@ export class Availability implements Invariant {
     return myself.isMaster && !ok && clockOf(node) - startedAtMs < WRITABLE_DELAY_MS + CRON_MS;
   }
 
-  /** S8: no node is suspected that sent something within the node timeout. */
+  /** Checks invariant S8: a node that sent something within the node timeout is not marked PFAIL. */
   #wasSilent(viewer: TestNode, id: string): void {
     const suspect = stateOf(viewer).nodes.get(id);
     const silentMs = clockOf(viewer) - (suspect?.dataReceivedMs ?? 0);
@@ -117,7 +129,10 @@ export class Availability implements Invariant {
       this.#watched.report('S8', `${viewer.name} suspects ${id}, which it heard from ${silentMs} ms ago`);
   }
 
-  /** S8: reports of a majority, its own among them, none older than two node timeouts. */
+  /**
+   * Checks invariant S8: FAIL needs reports from a majority, counting the node's own, and none older than two
+   * node timeouts.
+   */
   #hasReports(viewer: TestNode, id: string): void {
     const state = stateOf(viewer);
     const oldestMs = clockOf(viewer) - 2 * this.#watched.nodeTimeoutMs;
@@ -128,7 +143,10 @@ export class Availability implements Invariant {
       this.#watched.report('S8', `${viewer.name} marks ${id} as FAIL with ${count} of ${needed} reports`);
   }
 
-  /** S11 */
+  /**
+   * Checks invariant S11: a master that restarted or left a minority waits the required delay before it
+   * serves.
+   */
   #waitedLongEnough(node: TestNode): void {
     if (!stateOf(node).myself.isMaster) return;
     const { report, nodeTimeoutMs } = this.#watched;
@@ -137,13 +155,16 @@ export class Availability implements Invariant {
       report('S11', `${node.name} is ok ${sinceStartMs} ms after its start as a master`);
     const delayMs = Math.min(REJOIN_DELAY_MAX_MS, Math.max(REJOIN_DELAY_MIN_MS, nodeTimeoutMs));
     const sinceMs = clockOf(node) - (this.#minorityEndedAtMs.get(node) ?? Number.NEGATIVE_INFINITY);
-    // A node updates its state ten times a second.
+    // Allow one cron interval, because a node updates its state only ten times a second.
     if (sinceMs < delayMs - CRON_MS)
       report('S11', `${node.name} is ok ${sinceMs} ms after it was in a minority`);
   }
 }
 
-/** A node without an address is no longer pinged, so it never fails (clusterCron, clusterUpdateState). */
+/**
+ * Whether a node counts as reachable because it has no address: it is no longer pinged, so it never fails
+ * (clusterCron, clusterUpdateState).
+ */
 function countsAsReachable(known: ClusterNode): boolean {
   return known.hasFlag(NodeFlag.NOADDR) && !known.isFailing && !known.isPossiblyFailing;
 }

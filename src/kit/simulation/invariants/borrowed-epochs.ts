@@ -1,8 +1,10 @@
 /**
- * A fault that Redis has, and Valkey since 8.0 has not. A replica's header carries the config epoch of its master, and every
- * message raises the epoch that its sender is known by, while only heartbeats update its role (clusterProcessPacket of
- * cluster.c). A node that still takes a replica for a master and gets an UPDATE or a FAIL from it then sees its old slots under the
- * epoch of another shard, and sends their owner an UPDATE. The owner gives them up, with their keys, and no node serves them.
+ * Detects a defect of Redis, and of Valkey before 8.0, in which a replica is credited with its master's
+ * epoch. A replica's header carries the config epoch of its master, and every message raises the epoch that
+ * its sender is known by, while only heartbeats update its role (clusterProcessPacket of cluster.c). A node
+ * that still takes a replica for a master and gets an UPDATE or a FAIL from it then sees its old slots under
+ * the epoch of another shard, and sends their owner an UPDATE. The owner gives them up, with their keys, and
+ * no node serves them.
  */
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import { until } from '../../../server/releases/since.js';
@@ -13,9 +15,11 @@ const takesEpochsOfReplicas = until({ valkey: '8.0.0' });
 
 export class BorrowedEpochs implements Invariant {
   readonly #watched: Watched;
-  /** By node and epoch: a replica sent it in something other than a heartbeat. */
+  /** The pairs of replica id and config epoch that replicas have sent in messages other than heartbeats. */
   readonly #borrowed = new Set<string>();
-  /** Those of them with which a node has claimed slots for that replica. */
+  /**
+   * The pairs of replica id and config epoch with which an UPDATE message has claimed slots for the replica.
+   */
   readonly #claims = new Set<string>();
 
   constructor(watched: Watched) {
@@ -32,7 +36,7 @@ export class BorrowedEpochs implements Invariant {
     this.#watched.abandonedSlots.add(message.subjectSlots);
   }
 
-  /** Slots were claimed for that node by an epoch that is its master's. */
+  /** Whether an UPDATE has claimed slots for this replica with an epoch that belongs to its master. */
   isClaim(id: string, epoch: number): boolean {
     return this.#claims.has(`${id} ${epoch}`);
   }

@@ -1,6 +1,6 @@
 /**
- * S23: no node accepts a PONG time in the future from the gossip of a node whose clock is ahead. It would send no ping until
- * then (clusterProcessGossipSection of cluster.c).
+ * Checks invariant S23: no node accepts a PONG time in the future from the gossip of a node whose clock is
+ * ahead. It would send no ping until then (clusterProcessGossipSection of cluster.c).
  */
 import { clockOf, stateOf, type Watched } from './invariant.js';
 
@@ -9,7 +9,7 @@ const TOLERANCE_MS = 500;
 
 export function checkClocks({ cluster, report }: Watched): void {
   for (const node of cluster.nodes) {
-    // A node whose clock was set back has such times from its own past.
+    // Skip a node whose clock was set back, because its own earlier PONG times now lie in the future.
     if (!node.isRunning || node.process.repeatsTime) continue;
     const nowMs = clockOf(node);
     const heard = stateOf(node).nodes.list.find(

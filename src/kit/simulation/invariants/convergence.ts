@@ -1,4 +1,4 @@
-/** What holds in the end, when all faults are over: L1 to L8, one small function each. */
+/** Checks the liveness invariants L1 to L8, which must hold once all faults are over. */
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { isStored, stateOf } from './invariant.js';
@@ -7,14 +7,17 @@ import type { WriteLedger } from './write-ledger.js';
 
 export type Problem = Omit<Violation, 'atMs'> | null;
 
-/** What keeps the nodes from having met again: slots that are open for migration may keep them from more. */
+/**
+ * Why the nodes are not yet back in contact, or null. It ignores slot owners, on which open migrations can
+ * prevent agreement.
+ */
 export function meetingProblem(nodes: readonly TestNode[], deadId: string | null = null): Problem {
   return noneIsSuspected(nodes, deadId) ?? oneCurrentEpoch(nodes);
 }
 
 /**
  * Why the nodes have not converged; null if they have.
- * @param deadId of a node that is dead for good.
+ * @param deadId the id of a node that stays down.
  */
 export function convergenceProblem(nodes: readonly TestNode[], deadId: string | null = null): Problem {
   return (
@@ -37,7 +40,7 @@ export function restingProblem(nodes: readonly TestNode[], ledger: WriteLedger):
   );
 }
 
-/** L4: cluster_state:ok everywhere. */
+/** Checks invariant L4: every node reports cluster_state:ok. */
 function isOk(nodes: readonly TestNode[]): Problem {
   const down = nodes.find((node) => !stateOf(node).ok);
   return down === undefined
@@ -45,7 +48,7 @@ function isOk(nodes: readonly TestNode[]): Problem {
     : { invariant: 'L4', text: `${down.name} does not report cluster_state:ok` };
 }
 
-/** L6: no flags of failure are left. */
+/** Checks invariant L6: no running node is marked PFAIL or FAIL. */
 function noneIsSuspected(nodes: readonly TestNode[], deadId: string | null): Problem {
   for (const node of nodes) {
     const suspect = stateOf(node).nodes.list.find(
@@ -57,13 +60,13 @@ function noneIsSuspected(nodes: readonly TestNode[], deadId: string | null): Pro
   return null;
 }
 
-/** L3 */
+/** Checks invariant L3: all nodes have the same current epoch. */
 function oneCurrentEpoch(nodes: readonly TestNode[]): Problem {
   const epochs = new Set(nodes.map((node) => stateOf(node).currentEpoch));
   return epochs.size <= 1 ? null : { invariant: 'L3', text: `current epochs ${[...epochs].join(' ')}` };
 }
 
-/** L1: all agree on the owner of every slot. */
+/** Checks invariant L1: all nodes agree on the owner of every slot. */
 function agreeOnOwners(nodes: readonly TestNode[]): Problem {
   const [first, ...others] = nodes;
   const other = others.find((node) => first !== undefined && !agree(first, node));
@@ -78,7 +81,7 @@ function agree(one: TestNode, other: TestNode): boolean {
   );
 }
 
-/** L5: no replica follows the dead master. */
+/** Checks invariant L5: no replica follows the dead master. */
 function followsLiving(nodes: readonly TestNode[], deadId: string): Problem {
   const lost = nodes.find((node) => stateOf(node).myself.replicaOf?.id === deadId);
   return lost === undefined
@@ -86,20 +89,20 @@ function followsLiving(nodes: readonly TestNode[], deadId: string): Problem {
     : { invariant: 'L5', text: `${lost.name} still follows ${deadId}, which is dead` };
 }
 
-/** L2: no two masters have the same config epoch. */
+/** Checks invariant L2: no two masters have the same config epoch. */
 function distinctEpochs(nodes: readonly TestNode[]): Problem {
   const epochs = mastersOf(nodes).map((node) => stateOf(node).myself.configEpoch);
   if (new Set(epochs).size === epochs.length) return null;
   return { invariant: 'L2', text: `the masters have config epochs ${epochs.join(' ')}` };
 }
 
-/** L5: every node without slots is a replica. */
+/** Checks invariant L5: every node without slots is a replica. */
 function noIdleMaster(nodes: readonly TestNode[]): Problem {
   const idle = mastersOf(nodes).find((node) => node.slots.length === 0);
   return idle === undefined ? null : { invariant: 'L5', text: `${idle.name} is a master without slots` };
 }
 
-/** L7: replicas have what their masters have. */
+/** Checks invariant L7: each replica has as many keys as its master. */
 function sameData(nodes: readonly TestNode[]): Problem {
   for (const replica of nodes.filter(({ role }) => role === 'replica')) {
     const size = stateOf(replica).host.keys.totalKeys();
@@ -115,9 +118,10 @@ function sameData(nodes: readonly TestNode[]): Problem {
 }
 
 /**
- * L8: no master lacks replicas while another has one to spare. All replicas agree on which one migrates: the smallest id at
- * a master with the most replicas. But each keeps its own migrate-to flag for masters, and clears it when it sees the last
- * replica leave (clusterNodeRemoveSlave in cluster.c). If the chosen replica lacks the flag, none migrates, as in Redis.
+ * Checks invariant L8: no master lacks replicas while another has one to spare. All replicas agree on which
+ * one migrates: the smallest id at a master with the most replicas. But each keeps its own migrate-to flag
+ * for masters, and clears it when it sees the last replica leave (clusterNodeRemoveSlave in cluster.c). If
+ * the chosen replica lacks the flag, none migrates, as in Redis.
  */
 export function noOrphan(nodes: readonly TestNode[]): Problem {
   const masters = mastersOf(nodes);
@@ -136,7 +140,10 @@ export function noOrphan(nodes: readonly TestNode[]): Problem {
   return { invariant: 'L8', text: `${orphan.name} has no replica, ${mover.master?.name} has ${most}` };
 }
 
-/** S12: every acknowledged write that nothing excused is on its master and on the replicas. */
+/**
+ * Checks invariant S12: every acknowledged write is on its master and the replicas, unless its loss was
+ * allowed.
+ */
 function keptWrites(nodes: readonly TestNode[], ledger: WriteLedger): Problem {
   const shards = mastersOf(nodes).map((master) => ({
     slots: stateOf(master).myself.slots,

@@ -1,36 +1,45 @@
-/** Elections: S1 one vote an epoch, S2 a majority, S3 one winner, S4 the conditions of a vote, S15 no winner with old data. */
+/**
+ * Checks the invariants of elections: one vote per epoch (S1), a majority (S2), one winner (S3), the
+ * conditions of a vote (S4), and no winner with stale data (S15).
+ */
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import { until } from '../../../server/releases/since.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { clockOf, type Invariant, type LoggedEvent, majorityOf, stateOf, type Watched } from './invariant.js';
 
-/** A master votes for the replicas of another one once in two node timeouts; elsewhere several of them can win. */
+/**
+ * Whether, in a server version, a master votes for the replicas of one master only once in two node timeouts.
+ * Without that limit, several of them can win.
+ */
 export const votesSeldom = until({ valkey: '8.1.0' });
 
 interface VoteRequest {
-  /** By the clock of the candidate. */
+  /** When the votes were requested, on the candidate's clock. */
   readonly atMs: number;
   readonly message: BusMessage;
 }
 
 export class Elections implements Invariant {
   readonly #watched: Watched;
-  /** By candidate and epoch: how it asked for votes. */
+  /** The vote requests, by candidate and epoch. */
   readonly #requests = new Map<string, VoteRequest>();
-  /** By voter and epoch. */
+  /** The votes that were granted, as pairs of voter and epoch. */
   readonly #votes = new Set<string>();
-  /** By candidate and epoch: its voters. */
+  /** The ids of the masters that voted, by candidate and epoch. */
   readonly #voters = new Map<string, Set<string>>();
   readonly #winners = new Map<number, string>();
-  /** By voter and master: when it last voted about that master, since its last start. */
+  /** For each voter, when it last voted to replace each master. A restart of the voter clears it. */
   readonly #lastVotes = new Map<TestNode, Map<string, number>>();
   /** Replicas that have scheduled an election and not yet asked for votes. */
   readonly #scheduling = new Set<TestNode>();
-  /** Votes of the election before that came in that time: they count in the next one, in Redis too. */
+  /**
+   * How many votes of its previous election a replica received after it scheduled the next. They count for
+   * the next one, as in Redis.
+   */
   readonly #lateVotes = new Map<TestNode, number>();
   /** Elections that a manual failover began. */
   readonly #manual = new Set<string>();
-  /** When the link to the master went down, since its last start. */
+  /** When each replica last lost the link to its master. A restart of the replica clears it. */
   readonly #lastLinkMs = new Map<TestNode, number>();
 
   constructor(watched: Watched) {
@@ -55,12 +64,13 @@ export class Elections implements Invariant {
         this.#lastLinkMs.delete(node);
         return;
       case 'link-down':
-        // A node that was paused notices only when it resumes, and counts from then.
+        // A paused replica notices the lost link only when it resumes, and counts the age of its data from
+        // then.
         this.#lastLinkMs.set(node, clockOf(node));
         return;
       case 'became-replica':
       case 'sync-started':
-        // It gave up a link that was up.
+        // Also record the time if the replica itself has just closed a working link to its master.
         if (node.process.node.replication.masterLinkDownSinceMs() === clockOf(node))
           this.#lastLinkMs.set(node, clockOf(node));
         return;
@@ -91,13 +101,18 @@ export class Elections implements Invariant {
     }
   }
 
-  /** S4: only a master with slots votes; the header shows what it was when it did. */
+  /**
+   * Checks invariant S4: only a master with slots votes. The vote's header shows the voter's role at that
+   * time.
+   */
   #isVoterMaster(voter: TestNode, vote: BusMessage): void {
     if (vote.replicaOf !== null || vote.slots.count === 0)
       this.#watched.report('S4', `${voter.name} votes without being a master with slots`);
   }
 
-  /** S1: a vote that is not on disk when it leaves can be given again after a crash. */
+  /**
+   * Checks invariant S1: a vote is saved to disk before it is sent, or it could be given again after a crash.
+   */
   #isVoteOnDisk(voter: TestNode, epoch: number): void {
     const file = voter.process.storage.read('nodes.conf');
     const saved = /lastVoteEpoch (\d+)/.exec(file === null ? '' : Buffer.from(file).toString('latin1'));
@@ -118,7 +133,10 @@ export class Elections implements Invariant {
     this.#voters.set(key, (this.#voters.get(key) ?? new Set()).add(voter.id));
   }
 
-  /** S4: for a replica whose master fails or in a manual failover, with claims as new as the voter knows, and not too soon. */
+  /**
+   * Checks invariant S4: a vote needs a failed master or a manual failover, slot claims as new as the voter
+   * knows, and enough time since the previous vote.
+   */
   #mayVote(voter: TestNode, candidateId: string, request: BusMessage): void {
     const { report, nodeTimeoutMs } = this.#watched;
     const { nodes, slots } = stateOf(voter);
@@ -146,7 +164,7 @@ export class Elections implements Invariant {
     }
   }
 
-  /** S2 */
+  /** Checks invariant S2: the winner got the votes of a majority before the election timed out. */
   #hasMajority(winner: TestNode, epoch: number): void {
     const { report, nodeTimeoutMs } = this.#watched;
     const key = `${winner.id} ${epoch}`;
@@ -158,7 +176,10 @@ export class Elections implements Invariant {
       report('S2', `${winner.name} won epoch ${epoch} ${ageMs} ms after it asked`);
   }
 
-  /** S3. A replica that gets CLUSTER FAILOVER twice in a short time counts the votes of the first time again, in Redis too. */
+  /**
+   * Checks invariant S3: an epoch has only one winner, which may win it twice. A replica that gets CLUSTER
+   * FAILOVER twice in a short time counts the votes of the first time again, in Redis too.
+   */
   #isOnlyWinner(winner: TestNode, epoch: number): void {
     const earlier = this.#winners.get(epoch);
     if (earlier !== undefined && earlier !== winner.name && !this.#watched.takeovers.wasSent)
@@ -166,12 +187,12 @@ export class Elections implements Invariant {
     this.#winners.set(epoch, winner.name);
   }
 
-  /** S15: its data are not older than the validity factor allows. */
+  /** Checks invariant S15: the winner's data is not older than cluster-replica-validity-factor allows. */
   #hasFreshData(winner: TestNode, epoch: number): void {
     const { config } = stateOf(winner).host;
     const factor = config['cluster-replica-validity-factor'];
     if (factor === 0) return;
-    // The node timeout comes off in Redis, and it counts in whole seconds.
+    // Redis subtracts one node timeout from the data's age, and counts in whole seconds, so allow for both.
     const allowedMs =
       config['repl-ping-replica-period'] * 1000 + this.#watched.nodeTimeoutMs * (factor + 1) + 1000;
     const isUp = winner.process.node.replication.isMasterLinkUp();
@@ -183,7 +204,7 @@ export class Elections implements Invariant {
       );
   }
 
-  /** S2: no node is promoted in an epoch that it has not won. */
+  /** Checks invariant S2: no node is promoted in an epoch that it has not won. */
   #hasWonItsEpoch(node: TestNode, epoch: number): void {
     if (this.#winners.get(epoch) !== node.name)
       this.#watched.report('S2', `${node.name} was promoted in epoch ${epoch}, which it has not won`);

@@ -1,10 +1,10 @@
-/** S5: epochs never go back, and no config epoch is ahead of the current one. */
+/** Checks invariant S5: epochs never go back, and no config epoch is ahead of the current one. */
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { type Invariant, type LoggedEvent, stateOf, type Watched } from './invariant.js';
 
 interface EpochsSeen {
-  /** A node that loses its nodes.conf starts over with a new id. */
+  /** The node's id at that time. A node that loses its nodes.conf starts over with a new id. */
   readonly id: string;
   readonly life: number;
   readonly currentEpoch: number;
@@ -20,7 +20,7 @@ export class Epochs implements Invariant {
     this.#watched = watched;
   }
 
-  /** Every epoch change shows in the node's next message. */
+  /** Checks the epochs of each bus message, because every epoch change shows in the node's next message. */
   onMessage(sender: TestNode, { configEpoch, currentEpoch }: BusMessage): void {
     if (configEpoch > currentEpoch)
       this.#watched.report('S5', `${sender.name} sends config epoch ${configEpoch} in epoch ${currentEpoch}`);

@@ -1,4 +1,4 @@
-/** What watches a simulated cluster for one group of invariants. */
+/** The interface of an invariant checker, and helpers that read the state of a simulated cluster. */
 
 import type { ClusterLogEntry } from '../../../api/types/events.js';
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
@@ -21,15 +21,18 @@ export interface Watched {
   readonly movedSlots: Set<number>;
   /** Nodes that lost their nodes.conf, by their former id, which other nodes may keep forever. */
   readonly formerIds: Map<string, TestNode>;
-  /** Slots that may have no owner, in Redis too: their owner lost its nodes.conf, or gave way to a borrowed epoch or a crossed claim. */
+  /**
+   * Slots that may have no owner, in Redis too: their owner lost its nodes.conf, or hit one of the server
+   * defects in borrowed-epochs.ts and crossed-claims.ts.
+   */
   readonly abandonedSlots: Set<SlotSet>;
   /** Nodes whose last promotion gave them no slots. */
   readonly emptyWinners: Set<TestNode>;
   /** Epochs that a node took without votes, as the target of a migration does. Another node may have the same until they meet. */
   readonly unsafeEpochs: Set<number>;
   /**
-   * CLUSTER FAILOVER TAKEOVER promotes a `pending` node without votes. Once one was sent there may be two majorities, so an
-   * epoch can be won twice and any winner may have to give way.
+   * Tracks CLUSTER FAILOVER TAKEOVER, which promotes a `pending` node without votes. Once one was sent there
+   * may be two majorities, so an epoch can be won twice and any winner may have to give way.
    */
   readonly takeovers: { wasSent: boolean; readonly pending: Set<TestNode> };
   /** Virtual time, without the skew of any node. */
@@ -38,17 +41,17 @@ export interface Watched {
 }
 
 export interface Invariant {
-  /** Called while the node is still handling its input. */
+  /** Called for each event, while the node is still handling its input. */
   onEvent?(node: TestNode, event: LoggedEvent): void;
-  /** Called in the order of the events, when their instant is over. */
+  /** Called for each event in order, once everything at its virtual instant has run. */
   onEventDone?(node: TestNode, event: LoggedEvent): void;
-  /** A message is in flight. Its sender may have died while a partition held it. */
+  /** Called for each cluster bus message in flight. Its sender may have died while a partition held it. */
   onMessage?(sender: TestNode, message: BusMessage): void;
   /** Called after each instant that had an event. */
   afterInstant?(): void;
-  /** Some time passed, with or without events. */
+  /** Called after each round of at most 200 virtual milliseconds, with or without events. */
   afterRound?(): void;
-  /** A fault begins or ends. */
+  /** Called when a fault begins or ends. */
   onFault?(): void;
 }
 
@@ -64,18 +67,20 @@ export function clockOf(node: TestNode): number {
   return node.process.clock.nowMs();
 }
 
-/** The node is running and has the key. */
+/** Whether the node is running and has the key. */
 export function isStored(node: TestNode, key: string): boolean {
   return node.isRunning && node.process.node.keyspace.database(0).isStored(key);
 }
 
-/** The node serves the slot in its own view: it owns it or is importing it. */
+/** Whether the node serves the slot in its own view: it owns it or is importing it. */
 export function serves(node: TestNode, slot: number): boolean {
   const { myself, slots } = stateOf(node);
   return slots.ownerOf(slot) === myself || slots.importingFrom.has(slot);
 }
 
-/** Votes or reports that make a majority of the masters with slots, counted independently of the nodes. */
+/**
+ * How many of `size` masters make a majority. It does not use the nodes' own code, which is being checked.
+ */
 export function majorityOf(size: number): number {
   return Math.floor(size / 2) + 1;
 }

@@ -1,4 +1,4 @@
-/** All invariants of a running cluster: hands them its events, its messages and its instants. */
+/** Passes the events and bus messages of a running cluster to all invariant checkers. */
 
 import type { ClusterLogEntry } from '../../../api/types/events.js';
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
@@ -19,7 +19,7 @@ export class Monitor {
   readonly #watched: Watched;
   readonly #invariants: Invariant[];
   readonly #nodes = new Map<string, TestNode>();
-  /** Events whose instant is not over. */
+  /** The events of the current virtual instant, which observe() has yet to process. */
   #fresh: ClusterLogEntry[] = [];
 
   constructor(watched: Watched) {
@@ -39,7 +39,7 @@ export class Monitor {
     this.#invariants.push(invariant);
   }
 
-  /** Call after every instant. It checks only nodes with new events. */
+  /** Checks the invariants for the nodes with new events. Call it after every virtual instant. */
   observe(): void {
     const events = this.#fresh;
     if (events.length === 0) return;
@@ -53,7 +53,7 @@ export class Monitor {
     for (const invariant of this.#invariants) invariant.afterInstant?.();
   }
 
-  /** To be called every now and then. */
+  /** Runs the periodic checks, which do not depend on events. */
   afterRound(): void {
     checkClocks(this.#watched);
     for (const invariant of this.#invariants) invariant.afterRound?.();
@@ -78,7 +78,10 @@ export class Monitor {
     return this.#nodes.get(name) ?? this.#watched.cluster.node(name);
   }
 
-  /** A message to many is one object, but for heartbeats. One that a partition held is seen when it is released. */
+  /**
+   * Passes each bus message to the checkers once. Except for heartbeats, a broadcast is one object for all
+   * receivers. A message that a partition held is seen when it is released.
+   */
   #watchMessages(): void {
     const { cluster } = this.#watched;
     const seen = new WeakSet<object>();

@@ -1,8 +1,11 @@
-/** Slot ownership: S6 newer claims win, S7 one owner for each slot and epoch, S16 no master keeps foreign keys. */
+/**
+ * Checks the invariants of slot ownership: newer claims win (S6), a slot has one owner per epoch (S7), and no
+ * master keeps keys of other masters' slots (S16).
+ */
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { type Invariant, type LoggedEvent, stateOf, type Watched } from './invariant.js';
 
-/** After these a node may own other slots, by another epoch, or have other keys. */
+/** The events after which a node's slots, config epoch or keys may have changed. */
 const CHANGING: ReadonlySet<string> = new Set([
   'became-replica',
   'config-epoch-changed',
@@ -16,17 +19,20 @@ export class Ownership implements Invariant {
   readonly #watched: Watched;
   /** Replicas that have not got the data of their master yet. */
   readonly #unsynced = new Set<TestNode>();
-  /** Whom a replica copies its data from. */
+  /** For each replica, the node with which it last started to synchronize. */
   readonly #sources = new Map<TestNode, TestNode>();
-  /** Whose data a replica has, by id. */
+  /** For each replica, the id of the node whose data it has. */
   readonly #copied = new Map<TestNode, string>();
   /** Replicas that have heard on the bus that their master lost slots: they keep the keys until it replicates their deletion. */
   readonly #withFormerSlots = new Set<TestNode>();
-  /** Where in its stream a master had deleted the keys of slots that it lost. */
+  /** For each master, the replication offset at which it had deleted the keys of the slots that it lost. */
   readonly #purges = new Map<TestNode, number>();
   /** Masters that were promoted with foreign keys: of a master they had before, or of lost slots whose deletion did not reach them. */
   readonly #withForeignKeys = new Set<TestNode>();
-  /** Something happened since the last look: roles, slots and epochs do not change without an event. */
+  /**
+   * Whether a relevant event has happened since the last check. Roles, slots and epochs do not change without
+   * one.
+   */
   #isChanged = true;
 
   constructor(watched: Watched) {
@@ -39,7 +45,7 @@ export class Ownership implements Invariant {
 
   onEventDone(node: TestNode, event: LoggedEvent): void {
     if (CHANGING.has(event.kind)) this.#isChanged = true;
-    // A master whose place another node has taken is at port 0.
+    // Port 0 means that the master has lost its address, because a node with another id answers there.
     if (event.kind === 'sync-started' && event.port !== 0)
       this.#sources.set(node, this.#watched.cluster.node(`${event.host}:${event.port}`));
     if (event.kind === 'became-replica') this.#unsynced.add(node);
@@ -78,19 +84,24 @@ export class Ownership implements Invariant {
     }
   }
 
-  /** Its master lost its nodes.conf, and the replica went on with the data of the node that is there now, which may own other slots. */
+  /**
+   * Whether the replica's master lost its nodes.conf, and the replica went on with the data of the node that
+   * now has its address, which may own other slots.
+   */
   #hasCopiedAnother(replica: TestNode, formerMaster: string): boolean {
     return this.#watched.formerIds.has(formerMaster) && this.#copied.get(replica) !== formerMaster;
   }
 
-  /** The master has deleted the keys of the slots that it lost, and that has reached the replica. */
+  /** Whether the master has deleted the keys of the slots that it lost, and that has reached the replica. */
   #wasToldOfLostSlots(replica: TestNode): boolean {
     const master = this.#sources.get(replica);
     const purgedAt = master === undefined ? undefined : this.#purges.get(master);
     return purgedAt !== undefined && offsetOf(replica) >= purgedAt;
   }
 
-  /** S6: an older claim takes nothing from an owner that claims it still. */
+  /**
+   * Checks invariant S6: a claim with an older epoch does not take a slot from an owner that still claims it.
+   */
   #isNewerClaim(viewer: TestNode, fromId: string, toId: string): void {
     const { cluster, report } = this.#watched;
     const { nodes, slots } = stateOf(viewer);
@@ -102,7 +113,7 @@ export class Ownership implements Invariant {
     if (to.isMyself || to.configEpoch > from.configEpoch) return;
     const { myself } = stateOf(former);
     if (!myself.isMaster || myself.configEpoch !== from.configEpoch) return;
-    // Headers that come late on an old connection, from before a slot had moved, make it one that is not claimed.
+    // Skip migrated slots: a delayed header from before the migration can make such a slot look unclaimed.
     const { slotsInUse, movedSlots } = this.#watched;
     const taken = slotsInUse.find(
       (slot) => myself.slots.has(slot) && slots.ownerOf(slot) === to && !movedSlots.has(slot),
@@ -114,7 +125,7 @@ export class Ownership implements Invariant {
       );
   }
 
-  /** S7 */
+  /** Checks invariant S7: no two masters claim a slot in the same epoch. */
   #ownsAlone(one: TestNode, other: TestNode): void {
     const { myself: mine } = stateOf(one);
     const { myself: theirs } = stateOf(other);
@@ -130,7 +141,7 @@ export class Ownership implements Invariant {
       );
   }
 
-  /** S16 */
+  /** Checks invariant S16: a master has no keys in slots that it does not own. */
   #hasNoForeignKeys(master: TestNode): void {
     const { myself, host, slots } = stateOf(master);
     if (host.keys.totalKeys() === 0) return;

@@ -1,7 +1,8 @@
 /**
- * L4, with a deadline: a master that dies in a healthy cluster is replaced in time. The others suspect it after one and a half node
- * timeouts (half of one until the next ping), and the reports of a majority take at most another half. Then comes the delay of the
- * election: half a second, up to another half at random, and a second for each rank.
+ * Checks the deadline of invariant L4: a master that dies in a healthy cluster is replaced in time. The
+ * others suspect it after one and a half node timeouts (half of one until the next ping), and the reports of
+ * a majority take at most another half. Then comes the delay of the election: half a second, up to another
+ * half at random, and a second for each rank.
  */
 
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -9,12 +10,18 @@ import { majorityOf, stateOf, type Watched } from './invariant.js';
 
 const ELECTION_DELAY_MS = 1000;
 const RANK_DELAY_MS = 1000;
-/** Two rounds of votes between nodes, some crons, and whole seconds that gossip rounds. */
+/**
+ * The tolerance for two rounds of vote messages, a few cron intervals, and gossip's rounding to whole
+ * seconds.
+ */
 const SLACK_MS = 1000;
-/** Two replicas may ask at the same moment and split the votes. */
+/** How many elections a failover may need. Two replicas may ask at the same moment and split the votes. */
 const MAX_ELECTIONS = 3;
 
-/** The masters that a majority can do without, and that have replicas. */
+/**
+ * The masters that can be killed and replaced: they have replicas, and the other masters still form a
+ * majority.
+ */
 export function replaceableMasters({ cluster }: Watched): TestNode[] {
   const masters = cluster.masters.filter((node) => stateOf(node).myself.slots.count > 0);
   if (masters.length - 1 < majorityOf(masters.length)) return [];

@@ -1,8 +1,8 @@
 /**
- * Tracks every acknowledged write (S12, S13, S14): which node holds it, and whether it may be lost. A write may be lost only
- * with the memory of its process, by promoting a replica that lacks it, on a master that had already been replaced, in an
- * interrupted migration, or through a borrowed epoch. This ledger checks the keys themselves, independently of the one
- * behind lostWrites().
+ * Tracks every acknowledged write (invariants S12, S13, S14): which node holds it, and whether it may be
+ * lost. A write may be lost only with the memory of its process, by promoting a replica that lacks it, on a
+ * master that had already been replaced, in an interrupted migration, or through the defect in
+ * borrowed-epochs.ts. This ledger checks the keys themselves, independently of the one behind lostWrites().
  */
 
 import { slotForKey } from '../../../../fixtures/keys.js';
@@ -15,12 +15,14 @@ interface Write {
   readonly key: string;
   readonly slot: number;
   readonly atMs: number;
-  /** The master that holds it: the one that replied OK, later the replica that was promoted with it. */
+  /**
+   * The master that holds the write: the one that replied OK, later the replica that was promoted with it.
+   */
   holder: TestNode;
-  /** Place of the write in a replication stream. */
+  /** The replication stream that contains the write, at `offset`. */
   replicationId: string;
   offset: number;
-  /** Replicas that had it when WAIT counted them, and have kept their data since. */
+  /** Replicas that had the write when WAIT counted them, and have kept their data since. */
   confirmedBy: Set<TestNode> | null;
   lost: string | null;
 }
@@ -38,19 +40,19 @@ export class WriteLedger implements Invariant {
   /** Slots whose migration was interrupted. */
   readonly #slotsInDoubt = new Set<number>();
   readonly #writes: Write[] = [];
-  /** Those that are not lost, by holder. */
+  /** The writes that are not lost, by the master that holds them. */
   readonly #held = new Map<TestNode, Set<Write>>();
   readonly #ids = new Map<TestNode, string>();
   readonly #byKey = new Map<string, Write>();
   /** By the id of a master: the node that last replaced it. */
   readonly #successors = new Map<string, TestNode>();
-  /** When a node's slots went to another one. */
+  /** When each master was replaced by another node. */
   readonly #replacedAtMs = new Map<TestNode, number>();
   /** Nodes in a graceful CLUSTER FAILOVER that no fault has disturbed. */
   readonly #graceful = new Set<TestNode>();
   /** The targets of atomic migrations, by slot. */
   readonly #movingTo = new Map<number, TestNode>();
-  /** Masters whose slots went to an epoch that was taken without votes. */
+  /** Masters that lost slots to a node which had raised its config epoch without an election. */
   readonly #outbid = new Set<TestNode>();
 
   constructor(watched: Watched, borrowed: BorrowedEpochs) {
@@ -64,7 +66,7 @@ export class WriteLedger implements Invariant {
     return this.#writes.length;
   }
 
-  /** Writes that have to be there. */
+  /** The acknowledged writes that must still exist. */
   get kept(): readonly { readonly key: string; readonly slot: number }[] {
     return this.#writes.filter(({ lost }) => lost === null);
   }
@@ -78,7 +80,7 @@ export class WriteLedger implements Invariant {
     return losses;
   }
 
-  /** A node said OK to a write, right now. */
+  /** Records a write that a node has just acknowledged. */
   acknowledge(key: string, holder: TestNode): void {
     const { replication } = holder.process.node;
     const slot = slotForKey(key);
@@ -97,19 +99,25 @@ export class WriteLedger implements Invariant {
     if (write.lost === null) this.#heldBy(holder).add(write);
   }
 
-  /** WAIT counted these replicas. */
+  /** Records the replicas that WAIT counted for a write. */
   confirm(key: string, replicas: readonly TestNode[]): void {
     const write = this.#byKey.get(key);
     if (write !== undefined) write.confirmedBy = new Set([...(write.confirmedBy ?? []), ...replicas]);
   }
 
-  /** A slot begins to move in one piece: S12, its keys are there when the old owner lets go of them. Null: it no longer does. */
+  /**
+   * Records the target of an atomic slot migration, which must have the keys when the old owner deletes them
+   * (invariant S12). Pass null when the migration has ended.
+   */
   onAtomicMove(slot: number, to: TestNode | null): void {
     if (to === null) this.#movingTo.delete(slot);
     else this.#movingTo.set(slot, to);
   }
 
-  /** MIGRATE has taken keys of a slot from one master to another. S16: they are there, and only there. */
+  /**
+   * Records that keys of a slot were migrated, and checks invariant S16: they are on the target, and only
+   * there.
+   */
   onMigrated(slot: number, from: TestNode, to: TestNode): void {
     for (const write of [...this.#heldBy(from)]) {
       if (write.slot !== slot || isStored(from, write.key)) continue;
@@ -124,18 +132,21 @@ export class WriteLedger implements Invariant {
     }
   }
 
-  /** The migration of a slot was interrupted: its keys may be anywhere. */
+  /**
+   * Allows the writes of a slot to be lost, because its migration was interrupted and its keys may be
+   * anywhere.
+   */
   doubt(slot: number): void {
     this.#slotsInDoubt.add(slot);
     this.#lose(IN_DOUBT, (write) => write.slot === slot);
   }
 
-  /** All migrations are repaired, so no later write may be lost. */
+  /** Stops allowing losses in slots with an interrupted migration, once all of those are repaired. */
   trustAllSlots(): void {
     this.#slotsInDoubt.clear();
   }
 
-  /** A fault begins or ends: promises about graceful failovers do not hold across it. */
+  /** Called when a fault begins or ends. Graceful failovers in progress may then lose writes. */
   onFault(): void {
     this.#graceful.clear();
   }
@@ -171,12 +182,15 @@ export class WriteLedger implements Invariant {
     }
   }
 
-  /** What its disk had is there again, at the place in the stream where it stands now. */
+  /**
+   * Handles a node's restart. The writes that it loaded from disk get its current replication offset, and the
+   * rest are lost.
+   */
   #onStart(node: TestNode): void {
     this.#outbid.delete(node);
     this.#forgetConfirmations(node);
     if (!node.isRunning) return;
-    // Without its nodes.conf it is a new node, which no client asks for the old keys.
+    // A node that lost its nodes.conf has a new id, and no client asks it for the old keys.
     if ((this.#ids.get(node) ?? node.id) !== node.id) this.#lose(FORGOTTEN, ({ holder }) => holder === node);
     this.#ids.set(node, node.id);
     this.#lose('memory of a restarted process', ({ key, holder }) => holder === node && !isStored(node, key));
@@ -205,10 +219,11 @@ export class WriteLedger implements Invariant {
     const { myself } = stateOf(winner);
     const { replication } = winner.process.node;
     const graceful = this.#graceful.delete(winner);
-    // Elections without a delay can follow each other within one instant.
+    // The winner may already be a replica again, because elections without a delay can follow within one
+    // instant.
     const isReplacedAlready = myself.isReplica && !votesSeldom(winner.version);
     if (former !== undefined && this.#ownsStill(former, epoch)) {
-      // It won with stale votes: the others do not follow it, and its writes are lost.
+      // The replica won with stale votes: the others do not follow it, and its writes are lost.
       this.#replacedAtMs.set(winner, this.#watched.nowMs());
       return;
     }
@@ -216,14 +231,15 @@ export class WriteLedger implements Invariant {
     this.#replacedAtMs.delete(winner);
     if (former === undefined) return;
     const got = replication.secondReplicationOffset - 1;
-    // What some other node holds was accepted by it after it had been replaced, which its demotion will show.
+    // Check only the former master's writes. Any other node accepted its writes after it was replaced, and
+    // they are checked at its demotion.
     for (const write of [...this.#heldBy(former)]) {
       if (!myself.slots.has(write.slot) && !isReplacedAlready) continue;
       if (isStored(winner, write.key)) {
         this.#hand(write, winner);
         continue;
       }
-      // The history up to the promotion goes by the second id now.
+      // After a promotion, the earlier replication stream has the secondary replication id.
       const sameHistory = write.replicationId === replication.secondReplicationId;
       if (sameHistory && write.offset <= got) {
         this.#report(
@@ -243,14 +259,19 @@ export class WriteLedger implements Invariant {
     }
   }
 
-  /** A master whose claims are newer than those of the node that wants to replace it. */
+  /**
+   * Whether a master keeps its slots, because its config epoch is newer than that of the promoted replica.
+   */
   #ownsStill(master: TestNode, epoch: number): boolean {
     if (!master.isRunning) return false;
     const { myself } = stateOf(master);
     return myself.isMaster && myself.configEpoch > epoch;
   }
 
-  /** What a replaced master accepted is gone; it accepted it after it was replaced, or S12 does not hold. */
+  /**
+   * Marks the writes of a demoted master as lost. Invariant S12 allows that only for those accepted after it
+   * was replaced.
+   */
   #onDemotion(node: TestNode): void {
     const replacedAtMs = this.#replacedAtMs.get(node);
     const isOutbid = this.#outbid.delete(node) || this.#watched.takeovers.wasSent;
@@ -265,7 +286,10 @@ export class WriteLedger implements Invariant {
     }
   }
 
-  /** A master that keeps other slots drops the keys of those that it lost. A master that had been replaced may come back with an epoch that it took as the target of a migration. */
+  /**
+   * Checks the writes that a master drops when it loses some of its slots. A master that had been replaced
+   * may come back with an epoch that it took as the target of a migration.
+   */
   #onSlotsLost(node: TestNode, epoch: number): void {
     if (!node.isRunning) return;
     const isOutbid = this.#watched.unsafeEpochs.has(epoch) || this.#watched.takeovers.wasSent;
@@ -301,7 +325,7 @@ export class WriteLedger implements Invariant {
     this.#heldBy(write.holder).delete(write);
   }
 
-  /** From now on the write is at the current end of that node's replication stream. */
+  /** Assigns a write to another holder, at that node's current replication offset. */
   #hand(write: Write, to: TestNode): void {
     const { replication } = to.process.node;
     this.#heldBy(write.holder).delete(write);

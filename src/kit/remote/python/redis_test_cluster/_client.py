@@ -36,7 +36,7 @@ class ClusterError(Exception):
 
 class Client:
     def __init__(self, address: str | None = None, process: subprocess.Popen[str] | None = None) -> None:
-        """Uses a control address. Default: the environment variable REDIS_TEST_CLUSTER_CONTROL."""
+        """Takes the URL of the HTTP API. Default: the environment variable REDIS_TEST_CLUSTER_CONTROL."""
         address = address or address_from_environment()
         if not address:
             raise ClusterError("NOT_STARTED", "no control address: call start(), or set REDIS_TEST_CLUSTER_CONTROL")
@@ -89,7 +89,7 @@ class Client:
         if process is None:
             return
         try:
-            # A signal might reach only a wrapper, such as npx.
+            # Stop through the API, because a signal might reach only a wrapper, such as npx.
             self.call("stop")
         except ClusterError:
             process.terminate()
@@ -103,7 +103,7 @@ class Client:
 
 
 class ConnectionLost(ClusterError, urllib.error.URLError):
-    """Also a URLError, for callers that handle network errors."""
+    """The cluster did not answer. It is also a URLError, for callers that handle network errors."""
 
     def __init__(self, message: str) -> None:
         super().__init__("CONNECTION_LOST", message)

@@ -29,7 +29,7 @@ _CONSTRUCTS = {
 
 
 class UnsupportedPattern(Exception):
-    """The message names the construct that cannot be translated."""
+    """A pattern cannot be translated to JavaScript. The message names the construct."""
 
 
 def to_javascript(pattern: re.Pattern[Any]) -> list[str]:
@@ -41,7 +41,11 @@ def to_javascript(pattern: re.Pattern[Any]) -> list[str]:
 
 
 def _sequence(nodes: Iterable[Any], flags: int, groups: set[int], always_runs: bool = False) -> str:
-    """`groups` collects those that take part in every match. Only their backreferences mean the same in JavaScript."""
+    """Translates a sequence of parsed nodes.
+
+    `groups` collects the groups that take part in every match. Only their backreferences mean the same in
+    JavaScript.
+    """
     return "".join(_node(str(kind), value, flags, groups, always_runs) for kind, value in nodes)
 
 
@@ -99,7 +103,7 @@ def _anchor(name: str, flags: int) -> str:
 
 
 def _class(items: list[tuple[str, Any]], flags: int) -> str:
-    """One character out of a set."""
+    """Translates a character class."""
     python, members, complements = "", "", []
     for kind, value in items:
         if kind == "NEGATE":

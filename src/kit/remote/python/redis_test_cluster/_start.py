@@ -70,9 +70,9 @@ def _launch(
 
 
 def _installed_program() -> list[str]:
-    """Looks in node_modules of the working directory and its parents, then on the PATH.
+    """Finds the CLI in node_modules of the working directory and its parents, then on the PATH.
 
-    Not through npx, which would download and run whatever a registry has under the name.
+    It avoids npx, which would download and run whatever a registry has under the name.
     """
     here = Path.cwd()
     on_path = shutil.which(PACKAGE)
@@ -92,7 +92,7 @@ def _installed_program() -> list[str]:
 
 
 def _texts(value: object) -> Iterator[str]:
-    """The values of a flag, which is repeated for each."""
+    """Converts an option to command line values. The flag is repeated for each value."""
     if isinstance(value, Mapping):
         yield from (f"{name}={text}" for name, item in value.items() for text in _texts(item))
     elif isinstance(value, (list, tuple)):
