@@ -1,4 +1,6 @@
-/** How a Compose service joins nodes to a cluster, which the launcher does in its place. */
+/**
+ * Detects how a Compose service creates a cluster, so that the launcher can create the same cluster instead.
+ */
 
 import { posix } from 'node:path';
 import { fromByteString } from '../../../server/resp/byte-string.js';
@@ -12,25 +14,32 @@ import type { Service } from './service.js';
 export type NodeAddress = readonly [host: string, port: number];
 
 export interface Creation {
-  /** For each master. */
+  /** The number of replicas for each master. */
   readonly replicas: number;
-  /** Those of the nodes, as far as they are written out. */
+  /** The addresses of the cluster's nodes, as far as the service's definition lists them. */
   readonly addresses: readonly NodeAddress[];
   readonly isAllItDoes: boolean;
-  /** Set if redis-cli does it. */
+  /**
+   * The service that runs `redis-cli --cluster create`, or null if an image creates the cluster by itself.
+   */
   readonly by: Service | null;
-  /** With which it logs in. Null if that is not written out. */
+  /** The password that redis-cli sends to the nodes, or null if the service's definition does not show it. */
   readonly password: string | null;
-  /** Whether it answers the question that redis-cli asks. */
+  /** Whether the service answers the confirmation prompt of redis-cli, as with --cluster-yes. */
   readonly isConfirmed: boolean;
 }
 
-/** A name stands for the address that such a command finds. */
+/**
+ * Matches DNS lookup tools. The hostname in their arguments is used in place of the IP address that they
+ * print.
+ */
 const LOOKUP = /^(dig|getent|host|nslookup)$/;
 
 const STARTS_SERVER = /(redis|valkey)-server|\/bitnami\/\S*run\.sh/;
 
-/** The steps of its command and of the mounted scripts that this runs, and the text of both. */
+/**
+ * Returns the program calls and the text of a service's command, including the mounted scripts that it runs.
+ */
 function commandOf(service: Service): { readonly steps: Step[]; readonly text: string } {
   const argv = [service.words('entrypoint') ?? [], service.words('command') ?? []].flat();
   const folder = posix.resolve('/', service.text('working_dir') ?? DATA_FOLDER);
@@ -54,7 +63,9 @@ function commandOf(service: Service): { readonly steps: Step[]; readonly text: s
   return { steps, text: texts.join(' ') };
 }
 
-/** In a script file, a creation with unknown arguments is not understood. */
+/**
+ * Whether a command is `--cluster create`. In a script file, it counts only if all its arguments are known.
+ */
 function isCreation({ words, file }: Step): boolean {
   return (
     valueOfFlag(words, /^--cluster$/) === 'create' && (file === undefined || !words.join().includes(UNKNOWN))
@@ -82,7 +93,10 @@ export function addedNodesIn(service: Service): (NodeAddress | null)[] {
     });
 }
 
-/** @returns null if it creates none. @throws UnsupportedContainer */
+/**
+ * Describes the cluster that a service creates, or returns null if it creates none.
+ * @throws UnsupportedContainer
+ */
 export function creationIn(service: Service, image: Image | null): Creation | null {
   const { steps, text } = commandOf(service);
   const variables = new Map(service.variables);

@@ -13,30 +13,41 @@ import { interpolate, type Lookup, parseEnvFile } from './variables.js';
 
 interface ComposeFile {
   readonly path: string;
-  /** Its relative paths begin here. */
+  /** The folder against which the file's relative paths are resolved. */
   readonly folder: string;
   readonly document: Fields;
-  /** Where it has `!reset` or `!override`. */
+  /** The key paths at which the file has a `!reset` or `!override` tag. */
   readonly tagged: readonly Path[];
 }
 
 export interface Declared {
   readonly name: string;
-  /** The variables of its project. */
+  /** Looks up an interpolation variable of the service's Compose project. */
   readonly lookUp: Lookup;
-  /** Whether its files define this name. A file that includes others, or is included, may have any. */
+  /**
+   * Whether the project defines a service, network, volume, config or secret with this name. It is always
+   * true for a file that includes others or is included.
+   */
   defines(kind: string, name: string): boolean;
-  /** Those that it extends or overrides come first. @throws UnsupportedContainer */
+  /**
+   * Returns all definitions of the service, beginning with those that it extends or overrides.
+   * @throws UnsupportedContainer
+   */
   layers(): Layer[];
 }
 
-/** Files that include files, and services that extend services. */
+/** The maximum nesting of `include` and `extends`. */
 const MAX_DEPTH = 20;
 
-/** The named things of a project, which a service may take from any of its files. */
+/** The top-level sections whose entries a service may refer to in any file of its project. */
 const NAMED = ['networks', 'volumes', 'configs', 'secrets'];
 
-/** @param paths each file overrides those before it. @param folder their relative paths begin here. @throws UnsupportedContainer */
+/**
+ * Returns the services that Compose files declare.
+ * @param paths the files, of which each overrides those before it.
+ * @param folder the base for relative paths.
+ * @throws UnsupportedContainer
+ */
 export function declaredIn(paths: readonly string[], lookUp: Lookup, folder: string, depth = 0): Declared[] {
   if (depth > MAX_DEPTH) throw new UnsupportedContainer('its files include each other without end');
   const files = paths.map((path) => readFile(path, folder));
@@ -64,7 +75,9 @@ export function declaredIn(paths: readonly string[], lookUp: Lookup, folder: str
   return [...services.values()];
 }
 
-/** An entry of `include` is a project with variables of its own. Its later files override the first. */
+/**
+ * Returns the services of an `include` entry, which is a project with its own variables and override files.
+ */
 function includedBy(entry: Fields, outer: Lookup, base: string, depth: number): Declared[] {
   const paths = (field: string): string[] =>
     listOf(entry[field]).map((path) =>
@@ -78,9 +91,12 @@ function includedBy(entry: Fields, outer: Lookup, base: string, depth: number): 
   return declaredIn(files, withEnvFiles(outer, folder, envFiles), folder, depth);
 }
 
-/** The outer variables, and then those of the given files, or else of the .env file in the folder. @throws UnsupportedContainer */
+/**
+ * Returns a variable lookup that tries `outer`, and then the `given` env files or else the folder's .env.
+ * @throws UnsupportedContainer
+ */
 export function withEnvFiles(outer: Lookup, folder: string, given: readonly string[] = []): Lookup {
-  // Python projects have a folder of that name.
+  // .env must be a file, because Python projects often have a folder of that name.
   const usual = [join(folder, '.env')].filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
   const values = parseEnvFile((given.length > 0 ? given : usual).map(readText).join('\n'), outer);
   return (name) => outer(name) ?? values.get(name);
@@ -90,7 +106,10 @@ export function listOf(value: unknown): unknown[] {
   return value === undefined || value === null ? [] : [value].flat();
 }
 
-/** Editors on Windows write a byte-order mark, and some write UTF-16. @throws UnsupportedContainer */
+/**
+ * Reads a text file, allowing for the byte-order mark and UTF-16 that editors on Windows write.
+ * @throws UnsupportedContainer
+ */
 export function readText(file: string): string {
   try {
     const bytes = readFileSync(file);
@@ -129,7 +148,7 @@ function layersOf(name: string, file: ComposeFile, lookUp: Lookup, depth: number
 function servicesOf(document: Fields): Fields {
   const { services } = document;
   if (isPlainObject(services)) return services;
-  // The first format had them at the top.
+  // Version 1 of the Compose format has its services at the top level.
   return Object.fromEntries(
     Object.entries(document).filter(
       ([name, one]) => !name.startsWith('x-') && ['image', 'build'].some((key) => key in Object(one)),
@@ -144,7 +163,8 @@ function readFile(path: string, folder: string): ComposeFile {
     : '';
   const document = parseDocument(text, { schema: 'failsafe', customTags: ['null'], merge: true });
   const [error] = document.errors;
-  // The rest of its message quotes the line, which may have a password.
+  // Only the first line of the YAML error is kept, because the rest quotes source that may contain a
+  // password.
   const problem = error?.message.split('\n')[0]?.replace(/:$/, '');
   if (error?.code === 'MULTIPLE_DOCS') throw new UnsupportedContainer('it has several YAML documents');
   if (problem !== undefined)

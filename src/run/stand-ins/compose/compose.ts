@@ -20,11 +20,11 @@ import { Service } from './service.js';
 import { networkOwnerOf } from './shared-network.js';
 import type { Lookup } from './variables.js';
 
-/** The addresses of one member of a deployment. */
+/** The addresses that a Compose file gives to one node or Sentinel. */
 export interface Seat {
-  /** The index of its handle. */
+  /** The index of the node's deployment among those that the launcher starts. */
   readonly deployment: number;
-  /** Among the data nodes, and then the Sentinels. */
+  /** The index of the node in its deployment, counting data nodes first and then Sentinels. */
   readonly member: number;
   readonly topology: Group['kind'];
   readonly addresses: readonly string[];
@@ -35,13 +35,13 @@ export interface Composition {
   readonly seats: readonly Seat[];
   /** The topologies that the options may add, because a service was skipped and the others do not form them. */
   readonly vacancies: readonly ('cluster' | 'sentinel')[];
-  /** What was taken and skipped. */
+  /** The full report of which services are started and which are skipped. */
   readonly report: string;
   /** The part of the report that is printed without --verbose. */
   readonly warnings: string | null;
   /** The report without the warnings. It is printed after a failure. */
   readonly details: string;
-  /** For the summary. */
+  /** The line of the run's summary that names the replaced services. */
   readonly usage: string;
 }
 
@@ -53,10 +53,13 @@ const CONNECT_CALLS = {
   cluster: 'connectCluster()',
   sentinel: 'connectSentinel()',
 };
-/** The order in which the launcher starts them. */
+/** The kinds of deployments, in the order in which the launcher starts them. */
 const KINDS = ['server', 'cluster', 'sentinel'];
 
-/** @param files each overrides those before it. @throws RedisTestClusterError INVALID_ARGUMENT */
+/**
+ * Converts Compose files to the launcher's options. Each file overrides those before it.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
 export async function readCompose(files: readonly string[], environment = process.env): Promise<Composition> {
   const call = `run ${files.map((one) => `--compose ${escaped(one)}`).join(' ')}`;
   const file = files.join(' and ');
@@ -96,7 +99,8 @@ export async function readCompose(files: readonly string[], environment = proces
     [...nodes, ...sentinels].map(({ service }) => service.name),
   );
   const taken = new Set(seats.flatMap(({ addresses }) => addresses));
-  // With addresses of its own, only the first server also gets the usual ones.
+  // `addresses` is set explicitly, so that only the first server gets the default addresses such as port
+  // 6379.
   const ofKind = (kind: Group['kind']) =>
     groups.flatMap((one) => (one.kind === kind ? { ...one.options, addresses: [] } : []));
   const [[cluster], [sentinel]] = [ofKind('cluster'), ofKind('sentinel')];
@@ -104,7 +108,8 @@ export async function readCompose(files: readonly string[], environment = proces
   const warnings = [...reading.skipped, ...warningsOf(groups), ...overrideNotesOf(files)];
   const notes = notesOf(groups, reading.creations.length > 0);
   if (!taken.has(USUAL_ADDRESS) && !unreachable.includes(USUAL_ADDRESS)) {
-    // A file that publishes nothing is meant for tests within a container, which may share the network of a service.
+    // localhost:6379 stays reachable if the file publishes no ports. Such a file is meant for tests in a
+    // container, which may share the network of a service.
     const publishes = reading.servers.some(({ service }) => service.isOnHost || service.ports.length > 0);
     if (publishes) unreachable.push(USUAL_ADDRESS);
     const result = publishes
@@ -170,7 +175,8 @@ class Reading {
       service.assertForms();
       this.addedNodes.push(...addedNodesIn(service));
       const creation = creationIn(service, image);
-      // This image joins only its own nodes, so it creates nothing if it is skipped.
+      // The grokzen image clusters only its own nodes, so its cluster counts only if the service is not
+      // skipped.
       const joinsOwnNodes = image?.kind === 'grokzen' && creation?.by === null;
       if (creation !== null && !joinsOwnNodes) this.creations.push(creation);
       if (creation?.isAllItDoes) return void this.#causes.set(service.name, 'it only creates a cluster');
@@ -193,13 +199,14 @@ class Reading {
     }
   }
 
-  /** Its addresses must not lead to another server in its place. */
+  /** Records a skipped service, and makes its addresses unreachable so that they lead to no other server. */
   skip(service: Service | Declared, why: string): void {
     const unset = service instanceof Service ? [...service.unset].join(', ') : '';
     this.#causes.set(service.name, unset === '' ? why : `${why} (no value is set for ${unset})`);
     try {
       if (!(service instanceof Service)) return;
-      // One that only has Redis in its name may be a web server.
+      // Without a Redis image, only the usual Redis ports are blocked, because the service may be a web
+      // server.
       const isRedis = imageOf(service.text('image') ?? '') !== null;
       const ports = service.ports.filter(({ container }) => isRedis || container % 10_000 === USUAL_PORT);
       this.unreachable.push(...ports.map(({ host }) => `localhost:${host}`));
@@ -211,20 +218,21 @@ class Reading {
   }
 }
 
-/** Null unless the service is built on an image that has a stand-in. */
+/** Returns the Dockerfile of a service if its base is a supported Redis image, and otherwise null. */
 function dockerfileOf(service: Service): Dockerfile | null {
   try {
     const { build } = service;
     const dockerfile = build && new Dockerfile(build);
     return imageOf(dockerfile?.base ?? '') === null ? null : dockerfile;
   } catch (error) {
-    // Most of them build the application, and their variables need not be set.
+    // An unreadable build is ignored, because most builds are of the application, whose variables may be
+    // unset.
     if (error instanceof UnsupportedContainer) return null;
     throw error;
   }
 }
 
-/** For a service with another image, or with none. Tools such as RedisInsight have Redis in their names too. */
+/** Guesses whether a service without a known image is a Redis server, and not a tool such as RedisInsight. */
 function mayBeRedis(service: Service): boolean {
   const names = `${service.name} ${service.text('image') ?? ''}`;
   return (
@@ -274,7 +282,7 @@ function linesOf({ kind, nodes, sentinels, options }: Group): string[] {
   });
 }
 
-/** Mistakes in the file, and settings of it that the nodes lack. */
+/** Returns warnings about mistakes in the Compose file, and about settings that the nodes do not apply. */
 function warningsOf(groups: readonly Group[]): string[] {
   const notes = groups.flatMap((group) => {
     const members = [...group.nodes, ...group.sentinels];
@@ -354,7 +362,7 @@ function distinct(notes: readonly unknown[]): string[] {
   return [...new Set(notes.filter((note) => typeof note === 'string'))].map(escaped);
 }
 
-/** The file that Compose merges into this one unless it is given -f. */
+/** Returns the override files, such as compose.override.yml, that Compose applies unless it is given -f. */
 export function overridesOf(file: string): string[] {
   return ['yml', 'yaml']
     .map((ending) => file.replace(/(?<=compose\.)ya?ml$/, `override.${ending}`))

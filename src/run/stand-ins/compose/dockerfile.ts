@@ -30,13 +30,13 @@ type Instruction = readonly [name: string, text: string];
 const UNNOTICED = /^(EXPOSE|HEALTHCHECK|LABEL|MAINTAINER|STOPSIGNAL|USER|VOLUME)$/;
 
 export class Dockerfile {
-  /** The image that the stage starts from. It is empty if there is no such stage, or no file. */
+  /** The FROM image of the build stage. It is empty if that stage or the Dockerfile does not exist. */
   readonly base: string;
   readonly #build: Build;
   readonly #stage: readonly Instruction[];
   readonly #args = new Map<string, string>();
 
-  /** @throws UnsupportedContainer */
+  /** Reads the Dockerfile of a build. It throws UnsupportedContainer if the file cannot be parsed. */
   constructor(build: Build) {
     this.#build = build;
     const file = resolve(build.context, build.dockerfile);
@@ -49,7 +49,11 @@ export class Dockerfile {
     this.#stage = rest;
   }
 
-  /** @param run carries out a RUN instruction. @throws UnsupportedContainer */
+  /**
+   * Applies the instructions to `files`, and returns the settings of the resulting image.
+   * @param run executes a RUN instruction.
+   * @throws UnsupportedContainer
+   */
   async apply(
     files: MountedFiles,
     run: (argv: string[], image: BuiltImage) => Promise<number>,
@@ -91,7 +95,7 @@ export class Dockerfile {
       const found = statSync(source, { throwIfNoEntry: false });
       if (found === undefined)
         throw new UnsupportedContainer(`its Dockerfile copies ${show(path)}, which is no file or folder`);
-      // The container's chmod changes nothing, so each copy counts as executable.
+      // Every copied file counts as executable, because the emulated chmod has no effect.
       return {
         source,
         target: isFolder && found.isFile() ? posix.join(target, basename(source)) : target,
@@ -126,7 +130,7 @@ function stagesIn(text: string): Instruction[][] {
   return stages;
 }
 
-/** ENV takes `name=value` several times, or one name and its value. */
+/** Parses the arguments of ENV, which are `name=value` pairs, or one name followed by its value. */
 function pairsIn([first = '', ...rest]: readonly string[]): [string, string?][] {
   if (!first.includes('=')) return [[first, rest.join(' ')]];
   return [first, ...rest].map((word) => word.split(/=(.*)/s, 2) as [string, string?]);
@@ -136,7 +140,7 @@ function jsonListIn(text: string): string[] | undefined {
   try {
     return text.startsWith('[') ? (JSON.parse(text) as unknown[]).map(String) : undefined;
   } catch {
-    // Docker gives such a text to the shell.
+    // Docker treats an invalid JSON array as a shell command.
     return undefined;
   }
 }

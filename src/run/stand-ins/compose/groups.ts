@@ -1,4 +1,7 @@
-/** Joins the servers of a Compose file to the launcher's deployments: servers with their replicas, a Sentinel group, and a cluster. */
+/**
+ * Groups the servers of a Compose file into deployments: servers with replicas, a Sentinel group and a
+ * cluster.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { escaped, show } from '../../../base/arguments.js';
 import type { SetupOptions } from '../../../project/options.js';
@@ -12,23 +15,29 @@ import { type ComposedServer, isSentinelLine } from './servers.js';
 
 export interface Group {
   readonly kind: 'server' | 'cluster' | 'sentinel';
-  /** In the order of the handle's nodes. */
+  /** The data nodes of the group, in the same order as the `nodes` of its deployment. */
   readonly nodes: readonly [ComposedServer, ...ComposedServer[]];
   readonly sentinels: readonly ComposedServer[];
   readonly options: NonNullable<SetupOptions['server' | 'cluster' | 'sentinel']>;
 }
 
-/** Where a server runs and whom it follows, which the launcher decides. */
+/**
+ * Matches the directives that the launcher sets itself: addresses, process files, replication and cluster
+ * mode.
+ */
 const OF_PLACE =
   /^(port|bind|bind-source-addr|protected-mode|daemonize|supervised|pidfile|logfile|syslog-.*|unixsocket.*|tls-.*|aclfile|(replica|slave)(of|-announce-(ip|port))|cluster-(enabled|config-file|port|announce-.*|preferred-endpoint-type))$/;
-/** The options of a Sentinel that describe its state and the network of its containers, or that have options of their own. */
+/**
+ * Matches the Sentinel settings that are not copied, because they describe runtime state or the container
+ * network, or are passed as separate options.
+ */
 const NOT_COPIED =
   /^(monitor|down-after-milliseconds|failover-timeout|myid|.*-epoch|known-.*|announce-.*|resolve-hostnames|.*-script)$/i;
-/** The default of Redis. Without it, the launcher's nodes save nothing. */
+/** Redis's default for `save`. It is set explicitly, because the launcher's nodes save nothing by default. */
 const USUAL_SAVE = '3600 1 300 100 60 10000';
 const ACL_FILE = 'users.acl';
 
-/** A server cannot be part of any group. */
+/** Reports a server that cannot be part of any deployment, with the reason. */
 type Skip = (server: ComposedServer, why: string) => void;
 
 /** @param added the nodes that `--cluster add-node` joins, with null for an unknown address. */
@@ -97,7 +106,7 @@ function clusterOf(
       ? hosts.includes(host) && ports.includes(port)
       : published.includes(port);
   const listed = addresses.map((address) => all.find((one) => isAt(one, address)));
-  // A script may make its list in a loop, or from addresses that it looks up.
+  // A repeated node without a host means that a script computes the list, so the real list is unknown.
   const isRepeated = new Set(listed).size < listed.length && addresses.some(([host]) => host === '');
   const isKnown = listed.length > 1 && !listed.includes(undefined) && !isRepeated;
   const [first, ...rest] = isKnown ? new Set(listed as ComposedServer[]) : all;
@@ -129,13 +138,15 @@ function clusterOf(
   return [];
 }
 
-/** The directives that the other members of a group set differently. All get those of the first. */
+/**
+ * Returns the directives in which the servers of a group differ. All of them get the first server's values.
+ */
 export function differencesIn({ nodes, sentinels }: Group): string[] {
   const names = [nodes, sentinels].flatMap(([first, ...rest]) => {
     const own = configOf(first?.lines ?? []);
     return rest.flatMap(({ lines, values }) => {
       const other = configOf(lines);
-      // One of them may only spell out a default.
+      // The parsed values are compared too, because one server may merely spell out a default.
       const hasSameValue = (name: string): boolean =>
         name in values && isDeepStrictEqual(Object(values)[name], Object(first?.values)[name]);
       return Object.keys({ ...own, ...other }).filter(
@@ -176,7 +187,7 @@ function optionsOf(nodes: Group['nodes']) {
   const config = configOf([...logins, ...lines]);
   config['save'] ??= USUAL_SAVE;
   config['protected-mode'] = values['protected-mode'] ? 'yes' : 'no';
-  // After a failover, the first primary has to log in too.
+  // All nodes get `masterauth`, because the original primary has to authenticate too after a failover.
   if (nodes.length > 1 && config['requirepass'] && !config['masteruser'] && !config['primaryuser']) {
     delete config['primaryauth'];
     config['masterauth'] = config['requirepass'];

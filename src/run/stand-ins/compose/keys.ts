@@ -1,4 +1,7 @@
-/** The keys of a Compose file, by what becomes of them. https://docs.docker.com/reference/compose-file/services/ */
+/**
+ * Classifies the keys of a Compose file as applied, irrelevant or ignored.
+ * https://docs.docker.com/reference/compose-file/services/
+ */
 import { didYouMean, show } from '../../../base/arguments.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 
@@ -9,7 +12,7 @@ export const TOP_KEYS = words('version name include services networks volumes co
 const APPLIED =
   words(`image build command entrypoint environment env_file working_dir volumes tmpfs configs secrets ports
   network_mode networks container_name hostname extends scale profiles`);
-/** All services are ready before the command starts, and no client can tell the rest. */
+/** The service keys that are ignored silently: they concern the start order, or are invisible to clients. */
 const UNNOTICED =
   words(`annotations attach depends_on develop expose healthcheck init label_file labels logging platform pull_policy
   pull_refresh_after stdin_open tty`);
@@ -23,7 +26,10 @@ const WITHOUT_EFFECT =
 
 export const SERVICE_KEYS = [...APPLIED, ...UNNOTICED, ...WITHOUT_EFFECT];
 
-/** A key that resembles no known one may be newer than these lists. @throws UnsupportedContainer */
+/**
+ * Throws UnsupportedContainer for a misspelled key. A key that resembles no known one is allowed, because it
+ * may be from a newer Compose.
+ */
 export function assertSpelling(keys: readonly string[], known: readonly string[]): void {
   for (const key of keys.filter((one) => !known.includes(one) && !one.startsWith('x-'))) {
     const hint = didYouMean(key, known);
@@ -31,7 +37,7 @@ export function assertSpelling(keys: readonly string[], known: readonly string[]
   }
 }
 
-/** Whether the report has to name this key of a service. */
+/** Whether a service key has no effect here, and must be reported as ignored. */
 export function isIgnored(key: string): boolean {
   return !APPLIED.includes(key) && !UNNOTICED.includes(key) && !key.startsWith('x-');
 }

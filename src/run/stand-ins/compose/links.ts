@@ -1,4 +1,7 @@
-/** Whether one service could reach another and log in there under Docker. The launcher joins its nodes in any case. */
+/**
+ * Checks whether one service could reach another and authenticate there under Docker. The launcher would
+ * otherwise connect their nodes despite such mistakes.
+ */
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { escaped, show } from '../../../base/arguments.js';
@@ -30,18 +33,18 @@ export function mistakeOfFollower(follower: ComposedServer, primary: ComposedSer
     lines
       .findLast((line) => isSentinelLine(line, one) && (line.args.length === 2 || line.args[1] === group))
       ?.args.at(-1) ?? '';
-  // Until Redis 6.2, Sentinel resolved names without being told.
+  // Before Redis 6.2, Sentinel resolved hostnames without `resolve-hostnames yes`.
   const resolves = /^yes$/i.test(option('resolve-hostnames')) || (image.older ?? 7) < 6.2;
   if (!resolves && isIP(host) === 0 && !lookedUp.includes(host))
     return `it monitors the name ${show(host)} without 'sentinel resolve-hostnames yes'`;
-  // A Sentinel ignores the reply to its AUTH.
+  // A wrong auth-pass is harmless if the primary needs none, because a Sentinel ignores the reply to AUTH.
   if (accepts(primary, '', '') || accepts(primary, option('auth-user'), option('auth-pass'))) return null;
   return option('auth-pass') === ''
     ? `it has no 'sentinel auth-pass', and ${name} needs a password`
     : `${name} does not accept its 'sentinel auth-pass'`;
 }
 
-/** Why redis-cli would not create the cluster; null if it would, as far as that is written out. */
+/** Returns why `redis-cli --cluster create` would fail under Docker, or null if the file shows no reason. */
 export function mistakeOfCreation(
   { by, addresses, password, replicas, isConfirmed }: Creation,
   nodes: readonly ComposedServer[],
@@ -66,7 +69,7 @@ export function mistakeOfCreation(
   return isConfirmed ? null : 'nothing answers the question of redis-cli, so it needs --cluster-yes';
 }
 
-/** The user and the password with which it logs in to a primary. */
+/** Returns the `masteruser` and `masterauth` with which a server authenticates to its primary. */
 export function loginOf({ lines }: ComposedServer): [user: string, password: string] {
   const last = (ending: string): string =>
     settingIn(lines, `primary${ending}`) || settingIn(lines, `master${ending}`);
@@ -86,7 +89,7 @@ function mistakeInRoute(
   return own.some((one) => other.includes(one)) ? null : `it shares no network with ${escaped(service.name)}`;
 }
 
-/** A replica that is denied PSYNC tries SYNC. */
+/** Whether ACL rules allow replication. SYNC is enough, because a replica tries it if PSYNC is denied. */
 function maySync(rules: readonly string[]): boolean {
   return ['psync', 'sync'].some((command) => {
     const applies = new RegExp(
@@ -97,7 +100,9 @@ function maySync(rules: readonly string[]): boolean {
   });
 }
 
-/** The ACL rules of the user who logs in. Without a password, no AUTH is sent. */
+/**
+ * Returns the ACL rules that apply to a login. Without a password no AUTH is sent, so the user is `default`.
+ */
 function rulesOf({ lines, aclFile }: ComposedServer, user: string, password: string): string[] {
   const name = (password !== '' && user) || 'default';
   const ofFile = toByteString(aclFile ?? '')

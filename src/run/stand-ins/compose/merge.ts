@@ -1,4 +1,7 @@
-/** What a later definition of a service takes away from the earlier ones. https://docs.docker.com/reference/compose-file/merge/ */
+/**
+ * Removes the fields that a later definition of a Compose service overrides or resets.
+ * https://docs.docker.com/reference/compose-file/merge/
+ */
 import { type Document, isNode, isPair, visit } from 'yaml';
 import { isPlainObject } from '../../../base/arguments.js';
 
@@ -9,15 +12,17 @@ export type Path = readonly string[];
 /** One definition of a service as it is written, before its variables are replaced. */
 export interface Layer {
   readonly fields: Fields;
-  /** Its relative paths begin here. */
+  /** The folder against which this definition's relative paths are resolved. */
   readonly folder: string;
-  /** The whole file, which has its `configs` and `secrets`. */
+  /** The whole Compose file, for its top-level sections such as `configs` and `secrets`. */
   readonly document: Fields;
-  /** The fields that it does not inherit. */
+  /** The fields that this definition does not inherit, because they are tagged `!reset` or `!override`. */
   readonly replaces: readonly Path[];
 }
 
-/** Removes the tags `!override` and `!reset`, and the values that have the latter. @returns where they were. */
+/**
+ * Removes the tags `!override` and `!reset`, and the values tagged `!reset`. Returns the tagged key paths.
+ */
 export function takeMergeTags(document: Document): Path[] {
   const paths: Path[] = [];
   visit(document, {
@@ -33,7 +38,7 @@ export function takeMergeTags(document: Document): Path[] {
   return paths;
 }
 
-/** Leaves each layer the fields that no later one replaces. */
+/** Removes from each definition of a service the fields that a later definition replaces. */
 export function withoutReplaced(layers: readonly Layer[]): Layer[] {
   return layers.map((layer, index) => ({
     ...layer,
@@ -45,7 +50,7 @@ export function withoutReplaced(layers: readonly Layer[]): Layer[] {
 }
 
 function replacedBy({ fields, replaces }: Layer): Path[] {
-  // Even null replaces these two, and brings back those of the image.
+  // Even null replaces an earlier `command` or `entrypoint`, and restores the image's default.
   return [...replaces, ...['command', 'entrypoint'].filter((key) => key in fields).map((key) => [key])];
 }
 
@@ -55,7 +60,7 @@ function without(fields: Fields, [key = '', ...rest]: Path): Fields {
   return isPlainObject(value) ? { ...fields, [key]: without(value, rest) } : fields;
 }
 
-/** Of the items with the same key, the last one applies. */
+/** Removes duplicates, keeping the last item for each key. */
 export function lastOfEach<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
   return [...new Map(items.map((item) => [keyOf(item), item])).values()];
 }

@@ -7,9 +7,9 @@ import type { Seat } from './compose.js';
 export interface ComposeProject {
   /** The main file, and its override. */
   readonly files: readonly string[];
-  /** Values for the images that the file leaves to a script or a Makefile. */
+  /** Suggested values for the image variables that the Compose file expects from a script or a Makefile. */
   readonly variables: Readonly<Record<string, string>>;
-  /** By port. */
+  /** The topology that the project serves at each port. */
   readonly topologies: ReadonlyMap<number, Seat['topology']>;
 }
 
@@ -17,7 +17,7 @@ export interface ComposeProject {
 const [DEPTH, DEPTH_ABOVE] = [3, 1];
 const NOT_SEARCHED = /^(node_modules|dist|coverage|\.(?!docker|devcontainer|github|ci).*)$/;
 
-/** The nearest comes first. It looks from this folder up to the root of the repository. */
+/** Finds the Compose projects from a folder up to the root of its repository, nearest first. */
 export async function composeProjectsFrom(start: string): Promise<ComposeProject[]> {
   const candidates = [...yamlFilesIn(start, DEPTH), ...filesAbove(start)];
   const projects: ComposeProject[] = [];
@@ -42,7 +42,7 @@ export async function composeProjectsFrom(start: string): Promise<ComposeProject
   return projects;
 }
 
-/** For `image: $REDIS_IMAGE` and `image: redis:$TAG`. */
+/** Suggests values for the variables in lines such as `image: $REDIS_IMAGE` and `image: redis:$TAG`. */
 function imageVariablesIn(text: string): Record<string, string> {
   const found = [...text.matchAll(/\bimage: *["']?(\S+:)?\$\{?(\w+)/g)].filter(([all]) =>
     /redis|valkey/i.test(all),
@@ -54,12 +54,13 @@ function imageVariablesIn(text: string): Record<string, string> {
 function filesAbove(folder: string): string[] {
   const parent = dirname(folder);
   if (existsSync(join(folder, '.git')) || parent === folder) return [];
-  // The other folders in a home or a temporary directory belong to other projects.
+  // Subfolders are searched only within a project. In a home or temporary folder, they belong to other
+  // projects.
   const isOfProject = ['.git', 'package.json'].some((name) => existsSync(join(parent, name)));
   return [...yamlFilesIn(parent, isOfProject ? DEPTH_ABOVE : 0), ...filesAbove(parent)];
 }
 
-/** The shortest name comes first, which is that of the main file. */
+/** Lists the YAML files below a folder, shortest name first, so that a main file precedes its variants. */
 function yamlFilesIn(folder: string, depth: number): string[] {
   const entries = entriesOf(folder).sort((one, other) => one.name.length - other.name.length);
   const folders = entries.filter(

@@ -4,7 +4,10 @@ import { type Document, isPair, visit } from 'yaml';
 const INTEGER = /^([-+]?)(0x[\da-f]+|0o?[0-7]+|0b[01]+|[1-9]\d*)$/i;
 const FLOAT = /^[-+]?(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i;
 
-/** Every such value stays a text, except as a word of a command, where Compose rejects it. */
+/**
+ * Rewrites unquoted numbers and booleans as the strings that Compose passes on. In a command list they become
+ * numbers, so that they are rejected as in Compose.
+ */
 export function respellScalars(document: Document): void {
   visit(document, {
     Scalar(key, node, path) {
@@ -18,7 +21,7 @@ export function respellScalars(document: Document): void {
   });
 }
 
-/** @returns null for an ordinary text. */
+/** Returns Go's spelling of a number or boolean, or null for any other text. */
 function respelled(text: string): string | null {
   if (/^([tT]rue|TRUE|[fF]alse|FALSE)$/.test(text)) return text.toLowerCase();
   const plain = text.replace(/(?!^)_/g, '');

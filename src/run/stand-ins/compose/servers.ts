@@ -22,25 +22,25 @@ export interface ComposedServer {
   readonly service: Service;
   readonly image: Image;
   readonly modules: readonly ModuleName[];
-  /** The arguments of its modules that have no effect. */
+  /** The arguments of the server's modules that have no effect on the built-in modules. */
   readonly ignoredArguments: readonly string[];
   readonly role: 'data' | 'sentinel' | 'cluster';
   readonly lines: readonly ConfigLine[];
   readonly values: ConfigValues;
-  /** Those of its container, with and without TLS. */
+  /** The ports at which the server listens in its container, with and without TLS. */
   readonly ports: readonly number[];
-  /** Those of this machine. */
+  /** The host ports at which the server is published. */
   readonly published: readonly number[];
-  /** Only the first container of a service has its names. */
+  /** The hostnames of the server. In a scaled service, only the first container gets them. */
   readonly hosts: readonly string[];
   /** The name of the service whose network the server uses, which is usually its own service. */
   readonly networkOwner: string;
   readonly hasTls: boolean;
-  /** The names that its script has turned into IP addresses. */
+  /** The hostnames that the start script has resolved to IP addresses. */
   readonly lookedUp: readonly string[];
-  /** Whether its script goes on while the server runs. */
+  /** Whether the server daemonizes, so that its start script continues. */
   readonly isDaemon: boolean;
-  /** The host and port that it replicates, or that it monitors. */
+  /** The address of the primary that the server replicates, or monitors as a Sentinel. */
   readonly follows: readonly [host: string, port: number] | null;
   readonly aclFile: string | null;
   /** The paths of the RDB and AOF files in the container. The launcher's nodes do not load them. */
@@ -49,7 +49,9 @@ export interface ComposedServer {
 
 const MAX_CLUSTER_NODES = 100;
 
-/** @throws UnsupportedContainer */
+/**
+ * Returns the servers that a service runs. It throws UnsupportedContainer if the service cannot be emulated.
+ */
 export async function serversOf(
   service: Service,
   image: Image,
@@ -139,7 +141,7 @@ function serverOf(
         const path = posix.resolve(folder, given);
         if (given === '' && name !== 'tls-ca-cert-file')
           throw new UnsupportedContainer(`it has a tls-port but no ${name}`);
-        // Another service may create them in a volume.
+        // A TLS file in a volume is not reported as missing, because another service may create it.
         if (given !== '' && !files.isInVolume(path) && files.read(path) === null) missing(path);
       }
     const acl = values.aclfile === '' ? null : posix.resolve(folder, fromByteString(values.aclfile));
@@ -177,7 +179,10 @@ function dataFilesIn(files: MountedFiles, folder: string, image: Image, values: 
   return [...new Set([...paths, ...elsewhere])].filter((path) => files.has(path));
 }
 
-/** No client of a container is local, but every client of the launcher is. */
+/**
+ * Changes `local` to `no` in directives such as enable-debug-command. The clients of a container are never
+ * local, but those of the launcher always are.
+ */
 function seenFromOutside(line: ConfigLine): ConfigLine {
   const isLocal =
     /^enable-(debug-command|module-command|protected-configs)$/.test(line.name) &&
@@ -189,7 +194,10 @@ export function isSentinelLine({ name, args }: ConfigLine, option: string): bool
   return name === 'sentinel' && args[0]?.toLowerCase() === option;
 }
 
-/** The image grokzen/redis-cluster runs all nodes in one container. https://github.com/Grokzen/docker-redis-cluster */
+/**
+ * Returns a command for each node of the image grokzen/redis-cluster, which runs all of them in one
+ * container. https://github.com/Grokzen/docker-redis-cluster
+ */
 function grokzenCommands(variables: ReadonlyMap<string, string>): ServerCommand[] {
   if (variables.get('SENTINEL') === 'true')
     throw new UnsupportedContainer('it runs Sentinels beside its cluster');

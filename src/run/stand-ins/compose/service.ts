@@ -26,13 +26,16 @@ const PORTS = /^(?:(?:\[.*\]|[\d.]+\.\d+):)?(?:(\d+)?(?:-(\d+))?:)?(\d+)(?:-(\d+
 const LISTS = ['ports', 'volumes', 'configs', 'secrets', 'profiles', 'expose'];
 const LISTS_OR_MAPS = ['environment', 'networks', 'depends_on'];
 const MAX_PORT = 65_535;
-/** Anchors can refer to themselves. */
+/** The maximum nesting of a field's value, because a YAML anchor can refer to itself. */
 const MAX_DEPTH = 10;
 
-/** Its getters throw UnsupportedContainer. Only the fields that are asked for need their variables. */
+/**
+ * A Compose service. Fields are interpolated on access, so unused ones need no variables, and any getter may
+ * throw UnsupportedContainer.
+ */
 export class Service {
   readonly name: string;
-  /** The variables that it has used, and that have no value. */
+  /** The interpolation variables that the service has used, and that are not set. */
   readonly unset = new Set<string>();
   readonly #layers: readonly Layer[];
   readonly #lookUp: Lookup;
@@ -67,14 +70,18 @@ export class Service {
     return this.text('network_mode') === 'host';
   }
 
-  /** Docker publishes no port of a container that has no network, or only internal ones. */
+  /**
+   * Whether the container has no network or only internal ones, so that Docker publishes none of its ports.
+   */
   get isCutOff(): boolean {
     if (this.has('network_mode')) return this.text('network_mode') === 'none';
     const declared = Object(this.#layers.at(-1)?.document['networks']);
     return this.networks?.every((name) => declared[name]?.internal === 'true') ?? false;
   }
 
-  /** Those in which its names are known. Null if it may resolve names in another way. */
+  /**
+   * The networks in which the service's hostnames resolve, or null if it may resolve names in another way.
+   */
   get networks(): string[] | null {
     if (this.has('extra_hosts')) return null;
     if (this.has('network_mode')) return this.isOnHost ? [] : null;
@@ -108,7 +115,7 @@ export class Service {
     );
   }
 
-  /** Rejects the forms that Compose or Docker rejects. */
+  /** Throws for field types and container names that Compose or Docker rejects. */
   assertForms(): void {
     for (const [key, value] of this.#layers.flatMap(({ fields }) => Object.entries(fields))) {
       if (LISTS.includes(key) && value && !Array.isArray(value))
@@ -121,7 +128,10 @@ export class Service {
       throw new UnsupportedContainer(`${show(name)} is no valid container_name`);
   }
 
-  /** What its author has probably not meant. Another file of the project may define a missing name. */
+  /**
+   * Likely mistakes in the service's definition. An undefined name is only a warning, because another file of
+   * the project may define it.
+   */
   get warnings(): string[] {
     const namesIn = (field: string): string[] =>
       this.#layers
@@ -149,7 +159,10 @@ export class Service {
     return [...missing, ...cut];
   }
 
-  /** Those that a new container of it has. @param built those that a Dockerfile has added to its image. */
+  /**
+   * Creates the file system of a new container of this service.
+   * @param built the files that a Dockerfile has added to the image.
+   */
   newFiles(built?: MountedFiles): MountedFiles {
     const { attachments } = this;
     const files = new MountedFiles(
@@ -166,7 +179,7 @@ export class Service {
     return [...new Set(this.#items('profiles').map(([item]) => String(item)))];
   }
 
-  /** How many containers it has. */
+  /** The number of containers that the service runs. */
   get scale(): number {
     const replicas = this.#all('deploy').flatMap(([deploy]) => Object(deploy).replicas ?? []);
     const given: unknown = this.#last('scale') ?? replicas.at(-1) ?? '1';
@@ -174,7 +187,7 @@ export class Service {
     return Number(given);
   }
 
-  /** Those at which other services reach it. */
+  /** The hostnames and IP addresses at which other services reach this service. */
   get hosts(): string[] {
     const networks = this.#all('networks').flatMap(([value]) =>
       isPlainObject(value) ? Object.values(value) : [],
@@ -186,7 +199,7 @@ export class Service {
     ];
   }
 
-  /** Without those for which Docker would choose the port. */
+  /** The published TCP ports, except those whose host port Docker would choose. */
   get ports(): Published[] {
     const all = this.#items('ports').flatMap(([item]) => {
       const { target, published, protocol = 'tcp' } = Object(item) as Fields;
@@ -197,7 +210,7 @@ export class Service {
       if (first === undefined || [host, hostEnd, first, last].some((port) => Number(port) > MAX_PORT))
         throw new UnsupportedContainer(`${show(text)} in its ports is no port mapping`);
       if (kind.toLowerCase() !== 'tcp' || !Number(host)) return [];
-      // A range for one port is shared by the containers of the service.
+      // A host port range for a single container port is divided among the containers of the service.
       const step = last === first ? 0 : 1;
       const length = 1 + (step === 0 ? Number(hostEnd ?? host) - Number(host) : Number(last) - Number(first));
       return Array.from({ length }, (_, index) => ({
@@ -217,7 +230,7 @@ export class Service {
     return [...fromFiles, ...this.#pairsIn(this.#all('environment').map(([value]) => value))];
   }
 
-  /** Null unless it is built from a Dockerfile. */
+  /** The `build` settings of the service, or null if it is not built from a Dockerfile. */
   get build(): Build | null {
     const all = this.#all('build').map(([value, folder]): Fields => {
       const given = isPlainObject(value) ? value : { context: value };
@@ -249,12 +262,12 @@ export class Service {
     });
   }
 
-  /** Those of files and folders of this machine. */
+  /** The bind mounts of the service. */
   get mounts(): Mount[] {
     return this.#volumes.filter(({ source }) => source !== '');
   }
 
-  /** The targets of its other mounts. */
+  /** The container paths of the service's volumes and tmpfs mounts. */
   get volumes(): string[] {
     return [
       ...this.#volumes.flatMap(({ source, target }) => (source === '' ? target : [])),
@@ -277,7 +290,7 @@ export class Service {
     return lastOfEach(all, ({ target }) => target);
   }
 
-  /** The `configs` and `secrets` that it gets: a file of this machine, or a text. */
+  /** The service's `configs` and `secrets`, each as a host file or an inline text. */
   get attachments(): Attachment[] {
     const all = (['configs', 'secrets'] as const).flatMap((kind) =>
       this.#items(kind).flatMap(([item, folder, document]): Attachment | [] => {

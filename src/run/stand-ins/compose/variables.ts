@@ -15,7 +15,11 @@ const ESCAPES: Readonly<Record<string, string>> = {
   $: '$$',
 };
 
-/** @param onUnset a variable has no value and no default, and becomes an empty text. @throws UnsupportedContainer */
+/**
+ * Substitutes `$NAME` and `${NAME}` expressions as Compose does.
+ * @param onUnset is called for a variable without a value or default, which becomes an empty string.
+ * @throws UnsupportedContainer
+ */
 export function interpolate(text: string, lookUp: Lookup, onUnset: (name: string) => void): string {
   let [result, at] = ['', 0];
   for (let next = text.indexOf('$'); next >= 0; next = text.indexOf('$', at)) {
@@ -51,7 +55,10 @@ function replacementOf(expression: string, lookUp: Lookup, onUnset: (name: strin
   return operator === '+' ? '' : (value ?? '');
 }
 
-/** Unlike the .env files of Node.js, those of Compose have variables, except within single quotes. @throws UnsupportedContainer */
+/**
+ * Parses a .env file of Compose. Unlike in Node.js, variables are interpolated, except in single quotes.
+ * @throws UnsupportedContainer
+ */
 export function parseEnvFile(text: string, lookUp: Lookup): Map<string, string> {
   const values = new Map<string, string>();
   for (const [, name = '', single, double, plain = ''] of text.replaceAll('\r\n', '\n').matchAll(ENTRY)) {

@@ -4,7 +4,7 @@ import type { Surroundings } from '../../../shell/tools.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import type { Image } from './image.js';
 
-/** @throws UnsupportedContainer */
+/** Converts the variables of a Bitnami container to server arguments, or throws UnsupportedContainer. */
 export function bitnamiArguments({ kind, version }: Image, shell: Surroundings): string[] {
   const { name } = wordsOf(version);
   const prefix = name.toUpperCase();

@@ -10,27 +10,30 @@ import {
 import { type RedisVersion, titleOf } from '../../../server/releases/releases.js';
 
 export interface Image {
-  /** It decides how the container starts its server. */
+  /** The family of the image, which determines how a container starts its server. */
   readonly kind: 'official' | 'stack' | 'bitnami' | 'bitnami-sentinel' | 'bitnami-cluster' | 'grokzen';
   readonly version: RedisVersion;
   readonly modules: readonly ModuleName[];
-  /** Set if the tag names another release. */
+  /** A notice for the user if the built-in release differs from what the tag names, and otherwise null. */
   readonly notice: string | null;
-  /** What loads its modules: its entrypoint, or the command that a container may replace. */
+  /** The part of the image that loads the modules: its entrypoint or its default command. */
   readonly loader?: 'entrypoint' | 'command';
-  /** The release of its tag if that is older than 7.0, such as 6.2. */
+  /** The release in the image's tag, such as 6.2, if it is older than 7.0. */
   readonly older?: number;
   readonly isAlpine?: boolean;
-  /** Whether it also runs RedisInsight. */
+  /** Whether the image also runs RedisInsight. */
   readonly hasInsight?: boolean;
-  /** Why Docker could not pull it. */
+  /** The reason why Docker could not pull the image, such as a misspelled tag. */
   readonly mistake?: string;
 }
 
 /** The names that Docker accepts for a container. */
 export const CONTAINER_NAME = /^\/?[a-z\d][\w.-]+$/i;
 
-/** By the end of the name, so that a registry or a mirror may stand before it. The first match applies. */
+/**
+ * Maps image names to families. Only the end is matched, to allow any registry or mirror. The first match
+ * wins.
+ */
 const KINDS: readonly (readonly [RegExp, Image['kind']])[] = [
   [/(^|\/)bitnami\w*\/(redis|valkey)$/, 'bitnami'],
   [/(^|\/)bitnami\w*\/(redis|valkey)-sentinel$/, 'bitnami-sentinel'],
@@ -39,14 +42,19 @@ const KINDS: readonly (readonly [RegExp, Image['kind']])[] = [
   [/(^|\/)redis-stack(-server)?$/, 'stack'],
   [/(^|\/)(redis|valkey|valkey-bundle)$/, 'official'],
 ];
-/** The forerunners of Redis Stack. Their tags are the versions of modules. */
+/**
+ * Matches the module images that preceded Redis Stack. Their tags are module versions, not Redis versions.
+ */
 const OF_MODULES = /(^|\/)redislabs\/(redismod|rejson|redisearch|rebloom|redistimeseries)$/;
-/** The images whose tags are known. Other registries and owners have their own. */
+/** Matches the vendors' images on Docker Hub, whose tags can be validated. Others may use any tags. */
 const OF_MAKERS = /^(docker\.io\/)?((library|redis|valkey|bitnami\w*)\/)?[^/]+$/;
 const TAG_WORD =
   /^(v?\d+(\.\d+){0,3}|(rc|m|r|v|beta)\d*|latest|unstable|edge|alpine[\d.]*|wheezy|jessie|stretch|buster|bullseye|bookworm|trixie|forky|duke|32bit|arm64|amd64|x86_64|debian|ol|centos|rhel|photon|windowsservercore|nanoserver)$/;
 const FIRST_WITH_MODULES = '7.2';
-/** The official image of Redis has left these systems, so a tag with one of them stays at the release that was then the newest. */
+/**
+ * The last Redis release of the official image for each retired base system. A tag such as `bullseye` stays
+ * at that release.
+ */
 const LAST_ON_SYSTEM: readonly (readonly [RegExp, string])[] = [
   [/^(stretch|alpine3\.(8|9|10))$/, '5.0'],
   [/^alpine3\.1[12]$/, '6.0'],
@@ -57,7 +65,10 @@ const LAST_ON_SYSTEM: readonly (readonly [RegExp, string])[] = [
   [/^alpine3\.21$/, '8.0'],
 ];
 
-/** @param reference such as `redis:7-alpine` or `docker.io/valkey/valkey@sha256:…`. @returns null for any other image. */
+/**
+ * Describes a Redis or Valkey image, or returns null for any other image.
+ * @param reference a name such as `redis:7-alpine` or `docker.io/valkey/valkey@sha256:…`.
+ */
 export function imageOf(reference: string): Image | null {
   const [, name = '', tag, digest] = /^([^@]*?)(?::([^:/@]*))?(@.*)?$/s.exec(reference.toLowerCase()) ?? [];
   const shown = show(reference.replace(/@.*/, '@…'));
@@ -102,7 +113,10 @@ export function imageOf(reference: string): Image | null {
   };
 }
 
-/** Such as 7.0 for `bullseye` and `7-bullseye`. A tag that its system does not hold back is returned as it is. */
+/**
+ * Returns the release that a retired base system implies, such as 7.0 for `7-bullseye`, or else the tag
+ * itself.
+ */
 function releaseIn(tag: string): string {
   const [, major, system = ''] = /^(?:(\d+)-)?(.*)$/.exec(tag) ?? [];
   const last = LAST_ON_SYSTEM.find(([pattern]) => pattern.test(system))?.[1];

@@ -1,4 +1,4 @@
-/** Turns `loadmodule` of a module that is built in into that module. */
+/** Maps the file names in `loadmodule` directives to built-in modules. */
 import type { ConfigLine } from '../../../server/config/config.js';
 import { type ModuleName, modulesProblem } from '../../../server/modules/index.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
@@ -10,7 +10,10 @@ const FILES: Readonly<Record<ModuleName, RegExp>> = {
   search: /rediss?earch[^/]*$/i,
 };
 
-/** @returns undefined for any other line, and if the release cannot have that module. */
+/**
+ * Returns the built-in module that a `loadmodule` line loads. It returns undefined for other lines, and if
+ * the release cannot have that module.
+ */
 export function moduleLoadedBy({ name, args }: ConfigLine, version: RedisVersion): ModuleName | undefined {
   const module = name === 'loadmodule' ? moduleIn(args[0] ?? '') : undefined;
   return module !== undefined && modulesProblem([module], version) === null ? module : undefined;

@@ -30,7 +30,7 @@ const DIRECTIVES: Readonly<Record<ModuleName, Readonly<Record<string, string>>>>
 };
 
 const WITHOUT_VALUE = /^(NOGC|NO_MEM_POOLS|SAFEMODE|CONCURRENT_WRITE_MODE)$|=/;
-/** The largest value of a `search-` directive. The arguments have 64 bits. */
+/** The largest value of a `search-` directive. The 64-bit module arguments are clamped to it. */
 const UNLIMITED = 2 ** 31 - 1;
 
 /** The variables of the Redis Stack images, with the module's file and the arguments that an empty variable stands for. */
@@ -50,7 +50,7 @@ export function stackModuleFlags(wordsOf: (variable: string) => readonly string[
   });
 }
 
-/** @returns nothing for a line other than `loadmodule`. */
+/** Converts the arguments of a `loadmodule` line to directives. Any other line gives an empty list. */
 export function moduleDirectivesOf(line: ConfigLine): ConfigLine[] {
   return [...argumentsOf(line)].flatMap(({ directive, values }) =>
     directive === undefined
@@ -59,7 +59,9 @@ export function moduleDirectivesOf(line: ConfigLine): ConfigLine[] {
   );
 }
 
-/** The names of the arguments that have no built-in directive. Their values may be secret. */
+/**
+ * Returns the names of the module arguments that have no effect. Their values are omitted as possibly secret.
+ */
 export function ignoredModuleArguments(lines: readonly ConfigLine[]): string[] {
   return lines
     .flatMap((line) => [...argumentsOf(line)])

@@ -1,4 +1,4 @@
-/** The files that a container is going to have, without any change to those of this machine. */
+/** An in-memory view of a container's files. Mounts are read from the host, but are never written to. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import type { Files } from '../../../shell/tools.js';
@@ -8,11 +8,11 @@ export interface Mount {
   readonly source: string;
   readonly target: string;
   readonly isReadOnly?: boolean;
-  /** The permissions of a copy, in place of those of its source. */
+  /** The permission bits of a copied file, which override those of its source. */
   readonly mode?: number;
 }
 
-/** The folders that the images have, or may have. */
+/** Matches the folders that exist, or may exist, in the Redis and Valkey images. */
 const OF_IMAGES =
   /^\/(data|tmp|etc|home|root|mnt|media|srv|opt|run(\/valkey)?|s?bin|lib|var(\/(log|lib|lib\/redis-stack|run|tmp|cache|local|opt))?|usr(\/local)?(\/(s?bin|etc|lib|share|src))?)?$|^\/(dev|proc|bitnami|opt\/bitnami|opt\/redis-stack)(\/|$)/;
 
@@ -25,8 +25,9 @@ export class MountedFiles implements Files {
   readonly #made: string[] = [];
 
   /**
-   * @param volumes the targets of its other mounts, whose content is unknown. Without them, any folder may exist.
-   * @param below the files of its image, which the mounts hide.
+   * @param volumes the container paths of volumes, whose content is unknown. If omitted, any folder may
+   * exist.
+   * @param below the files of the image, which the mounts hide.
    */
   constructor(mounts: readonly Mount[], volumes?: readonly string[], below?: MountedFiles) {
     this.#below = below;
@@ -34,7 +35,7 @@ export class MountedFiles implements Files {
     this.#volumes = volumes;
   }
 
-  /** They replace earlier mounts at the same targets. */
+  /** Adds mounts, which replace earlier mounts at the same targets. */
   add(mounts: readonly Mount[]): void {
     this.#mounts = [...mounts, ...this.#mounts];
   }
@@ -104,7 +105,7 @@ export class MountedFiles implements Files {
   }
 }
 
-/** Where the innermost mount has this path; null if none has. */
+/** Returns the host path for a container path, using the innermost mount, or null if no mount contains it. */
 export function sourceOf(path: string, mounts: readonly Mount[]): string | null {
   const mount = innermost(path, mounts);
   return mount === undefined ? null : join(mount.source, restOf(path, mount.target));
@@ -124,7 +125,9 @@ function restOf(path: string, folder: string): string {
   return posix.relative(posix.resolve('/', folder), posix.resolve('/', path));
 }
 
-/** With one character for each byte. Null for anything but a readable file, since reading a pipe would block. */
+/**
+ * Reads a file as latin1. Returns null for anything but a readable regular file, because a pipe would block.
+ */
 export function textOfFile(path: string | null): string | null {
   try {
     return path !== null && statSync(path).isFile() ? readFileSync(path, 'latin1') : null;

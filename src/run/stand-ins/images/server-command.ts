@@ -22,22 +22,25 @@ export interface ContainerStart {
   readonly folder: string | undefined;
 }
 
-/** What has happened on the way to the server. */
+/** What the container's entrypoint and scripts have done before they start the server. */
 interface Way {
-  /** False if the part of the image that loads its modules was replaced. */
+  /**
+   * Whether the image's modules are loaded. It is false if the entrypoint or command that does so was
+   * replaced.
+   */
   readonly hasModules: boolean;
-  /** Whether its script has more to do. */
+  /** Whether the start script has further commands after the server. */
   readonly isFollowed: boolean;
-  /** The names that stand for their IP addresses. */
+  /** The hostnames that the script has resolved. Each is used in place of its IP address. */
   readonly lookedUp: readonly string[];
-  /** What is piped to it, which `redis-server -` reads. */
+  /** The text that is piped to the server, which `redis-server -` reads as its configuration. */
   readonly stdin: string;
 }
 
 export class ServerCommand {
-  /** Those of redis-server. */
+  /** The arguments of redis-server. */
   readonly argv: readonly string[];
-  /** In the container. */
+  /** The server's working directory in the container. */
   readonly folder: string;
   readonly way: Way;
 
@@ -54,10 +57,12 @@ export class ServerCommand {
 
 export const DATA_FOLDER = '/data';
 const ENTRYPOINT = 'docker-entrypoint.sh';
-/** Files that include files. */
+/** The limit on the configuration files that are read, which stops an endless chain of `include`. */
 const MAX_INCLUDES = 100;
 
-/** With these, a start script waits for other services. They are ready in any case. */
+/**
+ * The programs with which start scripts wait for other services. They succeed at once, because all are ready.
+ */
 const WAITS: Readonly<Record<string, Program>> = {
   ...Object.fromEntries(['sleep', 'ping', 'nc', 'nslookup'].map((name) => [name, () => 0])),
   'redis-cli': ping,
@@ -87,7 +92,11 @@ export function shellOf(start: ContainerStart, files: Files, programs: Record<st
   });
 }
 
-/** @param files its script may write to them. @throws UnsupportedContainer */
+/**
+ * Runs a container's entrypoint until it starts a server, and returns that server's command line.
+ * @param files the container's files, which its scripts may change.
+ * @throws UnsupportedContainer
+ */
 export async function serverCommandOf(start: ContainerStart, files: Files): Promise<ServerCommand> {
   const { image } = start;
   if (image.mistake !== undefined) throw new UnsupportedContainer(image.mistake);
@@ -108,7 +117,7 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
       ? []
       : ['/redis-stack.conf', '--protected-mode', 'no', '--daemonize', 'no']),
     ...stackModuleFlags((name) => words(shell, name)),
-    // The script of the image passes them through a shell that does not remove quotes.
+    // Quotes in REDIS_ARGS are kept, because the image's script only splits that variable at white space.
     ...words(shell, 'REDIS_ARGS'),
     ...args,
   ]);
@@ -124,7 +133,7 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
     serve((args) => args, keepsModules),
     serve((args) => [...args, '--sentinel'], false),
   ];
-  // A script may hand over to the entrypoint of the image.
+  // The image's entrypoint is also available as a program, because a custom script may call it.
   const entrypoint: Program = (args, streams, shell) => {
     const [program = '', ...rest] = withServer(args);
     return /(^|\/)redis-server$/.test(program) && image.loader === 'entrypoint'
@@ -137,7 +146,7 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
     ...(image.version.startsWith('valkey') && { 'valkey-server': server, 'valkey-sentinel': sentinel }),
     [ENTRYPOINT]: entrypoint,
     ...WAITS,
-    // A name serves as its address.
+    // The emulated getent prints the hostname in place of its IP address.
     getent([, name = ''], { print }) {
       lookedUp.push(name.toLowerCase());
       print(`${name} ${name}\n`);
@@ -162,7 +171,10 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
   );
 }
 
-/** Only for the first program, since a script may repair another one before it runs it. */
+/**
+ * Throws if Docker could not execute a container's first program. Later programs are not checked, because a
+ * script may repair them first.
+ */
 function assertExecutable(path: string, files: Files): void {
   if (files.isExecutable?.(path) === false)
     throw new UnsupportedContainer(`its script ${show(path)} is not executable`);
@@ -186,7 +198,9 @@ function isOwnEntrypoint({ entrypoint }: ContainerStart): boolean {
   return entrypoint === undefined || /^(.*\/)?docker-entrypoint\.sh$/.test(entrypoint.join(' '));
 }
 
-/** The entrypoint of the image puts the server before flags and before a configuration file. */
+/**
+ * Prepends redis-server to a command that begins with a flag or a .conf file, as the image's entrypoint does.
+ */
 function withServer(command: readonly string[]): readonly string[] {
   return /^-|\.conf$|^$/.test(command[0] ?? '') ? ['redis-server', ...command] : command;
 }
@@ -201,8 +215,9 @@ function argvOf(start: ContainerStart): readonly string[] {
 }
 
 /**
- * @param onMissing gives the text of a file that the container does not have.
- * @param isOnHost whether it has the network of this machine, so that its clients are local.
+ * Reads and checks the configuration of a container's server.
+ * @param onMissing returns the text to use for a file that the container lacks.
+ * @param isOnHost whether the container uses the host network, so that its clients are local.
  * @throws UnsupportedContainer, ConfigError
  */
 export function configurationOf(

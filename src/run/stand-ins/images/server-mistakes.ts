@@ -17,24 +17,26 @@ interface Configured {
   readonly files: Files;
   readonly lines: readonly ConfigLine[];
   readonly isOnHost: boolean;
-  /** Its configuration file. */
+  /** The path of the server's configuration file, if it has one. */
   readonly file: string | null;
 }
 
 export const LOOPBACK = /^-?(localhost|127\.[\d.]+|::1)$/i;
 
-/** The first argument of the last such line; empty without one. */
+/** Returns the first argument of the last directive with this name, or '' if there is none. */
 export function settingIn(lines: readonly ConfigLine[], name: string): string {
   return lines.findLast((line) => line.name === name)?.args[0] ?? '';
 }
 
-/** The images turn protected mode off. Redis Stack does so only in its own command. */
+/**
+ * Returns an image's default for `protected-mode`. It is off, except in Redis Stack with a replaced command.
+ */
 export function usualProtection(image: Image, { way, isSentinel }: Configured['command']): ConfigLine {
   const isOn = image.kind === 'stack' && !way.hasModules && !isSentinel;
   return { name: 'protected-mode', args: [isOn ? 'yes' : 'no'], number: null, text: '' };
 }
 
-/** @throws UnsupportedContainer */
+/** Throws UnsupportedContainer if the server would not start, or would be unreachable, under Docker. */
 export function assertServes(server: Configured): void {
   const mistake = mistakeInFiles(server) ?? (server.isOnHost ? null : mistakeInNetwork(server));
   if (mistake !== null) throw new UnsupportedContainer(mistake);
@@ -64,7 +66,7 @@ function mistakeInNetwork({ command, image, lines }: Configured): string | null 
   const isProtected = /^yes$/i.test(settingIn([usualProtection(image, command), ...lines], 'protected-mode'));
   const hasLogin =
     settingIn(lines, 'requirepass') !== '' || lines.some(({ name }) => /^(user|aclfile)$/.test(name));
-  // Before Redis 7, any bind turned it off.
+  // Before Redis 7, any `bind` directive turned protected mode off.
   if (isProtected && !hasLogin && !(image.older !== undefined && bound.length > 0))
     return 'in protected mode and without a password it refuses every client outside of its container';
   return null;

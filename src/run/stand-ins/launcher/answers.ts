@@ -1,4 +1,7 @@
-/** Answers the calls of the command's processes. It loads with the first of them. */
+/**
+ * Handles the requests of test processes for stand-in servers and containers. It is loaded on the first
+ * request.
+ */
 
 import { randomBytes } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';

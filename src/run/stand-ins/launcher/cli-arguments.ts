@@ -11,27 +11,27 @@ export interface CliArguments {
   user: ByteString | null;
   password: ByteString | null;
   database: number;
-  /** Null: unless it prints to a terminal. */
+  /** The setting of --raw or --no-raw. With null, the output is raw unless it goes to a terminal. */
   isRaw: boolean | null;
   failsOnError: boolean;
   warnsOfPassword: boolean;
   showsVersion: boolean;
   followsRedirects: boolean;
-  /** Standard input is the last argument of the command. */
+  /** Whether standard input is appended to the command as its last argument (-x). */
   appendsInput: boolean;
   mode: 'commands' | 'scan' | 'pipe';
   pattern: ByteString | null;
   count: ByteString | null;
   /** The file of --eval. */
   script: ByteString | null;
-  /** Empty: the commands are the lines of standard input. */
+  /** The Redis command and its arguments. If it is empty, commands are read from standard input. */
   command: readonly ByteString[];
 }
 
-/** The message goes to stderr as it is, and the exit code is 1. */
+/** An error that ends redis-cli with exit code 1. Its message is printed to stderr unchanged. */
 export class CliRefusal extends Error {}
 
-/** The real redis-cli would have done it. */
+/** Thrown for a feature that the real redis-cli has, but this emulation lacks. */
 export class UnsupportedCliFeature extends CliRefusal {}
 
 const checksPortRange = since('7.2');
@@ -65,7 +65,7 @@ const SWITCHES: Readonly<Record<string, Change>> = {
   '--version': { showsVersion: true },
 };
 
-/** @throws CliRefusal */
+/** Parses the command line of redis-cli. It throws CliRefusal for an invalid or unsupported option. */
 export function parseCliArguments(args: readonly ByteString[], version: RedisVersion): CliArguments {
   const given: CliArguments = {
     ...{ host: '127.0.0.1', port: 6379, socket: null, user: null, password: null, database: 0, isRaw: null },
@@ -110,7 +110,7 @@ function fromUrl(url: ByteString): Change {
   if (scheme !== '') throw lacks('TLS');
   const decoded = (text: string): ByteString =>
     text.replace(/%([\da-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
-  // Without a colon, it is the password.
+  // redis-cli treats credentials without a colon as a password.
   const [, user, password] = /^(?:([^:]*):)?(.*)$/s.exec(login ?? '') ?? [];
   return {
     ...(user ? { user: decoded(user) } : {}),
@@ -121,7 +121,7 @@ function fromUrl(url: ByteString): Change {
   };
 }
 
-/** As atoi(). */
+/** Parses an integer like C's atoi(), which returns 0 for invalid text. */
 function integerOf(text: string): number {
   return Number.parseInt(text, 10) || 0;
 }

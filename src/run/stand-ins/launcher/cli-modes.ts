@@ -4,7 +4,7 @@ import { encodeRequest } from '../../../server/resp/request-encoder.js';
 import { type CliArguments, CliRefusal } from './cli-arguments.js';
 import { type CliSurroundings, type Opened, printReply } from './cli-session.js';
 
-/** The reply to its ECHO is the last one of --pipe. */
+/** The marker that --pipe sends with a final ECHO, to recognise the last reply. */
 const END_OF_PIPE = '\x00end of the pipe\xff';
 
 export async function scan({ send }: Opened, given: CliArguments, around: CliSurroundings): Promise<number> {
@@ -44,7 +44,7 @@ export async function pipe(
   return errors === 0 ? 0 : 1;
 }
 
-/** @param words the keys, and after a comma the other arguments. */
+/** Builds the EVAL command for --eval. `words` has the keys, then a comma, and then the other arguments. */
 export function evalCommand(
   file: ByteString,
   words: readonly ByteString[],

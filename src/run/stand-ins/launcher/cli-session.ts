@@ -15,18 +15,20 @@ export interface CliConnection {
 
 export interface CliSurroundings {
   readonly version: RedisVersion;
-  /** That in REDISCLI_AUTH. */
+  /** The password from the environment variable REDISCLI_AUTH. */
   readonly password: ByteString | undefined;
   readonly isTty: boolean;
-  /** Whether it throws an UnsupportedCliFeature, which it would otherwise print. */
+  /** Whether an UnsupportedCliFeature is thrown to the caller instead of printed. */
   readonly throwsIfUnsupported?: boolean;
-  /** Null if it is a terminal. */
+  /** Reads all of standard input, or returns null if it is a terminal. */
   readInput(): ByteString | null;
-  /** Null if it cannot be read. */
+  /** Returns the content of a file, or null if it cannot be read. */
   readFile(path: ByteString): ByteString | null;
   print(text: ByteString): void;
   printError(text: ByteString): void;
-  /** @returns the system's words if it fails. */
+  /**
+   * Opens a connection. On failure, it resolves with the system's error text, such as "Connection refused".
+   */
   connect(
     address: Pick<CliArguments, 'host' | 'port' | 'socket'>,
     onData: (bytes: ByteString) => void,
@@ -40,18 +42,18 @@ interface Reply {
   readonly items?: readonly Reply[];
 }
 
-/** Null: the server has closed the connection. */
+/** Sends a command and resolves with its reply, or with null if the server has closed the connection. */
 type Send = (command: readonly ByteString[]) => Promise<Reply | null>;
 
 export const UNKNOWN_HOST = 'Name or service not known';
 
-/** Their text is printed as it is, also on a terminal. */
+/** Matches the commands whose replies redis-cli prints unformatted, even on a terminal. */
 const PLAIN_TEXT =
   /^(info|lolwut|client (list|info)|cluster (nodes|info)|memory doctor|latency doctor)( |$)/i;
 const REDIRECT = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
 const keepsDatabase = since({ redis: '8.0', valkey: '7.2' });
 
-/** The connection has failed. On standard input, the next line tries again. */
+/** Thrown when the connection fails. If commands come from standard input, the next command reconnects. */
 export class Disconnected extends CliRefusal {}
 
 export interface Opened {
@@ -61,7 +63,7 @@ export interface Opened {
   read(): ReturnType<Send>;
 }
 
-/** It connects again for the next command after it has lost its connection. */
+/** The connection state of redis-cli. After losing its connection, it reconnects for the next command. */
 export class Session {
   readonly #given: CliArguments;
   readonly #around: CliSurroundings;
@@ -113,7 +115,10 @@ export class Session {
   }
 }
 
-/** The system's words for an address that cannot be tried at all. Node.js would take an empty host for localhost. */
+/**
+ * Returns the system's error text for an invalid host or port, or null. Node.js itself would treat an empty
+ * host as localhost.
+ */
 function problemOf({ host, port, socket }: CliArguments): string | null {
   if (socket !== null) return null;
   if (port < 0) return 'Servname not supported for ai_socktype';
@@ -152,7 +157,7 @@ async function open(given: CliArguments, around: CliSurroundings): Promise<Opene
   return { connection, send, read };
 }
 
-/** As the real one, it goes on after a failure. */
+/** Sends AUTH and SELECT. Like the real redis-cli, it prints a failure and continues. */
 async function logIn(send: Send, given: CliArguments, around: CliSurroundings): Promise<void> {
   const { user, database } = given;
   const password = given.password ?? around.password;

@@ -1,4 +1,7 @@
-/** The ports of a server within a container. It takes none of this machine, and is handed the clients of the published ones. */
+/**
+ * The ports of a server in an emulated container. They bind no host port, and are handed the connections that
+ * arrive at the published ports.
+ */
 import type { Socket } from 'node:net';
 import type { ConfigValues } from '../../../server/config/config.js';
 import { ClientListener } from '../../../server/io/client-listener.js';
@@ -13,10 +16,10 @@ export class ContainedListeners implements Listeners {
   readonly #tls: TlsSettings;
   readonly #refusal: () => string | null;
   readonly #open = new Map<number, ClientListener>();
-  /** Also those whose port has been given up, which may still have clients. */
+  /** All listeners, including those whose port has been closed, because they may still have clients. */
   readonly #all: ClientListener[] = [];
 
-  /** @param refusal the error for a new client; null to serve it. */
+  /** @param refusal returns the error reply for a new client, or null to accept the client. */
   constructor(pump: RealTimePump, process: NodeProcess, tls: TlsSettings, refusal: () => string | null) {
     this.#pump = pump;
     this.#process = process;
@@ -32,7 +35,9 @@ export class ContainedListeners implements Listeners {
     return this.#open.get(port);
   }
 
-  /** As Docker's proxy, it closes a connection to a port at which nothing listens. */
+  /**
+   * Hands a socket to the listener at a container port. If there is none, it is closed, as by Docker's proxy.
+   */
   adopt(port: number, socket: Socket): void {
     const listener = this.at(port);
     if (listener === undefined) socket.destroy();

@@ -1,4 +1,7 @@
-/** Decides whether a stand-in can be what Testcontainers asks for. No option goes unnoticed: it works, is named, or means Docker. */
+/**
+ * Decides whether a container of Testcontainers can be emulated. Each option is applied, is reported as
+ * having no effect, or sends the container to Docker.
+ */
 import { show } from '../../../base/arguments.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { toByteString } from '../../../server/resp/byte-string.js';
@@ -14,7 +17,9 @@ const APPLIED = new Set(
     ' ',
   ),
 );
-/** They shape the container's process, and no client of the server can tell. By their fields in Docker's API. */
+/**
+ * Maps the Docker API fields that no Redis client can observe to the Testcontainers methods that set them.
+ */
 const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
   platform: 'withPlatform',
   User: 'withUser',
@@ -40,13 +45,16 @@ export function variablesIn(pairs: readonly string[] = []): [string, string][] {
   return pairs.map((pair) => pair.split(/=(.*)/s, 2)).map(([name = '', value = '']) => [name, value]);
 }
 
-/** The program and arguments of its health check; empty without one. */
+/** Returns the command line of a container's health check, or an empty list if it has none. */
 export function healthCheckOf({ Healthcheck }: CreateOptions): readonly string[] {
   const [kind, ...words] = Healthcheck?.Test ?? [];
   return kind === 'CMD-SHELL' ? ['sh', '-c', words.join(' ')] : kind === 'CMD' ? words : [];
 }
 
-/** @returns the methods and the module arguments that have no effect. @throws UnsupportedContainer */
+/**
+ * Throws UnsupportedContainer if a container cannot be emulated.
+ * @returns the names of the Testcontainers methods and module arguments that will have no effect.
+ */
 export async function checkContainer(
   image: Image,
   { options, copies, texts, scripts, needs }: ContainerRequest,
@@ -74,7 +82,8 @@ export async function checkContainer(
   for (const one of [...scripts, (flag === '-c' ? script : program) ?? '']) shell.assertCanRun(one);
   const ignored = fields.map((name) => `${WITHOUT_EFFECT[name]}()`);
   try {
-    // A file may yet come in an archive. If none does, the server fails as a real one.
+    // A missing file counts as empty, because an archive may still bring it. If not, the server fails at its
+    // start.
     const lines = configurationOf(command, image, files, () => '');
     const last = (name: string): string => lines.findLast((line) => line.name === name)?.args[0] ?? '';
     if (last('unixsocket') !== '') throw new UnsupportedContainer('its server listens on a Unix socket');

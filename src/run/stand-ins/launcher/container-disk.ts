@@ -1,4 +1,7 @@
-/** The files of a container: a folder of the launcher, and the folders of this machine that are mounted for writing. */
+/**
+ * The file system of an emulated container: a temporary folder, plus the host folders that are mounted
+ * writable.
+ */
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, posix } from 'node:path';
 import type { Files } from '../../../shell/tools.js';
@@ -9,7 +12,7 @@ export interface Bind extends Mount {
   readonly isReadOnly: boolean;
 }
 
-/** @param volumes the folder for named volumes, which last for the run. */
+/** Parses a container's `Binds`. Named volumes are stored in the folder `volumes`, and last for the run. */
 export function bindsOf({ HostConfig }: CreateOptions, volumes: string): Bind[] {
   return (HostConfig.Binds ?? []).map((bind) => {
     const [, source = '', target = '', mode = ''] = /^(.+):(\/[^:]*)(?::(.*))?$/s.exec(bind) ?? [];
@@ -23,7 +26,7 @@ export function bindsOf({ HostConfig }: CreateOptions, volumes: string): Bind[] 
 export class ContainerDisk implements Files {
   readonly #root: string;
   readonly #mounts: Mount[];
-  /** What its image and its mounts bring. */
+  /** The folders and files that come from the container's image and mounts. */
   readonly #given: MountedFiles;
 
   constructor(root: string, binds: readonly Bind[], tmpfs: readonly string[]) {
@@ -32,9 +35,9 @@ export class ContainerDisk implements Files {
     this.#mounts = [{ source: root, target: '/' }];
     mkdirSync(root, { recursive: true });
     for (const [index, { source, target, isReadOnly }] of binds.entries()) {
-      // As Docker does.
+      // A missing mount source is created as a folder, as Docker does.
       if (!existsSync(source)) mkdirSync(source, { recursive: true });
-      // A server replaces its files, and that must not reach one that is mounted by itself.
+      // Single files and read-only folders are copied, so that the server cannot replace the user's files.
       const isShared = !isReadOnly && statSync(source).isDirectory();
       const copy = join(root, '.mounts', String(index), posix.basename(target));
       if (!isShared) cpSync(source, copy, { recursive: true, dereference: true });
@@ -42,12 +45,14 @@ export class ContainerDisk implements Files {
     }
   }
 
-  /** @param path absolute, in the container. */
+  /** Returns the host path for an absolute path in the container. */
   realPathOf(path: string): string {
     return sourceOf(posix.resolve('/', path), this.#mounts) as string;
   }
 
-  /** Creates it, since an image has the usual folders. */
+  /**
+   * Returns the host path of a container folder, and creates it, because a real image would have that folder.
+   */
   folderAt(path: string): string {
     mkdirSync(this.realPathOf(path), { recursive: true });
     return this.realPathOf(path);
@@ -79,7 +84,7 @@ export class ContainerDisk implements Files {
     writeFileSync(this.realPathOf(path), text, 'latin1');
   }
 
-  /** @param source a folder of this machine. */
+  /** Copies the contents of the host folder `source` to the container folder `target`. */
   copy(source: string, target: string): void {
     this.folderAt(target);
     for (const entry of readdirSync(source, { withFileTypes: true })) {
@@ -89,7 +94,7 @@ export class ContainerDisk implements Files {
     }
   }
 
-  /** Empties a folder, unless it is one of this machine. */
+  /** Removes a container folder with its contents, unless it is mounted from the host. */
   clear(path: string): void {
     const real = this.realPathOf(path);
     if (real.startsWith(this.#root)) rmSync(real, { recursive: true, force: true });

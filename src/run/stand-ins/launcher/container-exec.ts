@@ -1,4 +1,6 @@
-/** The programs that exec() and a health check find in a container. Their redis-cli reaches the server in memory. */
+/**
+ * Runs the commands of exec() and health checks in an emulated container, where redis-cli connects in memory.
+ */
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import { byteStringToBytes, bytesToByteString, toByteString } from '../../../server/resp/byte-string.js';
@@ -19,11 +21,16 @@ export interface Inside {
   serverAt(host: string, port: number): NodeProcess | undefined;
 }
 
-/** The three ways in which Testcontainers asks whether a port is open. The first has it in hexadecimal. */
+/**
+ * Matches the three commands with which Testcontainers checks a port. The first has the port in hexadecimal.
+ */
 const PORT_CHECK =
   /^cat \/proc\/net\/tcp.* :([\da-f]{4})$|^(?:nc -vz -w 1 localhost |<\/dev\/tcp\/localhost\/)(\d+)$/i;
 
-/** @returns the exit code. @throws RedisTestClusterError UNSUPPORTED */
+/**
+ * Runs a command in an emulated container, and returns its exit code.
+ * @throws RedisTestClusterError UNSUPPORTED
+ */
 export async function execIn(inside: Inside, argv: readonly string[], streams: Streams): Promise<number> {
   const [isPortCheck, hex, decimal] = PORT_CHECK.exec(argv[2] ?? '') ?? [];
   if (isPortCheck)
@@ -33,7 +40,7 @@ export async function execIn(inside: Inside, argv: readonly string[], streams: S
       ...output,
       version: inside.start.image.version,
       password: shell.variables.get('REDISCLI_AUTH') ?? shell.variables.get('VALKEYCLI_AUTH'),
-      // Few callers of exec() look at the exit code.
+      // An unsupported feature throws, because few callers of exec() check the exit code.
       throwsIfUnsupported: true,
       readInput: () => stdin,
       readFile: (path) => shell.files.read(shell.pathOf(path)),

@@ -1,7 +1,7 @@
-/** What the server of a container has printed, in all its starts. */
+/** The output of a container's server, across restarts. */
 import type { CallEvent } from '../member/calls.js';
 
-/** Older lines are dropped. */
+/** The number of recent lines that are kept when the log is trimmed. */
 const MAX_LINES = 20_000;
 
 export class ContainerLog {
@@ -14,7 +14,7 @@ export class ContainerLog {
     for (const follower of this.#followers) follower(event);
   }
 
-  /** @param tail the number of lines; all if it is no number from 0 on. */
+  /** Returns the last `tail` log lines since a time, or all of them if `tail` is negative or not a number. */
   since(sinceMs: number, tail: number): CallEvent[] {
     const events = this.#lines.filter(({ atMs }) => atMs >= Math.round(sinceMs)).map(({ event }) => event);
     return tail >= 0 ? events.slice(Math.max(0, events.length - tail)) : events;

@@ -32,19 +32,19 @@ export interface ContainerParts {
   readonly options: CreateOptions;
   readonly disk: ContainerDisk;
   readonly host: Host;
-  /** @param inner the port in the container that it leads to. */
+  /** Called when a published host port opens or closes. `inner` is the container port that it maps to. */
   onPort(port: number, inner: number, isOpen: boolean): void;
   notice(text: string): void;
 }
 
-/** Directives that name a file, which must be one of the container. */
+/** Matches the directives whose value is a path, which must be resolved within the container. */
 const FILE = /^(aclfile|logfile|pidfile|cluster-config-file|tls-.*-(file|dir))$/;
 const FOR_LOCAL_CLIENTS = [
   'enable-debug-command',
   'enable-module-command',
   'enable-protected-configs',
 ] as const;
-/** RedisInsight, in the image redis/redis-stack. */
+/** The port of RedisInsight in the image redis/redis-stack. */
 const INSIGHT_PORT = 8001;
 const NEVER = '0001-01-01T00:00:00Z';
 /** Docker's defaults for a health check. */
@@ -54,13 +54,18 @@ const SILENT: Streams = { stdin: '', isTty: false, print: () => undefined, print
 export class Container {
   readonly parts: ContainerParts;
   readonly log = new ContainerLog();
-  /** Resolves when it is not running. */
+  /** Resolves when the container is not running. */
   ended: Promise<unknown> = Promise.resolve();
   readonly #start: ContainerStart;
-  /** The ports of this machine, by keys such as `6379/tcp`. They stay the same after a restart. */
+  /**
+   * The published host ports, keyed by container ports such as `6379/tcp`. They stay the same after a
+   * restart.
+   */
   readonly #ports = new Map<string, number>();
   #hosted: Hosted | null = null;
-  /** By pause(). After SIGSTOP only the server hangs, and other programs still run. */
+  /**
+   * Whether pause() has frozen the whole container. SIGSTOP freezes only the server, so exec() still works.
+   */
   #isPaused = false;
   #listeners: ContainedListeners | null = null;
   #state = { ExitCode: 0, StartedAt: NEVER, FinishedAt: NEVER };
@@ -84,7 +89,8 @@ export class Container {
     const command = await serverCommandOf(this.#start, disk);
     const { argv, folder, way } = command;
     const close = await this.#publish();
-    // Its log is read from the start time on, which must be after the last line of the run before.
+    // The start time must be later than the previous run's last log line, because logs are read from that
+    // time on.
     const lastMs = Date.parse(this.#state.FinishedAt);
     while (host.nowMs <= lastMs) await new Promise<void>((wake) => void startRealTimer(1, wake));
     this.#state = { ...this.#state, ExitCode: 0, StartedAt: new Date(host.nowMs).toISOString() };
@@ -104,7 +110,8 @@ export class Container {
         printError: (stderr) => this.log.add(clock.nowMs(), { stderr }),
       },
       listenersOf: (process, tls) => {
-        // Another container must not try this made-up address on the real network.
+        // The container's synthetic IP address is reserved, so that other containers never dial it on the
+        // real network.
         host.network.reserve(ip, process.options.port, process.name);
         process.outside &&= containedConnector(process.outside);
         // Before Redis 7, any bind turned protected mode off, so those images are checked only at their start.
@@ -140,7 +147,7 @@ export class Container {
         );
   }
 
-  /** @param seconds how long it may take to shut down after SIGTERM. */
+  /** Stops the container with SIGTERM, and kills it after `seconds`. */
   async stop(seconds: number): Promise<void> {
     const server = this.#hosted?.server;
     if (server === undefined) return;
@@ -202,7 +209,7 @@ export class Container {
     return execIn(inside, Cmd, streams);
   }
 
-  /** As Docker's "inspect a container". */
+  /** Returns the container's state in the format of `docker inspect`. */
   async inspect(): Promise<object> {
     const { id, ip, options } = this.parts;
     const { HostConfig, name: _, ...config } = options;
@@ -239,7 +246,10 @@ export class Container {
     throw new RedisTestClusterError('STOPPED', `Container ${this.parts.id} is not running`);
   }
 
-  /** The check runs when it is asked for. It counts as failed for good when Docker's retries would have been used up. */
+  /**
+   * Runs the health check on demand. A failure counts as `unhealthy` once Docker would have used up its
+   * retries.
+   */
   async #health(): Promise<{ Status: string } | undefined> {
     const { host, options } = this.parts;
     const Cmd = healthCheckOf(options);
@@ -251,7 +261,7 @@ export class Container {
     return { Status: host.nowMs - Date.parse(this.#state.StartedAt) < limitMs ? 'starting' : 'unhealthy' };
   }
 
-  /** Opens its ports on this machine. @returns a function that closes them. */
+  /** Opens the container's published ports on the host, and returns a function that closes them. */
   async #publish(): Promise<() => void> {
     const closers: (() => void)[] = [];
     const close = (): void => {
@@ -279,7 +289,7 @@ export class Container {
     return close;
   }
 
-  /** Keeps the server's files within the container. */
+  /** Rewrites the paths in a configuration, so that the server's files stay in the container's folder. */
   #adapt(lines: readonly ConfigLine[], folder: string): ConfigLine[] {
     const { disk, image } = this.parts;
     let present = folder || DATA_FOLDER;

@@ -29,19 +29,19 @@ export interface ServerStart
   extends Pick<SharedProcess, 'ip' | 'listenersOf' | 'beforeRequest' | 'onConfigured'> {
   readonly image: Image;
   readonly argv: readonly string[];
-  /** Its working directory on this machine. */
+  /** The server's working directory on the host. */
   readonly folder: string;
   readonly source: ConfigSource;
   readonly terminal: Omit<Terminal, 'nowMs'>;
-  /** With `daemonize yes`, nothing is started. */
+  /** Whether `daemonize yes` makes start() return 'daemonize' instead of starting the server. */
   readonly mayDetach: boolean;
-  /** The log says that the configuration is read from standard input. */
+  /** Whether the server logs that it reads its configuration from standard input. */
   readonly announcesStdin: boolean;
 }
 
 export interface Hosted {
   readonly server: Server;
-  /** The exit code. */
+  /** Resolves with the server's exit code. */
   readonly ended: Promise<number>;
 }
 
@@ -49,7 +49,7 @@ export class Host {
   readonly pump: RealTimePump;
   readonly network: Network;
   readonly #servers = new Map<Server, Promise<number>>();
-  /** Of the servers that listen on this machine, and not within a container. */
+  /** The pid of the spawned process for each server that is not in a container. */
   readonly #pids = new Map<Server, number>();
   readonly #hazards: HazardDetector | null;
   readonly #ending = new Set<Server>();
@@ -80,7 +80,7 @@ export class Host {
     return [...this.#servers.keys()].some(hasBlocked) && Number.isFinite(this.pump.clock.nextEventMs);
   }
 
-  /** By port, the process that the suite has spawned for the server there. */
+  /** Maps each listening port to the pid of the redis-server process that the suite has spawned for it. */
   get holders(): Record<string, number> {
     const holders: Record<string, number> = {};
     for (const [{ process }, pid] of this.#pids) {
@@ -92,12 +92,15 @@ export class Host {
     return holders;
   }
 
-  /** Resolves when the server accepts connections. @returns the exit code if it never does. Its log says why. */
+  /**
+   * Starts a server, and resolves when it accepts connections. If the start fails, it resolves with the exit
+   * code, and the server's log has the reason.
+   */
   async start(start: ServerStart): Promise<Hosted | number | 'daemonize'> {
     const { image, argv, source } = start;
     const { pump, network } = this;
     const { version } = image;
-    // Unlike the nodes, these servers would load code in the middle of a command.
+    // All lazy code is loaded now, because these servers would otherwise load it in the middle of a command.
     warmUpFully(version);
     const sentinel = argv.includes('--sentinel')
       ? (await import('../../../server/sentinel/index.js')).sentinelMode
@@ -113,7 +116,8 @@ export class Host {
       });
     let server: Server;
     const onExit = (): void => {
-      // This ends a jump of the clock, even if the server has no client and prints nothing.
+      // An exit counts as traffic, so that it ends a clock jump even if the server has no client and prints
+      // nothing.
       pump.traffic++;
       if (this.#servers.has(server)) this.#ending.add(server);
     };

@@ -11,10 +11,10 @@ const SHORT_OPTIONS = /^-[a-z46]+$/;
 const SIGNAL = /^-(?:SIG)?([A-Z]{2,}\d?|(?![46]$)\d+)$/;
 /** A port or a range in an argument, as in `-ti:7000-7005,6380` and `6380/tcp`. */
 const PORTS = /(?<=^|[:,])(\d+)(?:-(\d+))?(?=$|[,/])/g;
-/** In a row of a table, the local address comes first. */
+/** Matches the first port in a line of lsof, ss or netstat output, which is the local port. */
 const LOCAL_PORT = /:(\d+)(?=\s|->|$)/;
 
-/** @param path of the real program. @returns the exit code. */
+/** Runs the real tool at `path`, replaces the launcher's pid in its output, and returns its exit code. */
 export async function runPortTool(folder: string, path: string, argv: readonly string[]): Promise<number> {
   const isFuser = path.endsWith('fuser');
   const { launcher, holders } = await callLauncher(folder, 'holders', {}).result;
@@ -36,7 +36,7 @@ export async function runPortTool(folder: string, path: string, argv: readonly s
   const ofLauncher = new RegExp(`(?<=^p?|\\s|pid=)${launcher}(?=$|[\\s,/])`, isFuser ? 'g' : '');
   for await (let line of linesOf(child.stdout.setEncoding('latin1'))) {
     if (line.search(ofLauncher) >= 0) {
-      // A server may have started since the first call.
+      // The owners of the ports are fetched again, because a server may have started in the meantime.
       Object.assign(holders, (await callLauncher(folder, 'holders', {}).result).holders);
       const port = LOCAL_PORT.exec(line)?.[1];
       const pids = port === undefined ? asked() : [holders[port] ?? launcher];
@@ -67,7 +67,7 @@ function kill(pid: number, argv: readonly string[]): void {
   }
 }
 
-/** Each keeps its line ending. */
+/** Splits a stream into lines, each with its line ending. */
 async function* linesOf(chunks: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = '';
   for await (const chunk of chunks) {

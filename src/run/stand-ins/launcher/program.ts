@@ -23,9 +23,9 @@ const AS_DAEMON = 'REDIS_TEST_CLUSTER_DAEMON';
 /** The exit code of a shell for a program that it does not find. */
 const NOT_FOUND = 127;
 const COMMAND_LINE = '/proc/self/cmdline';
-/** Only this process can open such a file, which a shell makes of `<(…)`. */
+/** Matches a file descriptor path, as from the shell's `<(…)`, which the launcher could not open itself. */
 const OWN_DESCRIPTOR = /^\/dev\/stdin$|^\/(?:dev|proc\/self)\/fd\/(\d+)$/;
-/** gai_strerror() texts. */
+/** The messages of gai_strerror() for the DNS error codes of Node.js. */
 const LOOKUP_WORDS: Readonly<Partial<Record<string, string>>> = {
   ENOTFOUND: UNKNOWN_HOST,
   EAI_AGAIN: 'Temporary failure in name resolution',
@@ -36,14 +36,15 @@ const printError = (text: string): void => void process.stderr.write(text, 'lati
 
 export async function runProgram(identity: ProgramIdentity): Promise<void> {
   const words = argumentsAsBytes();
-  // Scripts look for it by name. This overwrites the command line.
+  // The title lets scripts find this process by name. Setting it overwrites the command line, which is read
+  // first.
   process.title = identity.program;
-  // As Redis, it goes on when nobody reads its output.
+  // Like Redis, this process keeps running when its stdout is closed.
   process.stdout.on('error', () => undefined);
   try {
     process.exitCode = await run(identity, process.argv.slice(2), words);
   } catch (error) {
-    // A server that the suite has left running ends with the run, which is no error of the suite.
+    // STOPPED is not printed: it only means that the run has ended while this server was still running.
     if (Object(error).code !== 'STOPPED')
       printError(`${identity.program}: ${toByteString((error as Error).message)}\n`);
     process.exitCode = 1;
@@ -51,7 +52,10 @@ export async function runProgram(identity: ProgramIdentity): Promise<void> {
   sayReady();
 }
 
-/** Node.js replaces the bytes of an argument that are not UTF-8. Linux still has them. */
+/**
+ * Returns the exact bytes of the arguments. Node.js replaces invalid UTF-8, but /proc on Linux has the
+ * original.
+ */
 function argumentsAsBytes(): ByteString[] {
   const argv = process.argv.slice(2);
   if (!argv.some((word) => word.includes('\ufffd')) || !existsSync(COMMAND_LINE))
@@ -74,7 +78,8 @@ async function run(
     );
     return NOT_FOUND;
   }
-  // Its parent has been counted as the use, and has handled the special options.
+  // A daemon starts serving at once, because its parent has reported the use and handled options like
+  // --version.
   if (AS_DAEMON in process.env) return await serve(identity, argv);
   const version = await callLauncher(folder, 'release', { program, image }).result;
   if (program.endsWith('-cli')) return await redisCli(words, surroundings(version));
@@ -87,7 +92,7 @@ async function serve(identity: ProgramIdentity, given: readonly string[]): Promi
   const argv = isDescriptor ? ['-', ...given.slice(1)] : given;
   const readsStdin = argv[0] === '-' || argv.at(-1) === '-';
   const stdin = readsStdin ? readFileSync(Number(descriptor), 'latin1') : '';
-  // Reading it without setting it is deprecated.
+  // The umask is set and restored, because process.umask() without an argument is deprecated.
   const umask = process.umask(0);
   process.umask(umask);
   const request = {
@@ -112,7 +117,10 @@ async function serve(identity: ProgramIdentity, given: readonly string[]): Promi
   return code === 'daemonize' ? await daemonize(argv, stdin) : code;
 }
 
-/** The pid file needs a process that can be killed. This one ends when that one's server is ready, or has failed. */
+/**
+ * Starts a detached copy of this process, so that the pid file names a process that can be killed. It
+ * resolves when the copy's server is ready or has failed.
+ */
 async function daemonize(argv: readonly string[], stdin: string): Promise<number> {
   const child = spawn(process.execPath, [process.argv[1] as string, ...argv], {
     detached: true,
@@ -126,9 +134,9 @@ async function daemonize(argv: readonly string[], stdin: string): Promise<number
   return 0;
 }
 
-/** Scripts find a server by its port, as in `pkill -f 'redis-server.*:6380'`. */
+/** Sets the process title as Redis does, for scripts such as `pkill -f 'redis-server.*:6380'`. */
 function setTitle(program: string, title: string): void {
-  // Node.js also changes the name by which killall finds it, and only Linux lets it restore that.
+  // process.title also changes the name that killall matches, and only Linux allows restoring that name.
   if (process.platform !== 'linux') return;
   try {
     process.title = `${program} ${title}`;
@@ -143,7 +151,7 @@ function sayReady(): void {
   try {
     if (file !== undefined) writeFileSync(file, '');
   } catch {
-    // The launcher has ended, and removed its folder.
+    // The write fails if the launcher has ended and removed its folder.
   }
 }
 
@@ -157,7 +165,7 @@ function surroundings(version: RedisVersion): CliSurroundings {
     readFile: (path) => textOfFile(fromByteString(path)),
     print,
     printError,
-    // As in every process of the command, the usual addresses lead to the launcher's nodes.
+    // This connection is redirected to the launcher's nodes like that of any other process in the run.
     connect: ({ host, port, socket: path }, onData, onClose) =>
       new Promise((resolve) => {
         const socket = connect(path === null ? { host, port } : { path }, () =>

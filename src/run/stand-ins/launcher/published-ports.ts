@@ -1,4 +1,7 @@
-/** The published ports of Compose services, for the clients that are not redirected. Each gives way to a server of the suite. */
+/**
+ * Listens at the published ports of Compose services, for clients without redirects. A port is released when
+ * a server of the suite wants it.
+ */
 import { createServer, type Server } from 'node:net';
 import { beforeBind, isLocalPortInUse } from '../../../kit/addresses/own-servers.js';
 import type { TestNode } from '../../../kit/testkit/nodes/test-node.js';
@@ -8,7 +11,7 @@ import type { Journal } from '../../member/journal.js';
 export class PublishedPorts {
   readonly #journal: Journal;
   readonly #listeners = new Map<number, Server>();
-  /** Those that another program had first. */
+  /** The published ports that another program was already using. */
   readonly #taken: number[] = [];
 
   constructor(journal: Journal) {
@@ -16,7 +19,8 @@ export class PublishedPorts {
     beforeBind.add(this.#vacate);
     journal.onEntry((entry) => {
       if (entry.kind === 'published' && entry.state === 'wanted') this.#vacate(entry.port);
-      // Its arguments do not show which ports it is going to publish.
+      // All ports are released when Docker runs, because its arguments do not show which ports it will
+      // publish.
       if (entry.kind === 'uncovered' && /^(docker|podman)/.test(entry.name)) this.close();
       else if (entry.kind === 'uncovered') this.#warnOfTaken();
     });
@@ -38,7 +42,7 @@ export class PublishedPorts {
     this.#journal.append({ kind: 'published', port, state: 'open' });
   }
 
-  /** The nodes own the open connections, and close them. */
+  /** Stops listening. Established connections belong to the nodes, which close them. */
   close(): void {
     for (const port of this.#listeners.keys()) this.#vacate(port);
     beforeBind.delete(this.#vacate);

@@ -13,12 +13,17 @@ import {
 import { evalCommand, pipe, scan } from './cli-modes.js';
 import { type CliSurroundings, Disconnected, Session } from './cli-session.js';
 
-/** After these, the real one prints until it is interrupted, changes its protocol, or prints a text of its own. */
+/**
+ * Matches the unsupported commands after which the real redis-cli streams output, changes its protocol, or
+ * prints its own help.
+ */
 const NOT_ONE_REPLY = /^(monitor|[ps]?subscribe|p?sync|hello 3|help|\?)( |$)/i;
-/** The real one handles these itself when they are a line of its input. */
+/**
+ * Matches the prompt commands that the real redis-cli handles itself instead of sending them to the server.
+ */
 const OF_THE_PROMPT = /^(:.*|clear|connect|restart)$/i;
 
-/** @returns the exit code. */
+/** Runs the emulated redis-cli, and returns its exit code. */
 export async function redisCli(args: readonly ByteString[], around: CliSurroundings): Promise<number> {
   let session: Session | undefined;
   try {
@@ -66,10 +71,10 @@ function inputOf(around: CliSurroundings): ByteString {
   return input;
 }
 
-/** A command, or what is printed in its place. */
+/** A parsed input line: a command with its repeat count, or an error message to print. */
 type Line = { readonly command: readonly ByteString[]; readonly count: number } | ByteString;
 
-/** Those of standard input, up to `quit` or `exit` (repl() in redis-cli.c). */
+/** Parses the commands on standard input, up to `quit` or `exit`, like repl() in redis-cli.c. */
 function linesOf(around: CliSurroundings): Line[] {
   const input = inputOf(around);
   const lines: Line[] = [];
@@ -93,7 +98,9 @@ function assertSupported(command: readonly ByteString[]): void {
   if (name !== undefined) throw lacks(name.toUpperCase());
 }
 
-/** No failure ends it, or changes the exit code. */
+/**
+ * Runs the commands from standard input. A failed command neither stops the rest nor changes the exit code.
+ */
 async function runLines(lines: readonly Line[], session: Session, around: CliSurroundings): Promise<void> {
   const report = (error: unknown): void => {
     if (!(error instanceof Disconnected)) throw error;

@@ -1,4 +1,7 @@
-/** Tells whether SIGSTOP or SIGKILL has reached a process, which cannot say so itself. Without /proc neither ever has. */
+/**
+ * Detects through /proc that a process has received SIGSTOP or SIGKILL, which it cannot report itself.
+ * Without /proc, the process always counts as running.
+ */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { constants } from 'node:os';
 
@@ -12,11 +15,13 @@ export class SignalWatch {
     try {
       this.#file = openSync(`/proc/${pid}/status`, 'r');
     } catch {
-      // This system has no such file.
+      // On a system without /proc, signals are not detected.
     }
   }
 
-  /** A signal that is still pending counts, because its sender has gone on already. */
+  /**
+   * The state of the process. A pending signal counts as delivered, because its sender already assumes so.
+   */
   get state(): 'running' | 'stopped' | 'killed' {
     try {
       const size = this.#file === null ? 0 : readSync(this.#file, buffer, 0, buffer.length, 0);

@@ -14,20 +14,22 @@ import type { CallEvent, ServerRequest } from '../member/calls.js';
 import type { Host } from './host.js';
 import { SignalWatch } from './signal-watch.js';
 
-/** The process that has made a call. */
+/** The process that has sent a request to the launcher. */
 export interface Caller {
-  /** Resolves when it has closed the connection, or has ended. */
+  /** Resolves when the calling process has closed its connection or exited. */
   readonly gone: Promise<void>;
   onSignal: ((signal: string) => void) | undefined;
   send(event: CallEvent): void;
-  /** From now on the call only waits, so the clock may jump. */
+  /** Marks the request as merely waiting from now on, so that it no longer prevents clock jumps. */
   release(): void;
 }
 
-/** How soon other servers notice SIGSTOP and SIGCONT. A client notices SIGSTOP and SIGKILL at once. */
+/**
+ * The poll interval for SIGSTOP and SIGCONT. Each client request also checks, so clients see a stop at once.
+ */
 const LOOK_MS = 25;
 
-/** @returns the exit code. */
+/** Runs a server on behalf of a spawned redis-server process, and returns its exit code. */
 export async function serveFor(
   caller: Caller,
   { argv, folder, stdin, announcesStdin, pid, umask, isTty, isDaemon }: ServerRequest,
@@ -53,7 +55,7 @@ export async function serveFor(
       printError: (stderr) => caller.send({ stderr }),
     },
     beforeRequest: () => follow(),
-    // A client that polls connects as soon as the port is open, and the guard must know it by then.
+    // The addresses are registered before the ports open, because a retrying client connects at once.
     onConfigured(values) {
       const former = addresses;
       for (const port of [values.port, values['tls-port']]) vacatePort(port);
@@ -101,7 +103,9 @@ export async function serveFor(
   }
 }
 
-/** As with the default of proc-title-template. */
+/**
+ * Returns the process title after the program's name, as Redis's default `proc-title-template` formats it.
+ */
 function processTitleOf(values: ConfigValues, argv: readonly string[]): string {
   if (!values['set-proc-title']) return argv.join(' ');
   const port = values.port || values['tls-port'];
@@ -112,7 +116,10 @@ function processTitleOf(values: ConfigValues, argv: readonly string[]): string {
   );
 }
 
-/** A port that another server has is left out: the start will fail, and clients must not reach that one. */
+/**
+ * Returns the addresses at which a server will listen. A port in use is omitted: the start will fail, and
+ * clients must not reach the other server.
+ */
 function freeAddressesIn(values: ConfigValues, folder: string, held: readonly string[]): string[] {
   const { port, 'tls-port': tlsPort, unixsocket, bind } = values;
   const ports = [port, tlsPort].filter((one) => one !== 0);
@@ -141,7 +148,9 @@ function hostsOf(ip: string): string[] {
   return ['localhost', ...ofMachine, ...(isV4 ? [EVERY_LOOPBACK] : [])];
 }
 
-/** The launcher has another working directory than the process. */
+/**
+ * Makes a socket or TLS path absolute, because the launcher's working directory is not the spawned process's.
+ */
 function fromFolder(line: ConfigLine, folder: string): ConfigLine {
   const [path = '', more] = line.args;
   const isPath = /^(unixsocket|tls-.*-(file|dir))$/.test(line.name) && path !== '' && more === undefined;

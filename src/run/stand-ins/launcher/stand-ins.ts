@@ -1,4 +1,7 @@
-/** The launcher's offer of stand-ins: the programs on the PATH, and the socket at which the command's processes ask for servers. */
+/**
+ * Provides the stand-ins, which are built-in replacements for Redis programs and containers: the scripts on
+ * the PATH, and the socket at which test processes request servers.
+ */
 
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -34,13 +37,13 @@ export class StandIns implements Guests {
   readonly #notice: (text: string) => void;
   readonly #server = createServer((socket) => this.#accept(socket));
   readonly #sockets = new Set<Socket>();
-  /** The calls that are doing anything but wait. */
+  /** The connections whose requests are being processed, which prevents clock jumps. */
   readonly #working = new Set<Socket>();
   readonly #uses = new Map<string, number>();
   #answers: Answers | undefined;
-  /** The folder of those that this machine lacks. */
+  /** The folder of the scripts that replace the Redis programs that are not installed. */
   #programs: string | null = null;
-  /** The folder of the wrappers for lsof and its like. */
+  /** The folder of the wrappers for lsof, fuser, ss and netstat. */
   #portTools: string | null = null;
   #messages = 0;
   #hazards: HazardDetector | null = null;
@@ -51,7 +54,7 @@ export class StandIns implements Guests {
     this.#notice = notice;
   }
 
-  /** For the summary; null if none was used. */
+  /** The summary line that lists the stand-ins that were used, or null if there were none. */
   get usage(): string | null {
     const uses = [...this.#uses].map(([name, count]) => (count === 1 ? name : `${name} ${count} times`));
     return uses.length === 0
@@ -63,26 +66,31 @@ export class StandIns implements Guests {
     return this.#hazards?.sinceStart ?? [];
   }
 
-  /** Call it before the command starts. */
+  /** Enables hazard detection on the stand-in servers. Call it before the user's command starts. */
   async recordHazards(): Promise<void> {
     const { HazardDetector } = await import('../../../kit/testkit/hazards/hazard-detector.js');
     this.#hazards = new HazardDetector([], 1);
   }
 
-  /** Call it after the nodes have started, and before the command does. */
+  /**
+   * Opens the request socket and writes the scripts. Call it between the starts of the nodes and the command.
+   */
   async start(): Promise<void> {
     const path = standInSocketIn(this.#folder);
     await once(this.#server.listen(path), 'listening');
     this.#nodes.own(keyOf({ host: UNIX + path, port: 0 }), true);
     mkdirSync(programsIn(this.#folder));
-    // The temporary folder may lie within a package of ES modules.
+    // The scripts are marked as CommonJS, because the temporary folder may be inside a package of ES modules.
     writeFileSync(join(programsIn(this.#folder), 'package.json'), '{"type":"commonjs"}');
     const [written] = this.#writePrograms(process.env['PATH'] ?? '');
     this.#programs = written === undefined ? null : dirname(written);
     this.#portTools = writePortTools(this.#folder, process.env['PATH'] ?? '');
   }
 
-  /** Only the command gets the programs. The launcher's own children would count as part of it with that PATH. */
+  /**
+   * Calls `start` with the stand-in scripts temporarily on the PATH. If the launcher's other children had
+   * that PATH, they would be mistaken for processes of the user's command.
+   */
   async withPrograms<Result>(start: () => Promise<Result>): Promise<Result> {
     const list = process.env['PATH'];
     if (list === undefined) return await start();
@@ -101,7 +109,7 @@ export class StandIns implements Guests {
     await this.#answers?.host.close();
   }
 
-  // Guests
+  // The following getters implement the interface Guests.
 
   get pump(): Guests['pump'] {
     return this.#answers?.host.pump;
@@ -119,7 +127,10 @@ export class StandIns implements Guests {
     return this.#answers?.host.isAwaited === true;
   }
 
-  /** Each family has the release of the variable, or else that of the launcher's nodes, or else its newest. */
+  /**
+   * Writes a script for each Redis and Valkey program that the PATH `list` lacks. Its release is that of
+   * REDIS_TEST_CLUSTER_VERSION, or else of the launcher's nodes, or else the newest.
+   */
   #writePrograms(list: string): string[] {
     const ofNodes = this.#nodes.handles.map((handle) => this.#nodes.optionsOf(handle).version);
     const releases = [variable('REDIS_TEST_CLUSTER_VERSION'), ...ofNodes].flatMap(

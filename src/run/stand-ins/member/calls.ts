@@ -1,6 +1,6 @@
 /**
- * What a process asks of the launcher's stand-ins. Each call has a connection of its own: the request, any number of events, and the
- * result. Closing the connection ends the call.
+ * The requests that a process sends to the launcher for stand-in servers and containers. Each call has its
+ * own connection, which carries the request, any events, and the result. Closing it ends the call.
  */
 import { connect } from 'node:net';
 import { RedisTestClusterError } from '../../../base/error.js';
@@ -18,7 +18,7 @@ export interface CreateOptions {
   readonly Env?: readonly string[];
   readonly WorkingDir?: string;
   readonly Labels?: Readonly<Record<string, string>>;
-  /** Its durations are in nanoseconds, and 0 is the default. */
+  /** The container's health check. Durations are in nanoseconds, and 0 selects Docker's default. */
   readonly Healthcheck?: {
     readonly Test?: readonly string[];
     readonly Interval?: number;
@@ -34,39 +34,44 @@ export interface CreateOptions {
 
 export interface ContainerRequest {
   readonly options: CreateOptions;
-  /** The files and folders that are going to be copied into it. */
+  /** The files and folders that will be copied into the container. */
   readonly copies: readonly { readonly source: string; readonly target: string; readonly mode?: number }[];
-  /** The same for texts, by their paths. */
+  /** The texts that will be copied into the container, keyed by their target paths. */
   readonly texts: Readonly<Record<string, string>>;
-  /** The shell commands that its wait strategy is going to run. */
+  /** The shell commands that the container's wait strategy will run. */
   readonly scripts: readonly string[];
-  /** What it needs that the asking process already knows no stand-in to have. */
+  /** The reason why the container needs real Docker, if the requesting process already knows one. */
   readonly needs: string | null;
 }
 
-/** A start of redis-server or its like. */
+/** A request to run the server of a spawned program such as redis-server or valkey-sentinel. */
 export interface ServerRequest {
-  /** It decides the release, as the name of an image would. */
+  /** An image name such as `redis:7.2`, which selects the release. */
   readonly image: string;
-  /** It is a build from source, without the modules of that image. */
+  /** Whether the server imitates a build from source, which lacks the modules of `image`. */
   readonly lacksModules: boolean;
   readonly argv: readonly string[];
   readonly folder: string;
   readonly stdin: string;
-  /** False if `stdin` is unused, or has the text of a file that only this process can open. */
+  /**
+   * Whether the server logs that it reads standard input. It is false if `stdin` is unused or came from
+   * `<(…)`.
+   */
   readonly announcesStdin: boolean;
   readonly pid: number;
   readonly umask: number;
   readonly isTty: boolean;
-  /** This process is the one that `daemonize yes` has asked for. */
+  /** Whether the requesting process is the detached copy that `daemonize yes` has started. */
   readonly isDaemon: boolean;
 }
 
-/** Texts have one character for each byte. */
+/**
+ * An event that the launcher sends during a call. Its strings are latin1, with one character for each byte.
+ */
 export interface CallEvent {
   readonly stdout?: string;
   readonly stderr?: string;
-  /** The server accepts connections. */
+  /** Set once the server accepts connections. */
   readonly isUp?: true;
   /** What follows the name of the program in the list of processes. */
   readonly title?: string;
@@ -76,15 +81,15 @@ interface Id {
   readonly id: string;
 }
 
-/** By name: the request and the result. */
+/** The request and result types of each call to the launcher. */
 export interface Calls {
-  /** Process ids: that of the launcher, and by port those of the spawned servers. */
+  /** Returns the launcher's pid, and the pid of the spawned server at each port. */
   holders: [object, { launcher: number; holders: Record<string, number> }];
-  /** Its result is the exit code. The caller may send `{ signal }`. */
+  /** Runs a server and returns its exit code. The caller may send `{ signal }` messages meanwhile. */
   serve: [ServerRequest, number | 'daemonize'];
-  /** A program has been started, and asks which release it is. */
+  /** Records the use of a stand-in program, and returns the Redis release that it emulates. */
   release: [{ readonly program: string; readonly image: string }, RedisVersion];
-  /** Whether it gets a stand-in. If it is a Redis that does not, the launcher says why. */
+  /** Returns whether a container can be emulated. If it cannot, the launcher prints the reason. */
   accepts: [ContainerRequest, boolean];
   create: [CreateOptions, string];
   /** The ids of the containers that have all these `name=value` labels. */
@@ -95,7 +100,7 @@ export interface Calls {
   signal: [Id & { readonly signal: string }, null];
   pause: [Id & { readonly isPaused: boolean }, null];
   remove: [Id, null];
-  /** It lasts until the container stops, if it follows. */
+  /** Sends the container's log as events. With `follows`, the call lasts until the container stops. */
   logs: [Id & { readonly sinceMs: number; readonly tail: number; readonly follows: boolean }, null];
   exec: [Id & Pick<CreateOptions, 'Cmd' | 'Env' | 'WorkingDir'> & { readonly Tty?: boolean }, number];
   /** Copies the content of a folder of this machine to a path in the container. */

@@ -17,9 +17,14 @@ export interface Tar {
 const STOP_SECONDS = 10;
 const HEALTH_POLL_MS = 100;
 
-/** The output of a process. Docker has both streams in one, and so has this, but a reader can also take them apart. */
+/**
+ * The combined stdout and stderr of a container process, as Docker streams them. split() separates the two.
+ */
 class Output extends PassThrough {
-  /** Docker's stream is an HTTP response, and early releases of Testcontainers 10 rely on its socket. */
+  /**
+   * A dummy socket. Docker's stream is an HTTP response, whose socket early releases of Testcontainers 10
+   * use.
+   */
   readonly socket = { unref: (): void => undefined };
   #targets: readonly [stdout: Writable, stderr: Writable] | null = null;
 
@@ -47,7 +52,7 @@ export class DockerApi {
     this.#tar = tar;
   }
 
-  /** Whether this process knows the id as that of a stand-in. */
+  /** Whether this process has seen the id as that of an emulated container. */
   has(id: unknown): boolean {
     return this.#ids.has(id);
   }
@@ -66,7 +71,7 @@ export class DockerApi {
     return ids.map((id) => ({ Id: id }));
   }
 
-  /** Only the result of a health check, for which Testcontainers 10.13 waits in this way. */
+  /** Emulates Docker's event stream for `health_status` only, which Testcontainers 10.13 waits for. */
   getEvents({ filters }: { filters?: { container?: string[]; event?: string[] } } = {}): Promise<Readable> {
     const [id] = filters?.container ?? [];
     if (id === undefined || String(filters?.event) !== 'health_status') return lacks("Docker's events");
@@ -164,7 +169,8 @@ class StandInContainer {
   async putArchive(archive: Readable, { path }: { path: string }): Promise<Readable> {
     const source = mkdtempSync(join(this.#folder, 'archive-'));
     try {
-      // The server in a container may read what this user could not.
+      // The files are made readable, because a server in a real container may read files that this user could
+      // not.
       await pipeline(archive, this.#tar().extract(source, { readable: true, writable: true, chown: false }));
       await this.#call('copy', { source, target: path });
       return new PassThrough().end();
@@ -175,7 +181,7 @@ class StandInContainer {
 
   async getArchive({ path }: { path: string }): Promise<Readable> {
     const real = await this.#call('locate', { path });
-    // The streams of that package are not those of Node.js.
+    // The stream is wrapped because tar-fs does not use the stream classes of Node.js.
     return Readable.from(this.#tar().pack(dirname(real), { entries: [basename(real)] }), {
       objectMode: false,
     });

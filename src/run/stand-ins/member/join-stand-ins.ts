@@ -1,4 +1,7 @@
-/** A member's part in the stand-ins. The code for a library loads when that library first starts a server. */
+/**
+ * Hooks Testcontainers, redis-memory-server and spawn() in each process of a run, so that they get built-in
+ * servers. The code for a library loads when that library first starts a server.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
@@ -16,18 +19,21 @@ import type { Redirects } from '../../member/redirects.js';
 import { findProgram, programsIn, READY_FILE, writeProgram } from './program-files.js';
 import type { Builder, Library } from './testcontainers.js';
 
-/** Without the names of the packages, which an alias of npm changes. Before release 10, Testcontainers has its code in dist. */
+/**
+ * Matches the files to hook in Testcontainers and redis-memory-server. Package names are left out, because an
+ * npm alias changes them. Before release 10, Testcontainers has its code in dist.
+ */
 const LIBRARIES =
   /[\\/](build|dist|dist[\\/]src)[\\/](generic-container[\\/])?generic-container\.js$|[\\/]lib[\\/]util[\\/]RedisBinary\.js$/;
 const SERVER = /(redis|valkey)-(server|sentinel)/;
 /** Real time after which spawn() returns although the server is not ready. */
 const LONGEST_START_MS = 5000;
-// By value, since the common clock replaces it.
+// The original Atomics.wait() is saved here, because it is later patched to follow the shared clock.
 const { wait } = Atomics;
 
 type HoldTimers = <Result>(wait: () => Result) => Result;
 
-/** Call it within patches.apply(). */
+/** Installs the hooks that replace Redis containers and programs. Call it within patches.apply(). */
 export function joinStandIns(
   patches: Patches,
   folder: string,
@@ -44,7 +50,10 @@ export function joinStandIns(
   redirects.leavesRefusals = hasStandIns && wrapsStandIn(folder);
 }
 
-/** Whether this process is a wrapper whose program, its first argument, is a stand-in. A wrapper cannot tell that a port is closed. */
+/**
+ * Whether this process is the address rewriter for the emulated redis-cli. It then leaves refusals to that
+ * program, which can tell whether a port is closed.
+ */
 function wrapsStandIn(folder: string): boolean {
   if (
     PRELOAD === null ||
@@ -63,7 +72,8 @@ function hookTestcontainers(module: LoadedModule, member: Library['member']): vo
   if (typeof GenericContainer?.prototype?.start !== 'function') return;
   let library: Library;
   try {
-    // Now, since Jest can reset its modules. They import this one in turn, so the reaper's exports may still be empty.
+    // These modules are required now, because Jest can reset its module registry later. Their imports are
+    // circular, so the reaper's exports may still be empty.
     const client = module.require('../container-runtime/clients/client') as Record<
       string,
       Library['findClient']
@@ -75,7 +85,7 @@ function hookTestcontainers(module: LoadedModule, member: Library['member']): vo
       reaper: module.require('../reaper/reaper'),
       tar: () => module.require('tar-fs'),
     } as Library;
-    // The suite may import this function by name before its first stand-in starts.
+    // The function is patched at once, because the suite may import it by name before it starts a container.
     hook('testcontainers.getContainerRuntimeClient', () => library.findClient(), client);
   } catch {
     const text = 'This release of Testcontainers is not recognised, so all its containers go to Docker.';
@@ -91,7 +101,7 @@ function hookTestcontainers(module: LoadedModule, member: Library['member']): vo
   hook('GenericContainer.prototype.start', startOrStandIn, GenericContainer);
 }
 
-/** The library calls this method only if no `systemBinary` is set. */
+/** Gives redis-memory-server a stand-in script instead of a download, unless its `systemBinary` is set. */
 function hookMemoryServer({ exports }: LoadedModule, folder: string): void {
   const pathOfStandIn: Handler = (_real, _self, [options]) => {
     const { version } = Object(options) as { version?: unknown };
@@ -102,14 +112,17 @@ function hookMemoryServer({ exports }: LoadedModule, folder: string): void {
   hook('RedisBinary.getDownloadPath', pathOfStandIn, Object(Object(exports).default));
 }
 
-/** It lasts as long as that copy of the library. The member's own patches would keep each sandbox of Jest in memory. */
+/**
+ * Patches one loaded copy of a library permanently. The thread's shared Patches object is not used, because
+ * it would keep each Jest sandbox in memory.
+ */
 function hook(target: Target, handler: Handler, root: object): void {
   new Patches().intercept(target, handler, root);
 }
 
 /**
- * A real server is ready within milliseconds, so suites sleep only briefly. Node.js starts more slowly, so spawn() waits for it,
- * and so do the timers that are running.
+ * Makes spawn() block, with timers paused, until a stand-in server is ready. Suites sleep only briefly,
+ * because a real server starts within milliseconds, but a stand-in needs a start of Node.js.
  */
 function awaitSpawnedServers(
   patches: Patches,
@@ -133,7 +146,7 @@ function awaitSpawnedServers(
       while (!withRealFiles(() => existsSync(file)) && machineMs() < endMs) wait(cell, 0, 0, 2);
       journal.catchUp();
     };
-    // Its configuration may be yet to be written to its standard input.
+    // A server that reads its configuration from standard input is awaited only after that has been written.
     if (argv.includes('-') || argv[0] === '/dev/stdin') stdin?.once('finish', () => holdTimers(awaitReady));
     else holdTimers(awaitReady);
     return result;
@@ -142,14 +155,15 @@ function awaitSpawnedServers(
     const options = Object(args[0]) as SpawnOptions;
     const run = (): unknown => real.apply(self, args);
     if (withRealFiles(() => argumentsOfStandIn(options, folder)) === null) return run();
-    // The time of other commands, such as sleep, does count.
+    // Timers are paused only if the server is the sole command, because the time of others, such as sleep,
+    // counts.
     return planOf(options).programs.filter(({ name }) => name !== 'cd').length === 1
       ? holdTimers(run)
       : run();
   });
 }
 
-/** @returns null if it does not start the stand-in for a server. */
+/** Returns the server's arguments if a spawn starts a stand-in server, and otherwise null. */
 function argumentsOfStandIn(options: SpawnOptions, folder: string): readonly string[] | null {
   const step = isSpawn(options)
     ? planOf(options).programs.find((one) => one.name !== 'cd' && !one.isSubstituted)

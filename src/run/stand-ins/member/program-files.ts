@@ -1,4 +1,4 @@
-/** The small scripts that stand for redis-server and redis-cli. They lie in the launcher's folder. */
+/** Writes the small scripts that replace redis-server and redis-cli into the launcher's temporary folder. */
 
 import { existsSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
@@ -6,18 +6,21 @@ import { threadId } from 'node:worker_threads';
 import { PRELOAD } from '../../../kit/processes/preload.js';
 import { switchingWrapper } from '../../../shell/wrapper-scripts.js';
 
-/** It names a file that a server's script creates when the server is ready, or has failed. */
+/**
+ * The environment variable that names the file which a stand-in server creates once it is ready or has
+ * failed.
+ */
 export const READY_FILE = 'REDIS_TEST_CLUSTER_READY_FILE';
 const IS_WINDOWS = process.platform === 'win32';
 
 export interface ProgramIdentity {
-  /** That of the launcher. */
+  /** The launcher's temporary folder. */
   readonly folder: string;
   readonly program: string;
   readonly image: string;
-  /** It is a build from source, without the modules of that image. */
+  /** Whether the program imitates a build from source, which lacks the modules of `image`. */
   readonly lacksModules?: boolean;
-  /** The path of the machine's own program, if this one only corrects what that says about ports. */
+  /** The path of the real lsof, fuser, ss or netstat, if this script only corrects that tool's output. */
   readonly portTool?: string;
 }
 
@@ -25,16 +28,19 @@ export function programsIn(folder: string): string {
   return join(folder, 'programs');
 }
 
-/** @param place a folder below programsIn(). @returns the path by which it is started. */
+/**
+ * Writes the script of a stand-in program, and returns its path.
+ * @param place the name of a subfolder of programsIn().
+ */
 export function writeProgram(place: string, identity: ProgramIdentity): string {
   const script = join(programsIn(identity.folder), place, identity.program);
   const path = IS_WINDOWS ? `${script}.cmd` : script;
   if (existsSync(path)) return path;
   const code = join(dirname(PRELOAD as string), 'thread', 'program.cjs');
-  // On Linux without /proc, the path is only the name by which Node.js was started.
+  // The shebang falls back to env, because on Linux without /proc, process.execPath may be only a name.
   const node = /^\/\S+$/.test(process.execPath) ? process.execPath : '/usr/bin/env node';
   const write = (file: string, text: string): void => {
-    // Another process may be writing or starting the same file.
+    // The file is replaced by an atomic rename, because another process may be writing or running it.
     const draft = `${file}.${process.pid}-${threadId}`;
     writeFileSync(draft, text, { mode: 0o755 });
     renameSync(draft, file);
@@ -45,12 +51,15 @@ export function writeProgram(place: string, identity: ProgramIdentity): string {
   return path;
 }
 
-/** This file exists once the command has spawned a server. */
+/** Returns the path of the marker file that exists once the user's command has spawned a stand-in server. */
 export function spawnMarkIn(folder: string): string {
   return join(programsIn(folder), 'has-spawned');
 }
 
-/** Wraps the programs on the PATH that tell who has a port. @returns the folder of the wrappers; null if there are none. */
+/**
+ * Writes wrappers for lsof, fuser, ss and netstat. Returns their folder, or null if the PATH has none of
+ * them.
+ */
 export function writePortTools(folder: string, list: string): string | null {
   const place = join(programsIn(folder), 'first');
   for (const program of IS_WINDOWS ? [] : ['lsof', 'fuser', 'ss', 'netstat']) {
@@ -64,7 +73,7 @@ export function writePortTools(folder: string, list: string): string | null {
   return existsSync(place) ? place : null;
 }
 
-/** The file that a shell would start; null if there is none. */
+/** Finds a program in the PATH `list` as a shell would, or returns null. */
 export function findProgram(program: string, list: string, folder: string): string | null {
   for (const place of /[\\/]/.test(program) ? [''] : list.split(delimiter))
     for (const ending of IS_WINDOWS ? ['.exe', '.cmd', '.bat', ''] : ['']) {
@@ -72,7 +81,7 @@ export function findProgram(program: string, list: string, folder: string): stri
       try {
         if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) return path;
       } catch {
-        // The PATH may have a file, or a folder that cannot be read.
+        // A PATH entry that is a file or an unreadable folder is skipped.
       }
     }
   return null;

@@ -1,13 +1,22 @@
-/** Asks the launcher for the published port of a Compose service, before a server of the suite binds it. */
+/**
+ * Asks the launcher to release the published port of a Compose service, before a server of the suite binds
+ * it.
+ */
 import { beforeBind } from '../../../kit/addresses/own-servers.js';
 import type { Journal } from '../../member/journal.js';
 
-// It is saved by value, since the member replaces Atomics.wait().
+// The original Atomics.wait() is saved here, because it is later patched to follow the shared clock.
 const { wait } = Atomics;
-/** The launcher reads the journal four times a second, unless it has ended. */
+/**
+ * A port's release is awaited for up to 5 s. A running launcher reads the request within a quarter of a
+ * second.
+ */
 const [POLL_MS, MAX_POLLS] = [5, 1000];
 
-/** Call it before the journal is first read. */
+/**
+ * Makes servers in this thread ask the launcher to release their port. Call it before the journal is first
+ * read.
+ */
 export function claimPublishedPorts(journal: Journal): void {
   const open = new Set<number>();
   journal.onEntry((entry) => {

@@ -16,9 +16,9 @@ import { DockerApi, type Tar } from './docker-api.js';
 type Copies = ContainerRequest['copies'];
 
 interface WaitStrategy {
-  /** Of Wait.forAll(). */
+  /** The nested strategies of Wait.forAll(). */
   readonly waitStrategies?: readonly WaitStrategy[];
-  /** Of Wait.forSuccessfulCommand(). */
+  /** The shell command of Wait.forSuccessfulCommand(). */
   readonly command?: unknown;
 }
 
@@ -47,7 +47,7 @@ interface Client {
 /** One loaded copy of Testcontainers. */
 export interface Library {
   readonly member: { readonly folder: string; readonly journal: Journal; readonly redirects: Redirects };
-  /** What its getContainerRuntimeClient() does. */
+  /** The current implementation of the library's getContainerRuntimeClient(). */
   findClient(): Promise<Client>;
   readonly containerClient: { readonly DockerContainerClient: new (api: DockerApi) => object };
   readonly reaper: { getReaper(client: Client): Promise<unknown> };
@@ -57,7 +57,7 @@ export interface Library {
 const HOST = { host: 'localhost', hostIps: [{ address: '127.0.0.1', family: 4 }] };
 
 const clients = new WeakMap<Library, Client>();
-/** Has the client while the code of a stand-in runs. */
+/** Holds the fake Docker client while Testcontainers works on an emulated container. */
 const scope = new AsyncLocalStorage<Client | undefined>();
 let openScopes = 0;
 
@@ -73,18 +73,20 @@ export async function startContainer(
   if (isOffered && (await callLauncher(folder, 'accepts', requestOf(builder)).result)) {
     const client = clientOf(library);
     const standIn = await within(client, start);
-    // This closes the connections that were made to its ports too early.
+    // Reading the journal closes the connections that were redirected from the container's ports before its
+    // start.
     library.member.journal.catchUp();
     return scoped(client, standIn);
   }
-  // A hook of a stand-in may start this one.
+  // The fake Docker client is cleared, because a hook of an emulated container may be starting this real one.
   const started = await (openScopes > 0 ? within(undefined, start) : start());
   const allowPorts = (): void => {
     const host = canonicalHost(started.getHost());
     for (const [, port] of started.boundPorts?.iterator() ?? [])
       redirects.boundary.book.own.opened({ host, port });
   };
-  // The suite has asked for this server, so the guard lets its clients through. A restart may change the ports.
+  // Clients may reach a real Redis container that the suite has started. Its ports are registered again after
+  // a restart, which may change them.
   if (mayBeRedis) afterEach(started, 'restart', allowPorts)();
   return started;
 }
@@ -130,7 +132,8 @@ function clientOf(library: Library): Client {
     info: { containerRuntime: HOST },
     container: new library.containerClient.DockerContainerClient(api),
     image: { pull: async () => undefined, exists: async () => true, inspect: async () => ({ Config: {} }) },
-    // Only the network of exposeHostPorts() is asked for, and a stand-in is on the host already.
+    // Joining a network does nothing: only exposeHostPorts() asks for it, and the server is on the host
+    // already.
     network: { getById: (id: string) => ({ id, connect: async () => undefined }) },
   };
   clients.set(library, client);
@@ -138,7 +141,7 @@ function clientOf(library: Library): Client {
   library.findClient = async () =>
     scope.getStore() ??
     withStandIns(await findClient().catch((error: Error) => withoutDocker(error)), client, api);
-  // Stand-ins end with the launcher.
+  // Emulated containers need no reaper (Ryuk), because they end with the launcher.
   new Patches().intercept(
     'testcontainers.getReaper',
     async (real, self, args) =>
@@ -148,7 +151,10 @@ function clientOf(library: Library): Client {
   return client;
 }
 
-/** The client for the suite's own calls, such as `client.container.getById(id).pause()`. */
+/**
+ * Returns a client that sends each call to Docker or to the launcher, depending on the container's id. It
+ * serves direct calls such as `client.container.getById(id).pause()`.
+ */
 function withStandIns(docker: Client, own: Client, api: DockerApi): Client {
   const route = (ofDocker: object, ofOwn: object): object =>
     new Proxy(ofDocker, {
@@ -165,7 +171,9 @@ function withStandIns(docker: Client, own: Client, api: DockerApi): Client {
   return Object.assign(Object.create(docker), { container: route(docker.container, own.container) });
 }
 
-/** Each of its calls fails as the search for Docker has. */
+/**
+ * Returns a client for a machine without Docker, whose calls all throw the error from the search for Docker.
+ */
 function withoutDocker(error: Error): Client {
   const fail = (): never => {
     throw error;
@@ -180,7 +188,7 @@ async function within<Result>(client: Client | undefined, run: () => Promise<Res
   try {
     return await scope.run(client, run);
   } finally {
-    // While it is enabled, every promise of the process is slower.
+    // The AsyncLocalStorage is disabled when unused, because it slows down every promise in the process.
     if (--openScopes === 0) scope.disable();
   }
 }
