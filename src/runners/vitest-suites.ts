@@ -9,6 +9,7 @@ export interface VitestSuite {
   readonly tasks?: readonly VitestSuite[];
   /** The enclosing describe block. */
   readonly suite?: VitestSuite | undefined;
+  readonly concurrent?: boolean | undefined;
   readonly result?: { readonly hooks?: { readonly beforeAll?: string } };
 }
 

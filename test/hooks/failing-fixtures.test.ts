@@ -1,0 +1,96 @@
+/** With `betweenTests: 'rollback'`, a scoped fixture that fails to start early is left to vitest. */
+import { afterAll, beforeEach, describe, expect } from 'vitest';
+import { type Server, type ServerFixtures, serverTest } from '../../src/hooks/vitest.js';
+
+const FILE = { scope: 'file' } as const;
+const log = (server: Server, entry: string) => server.primary.command('RPUSH', 'log', entry);
+const entriesOf = (server: Server) => server.primary.command('LRANGE', 'log', 0, -1);
+
+const create = (options = {}) => serverTest({ ...options, betweenTests: 'rollback' });
+const VIRTUAL = { strict: 'latest', virtualTime: true };
+
+let attempts = 0;
+const withoutDatabase = create()
+  .extend('db', FILE, (): string => {
+    attempts++;
+    throw new Error('no database');
+  })
+  .extend('schema', FILE, ({ db }) => db)
+  .extend('app', FILE, ({ server }) => log(server, 'app'));
+
+describe('a fixture that always fails', () => {
+  withoutDatabase.skip('belongs to a skipped test', ({ schema, app }) => void [schema, app]);
+  withoutDatabase(
+    'is tried once, and affects no other test or fixture',
+    { repeats: 1 },
+    async ({ server }) => {
+      expect([attempts, await entriesOf(server)]).toEqual([1, ['app']]);
+    },
+  );
+});
+
+const broken = create(VIRTUAL)
+  .extend('builder', FILE, ({ server: _ }) => Promise.reject(new Error('no licence')))
+  .extend<{ object: null }>({ object: [({ server: _ }) => Promise.reject(new Error('no licence')), FILE] });
+
+describe('a test that needs a failing fixture', () => {
+  const errors: unknown[] = [];
+  broken.afterEach(async ({ server, task }) => {
+    errors.push(...(task.result?.errors ?? []).map(({ message }) => message));
+    await log(server, 'afterEach');
+  });
+  afterAll(() => expect(errors).toEqual(['no licence', 'no licence']));
+  broken.fails('gets the error of the builder form', ({ builder: _ }) => undefined);
+  broken.fails('gets the error of the object form', ({ object: _ }) => undefined);
+  broken('is rolled back', async ({ server }) => expect(await entriesOf(server)).toEqual([]));
+});
+
+for (const [isFirst, setter, options] of [
+  [true, 'a beforeEach hook', VIRTUAL],
+  [false, 'a beforeEach hook', {}],
+  [true, 'an automatic fixture', {}],
+  [false, 'an automatic fixture', VIRTUAL],
+] as const) {
+  let url = '';
+  const setUp = async ({ server }: ServerFixtures): Promise<void> => {
+    url = server.url;
+    await log(server, 'set-up');
+  };
+  const base = create(options);
+  const test = base
+    .extend('environment', { auto: setter === 'an automatic fixture' }, setUp)
+    .extend('port', FILE, () => Number(new URL(url).port))
+    .extend('app', FILE, ({ server, port }) => log(server, 'app').then(() => ({ port })));
+
+  describe(`a fixture of ${isFirst ? 'the first' : 'a later'} test that needs ${setter}`, () => {
+    if (!isFirst) base('follows a test without it', ({ server }) => log(server, 'test'));
+
+    describe('starts after that set-up', () => {
+      const expected = ['set-up app', 'app set-up', 'app set-up'];
+      if (setter === 'a beforeEach hook') beforeEach<ServerFixtures>(setUp);
+      test.for([1, 2, 3])('and only its own data is kept (%i)', async (_, { server, app }) => {
+        expect(app.port).toBe(server.port);
+        expect(await entriesOf(server)).toEqual(expected.shift()?.split(' '));
+        await log(server, 'test');
+      });
+    });
+  });
+}
+
+let starts = 0;
+let onPrepared = (): void => undefined;
+const shared = serverTest({ betweenTests: 'rollback' })
+  .extend('marker', FILE, () => void setImmediate(onPrepared))
+  .extend('service', FILE, async () => {
+    if (++starts === 1)
+      await new Promise<void>((resolve) => {
+        onPrepared = resolve;
+      });
+  });
+
+describe.concurrent('a fixture that vitest is already starting', () => {
+  shared('starts once for a test without nodes', ({ service: _ }) => expect(starts).toBe(1));
+  shared('starts once for a test with nodes', ({ server: _, marker: _marker, service: _service }) =>
+    expect(starts).toBe(1),
+  );
+});
