@@ -245,6 +245,46 @@ describe('the printed line', { timeout: 240_000 }, () => {
     },
   );
 
+  describe('after slow imports that have set timers', () => {
+    const HOUR = 3_600_000;
+    const args = [...MOCHA_WITH_ENTRY, 'timers.js'];
+    const files = {
+      'timers.js': `${RECORD}
+        const dates = {};
+        const note = (name) => () => void (dates[name] ??= Date.now());
+        setTimeout(note('hourly'), ${2 * HOUR} - (Date.now() % ${HOUR}));
+        setTimeout(note('overdue'), 1000 - (Date.now() % 1000));
+        setTimeout(note('plain'), 2000);
+        setInterval(note('interval'), ${HOUR} - (Date.now() % 1000)).unref();
+        require('node:child_process').execFileSync(process.execPath, ['-e', '']);
+        before(note('hook'));
+        it('fails', async () => {
+          await require('redis-test-cluster').currentDeployment().advance('2h');
+          record(JSON.stringify(dates));
+          throw new Error('red');
+        });`,
+      'package.json': JSON.stringify({ redisTestCluster: { strict: 'latest' } }),
+    };
+
+    it("repeats a run in which a scheduler's timer keeps its date, and a plain one its delay", () => {
+      const folder = folderWith(files);
+      const red = run(folder, args, SEED);
+      const { hourly, plain, hook } = JSON.parse(red.replies);
+      expect([hourly % HOUR, plain - hook]).toEqual([0, 2000]);
+      expect(run(folder, args, red.printed[0])).toMatchObject({ replies: red.replies, printed: red.printed });
+    });
+
+    it.each([
+      ['an uneven date', 123, { hourly: 2 * HOUR, overdue: 5000, plain: 6423, interval: HOUR + 4300 }],
+      ['a round date, as 0.8.0 could print it', 0, { plain: 6300, interval: HOUR + 4300 }],
+    ])('fires them on time in a replay from %s', (_, offsetMs, expected) => {
+      const startMs = Date.UTC(2025, 0);
+      const { replies } = run(folderWith(files), args, `${SEED}-${startMs + offsetMs}-00000000-0-4300`);
+      const elapsed = JSON.parse(replies, (name, value) => (name === '' ? value : value - startMs));
+      expect(elapsed).toMatchObject(expected);
+    });
+  });
+
   it.each([
     ['reset', true],
     ['rollback', true],
