@@ -52,7 +52,7 @@ export function betweenFixtureTests<Result>(
 /** Call it right after the reset. */
 export function beginFixtureTest(handle: Deployment, test: RunningTest): void {
   const time = times.get(handle);
-  time?.beginTest(test.name);
+  time?.beginTest(test);
   test.onEnd(() => time?.endTest());
 }
 

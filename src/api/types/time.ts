@@ -58,7 +58,10 @@ export interface VirtualTimeOptions {
    * Default `'2s'`.
    */
   readonly maxHold?: Duration;
-  /** What an open socket to a peer outside, such as a database, means for the clock. Default `'real-time'`. */
+  /**
+   * What an open socket to a peer outside, such as a database, means for the clock. Default `'real-time'`.
+   * While it is not set, a fixture with `strict: 'latest'` can jump beside a socket that only its set-up has used.
+   */
   readonly outsidePeers?: OutsidePeers;
   /**
    * Virtual time from sending a command to its reply, half of it in each direction. Fractions of a millisecond add up. Set it if

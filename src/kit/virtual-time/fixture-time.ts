@@ -6,6 +6,7 @@
 import type { VirtualTimeOptions } from '../../api/types/time.js';
 import { isCancellation } from '../../base/error.js';
 import { readReplay, seedOfText } from '../../base/seed-variable.js';
+import type { RunningTest } from '../../runners/running-test.js';
 import { areTimersFaked } from '../../runtime/natives.js';
 import type { Kit } from '../testkit/kit.js';
 import { RunDates } from '../testkit/repeat/run-dates.js';
@@ -46,9 +47,14 @@ export class FixtureTime {
   }
 
   /** Call it right after the reset. */
-  beginTest(name: string): void {
+  beginTest(test: Pick<RunningTest, 'name' | 'noteOnFailure'>): void {
     const { foundation, time, events } = this.#kit;
-    this.#testName = name;
+    this.#testName = test.name;
+    if (this.#isSetUpVirtual) {
+      const { overtaken } = applicationOf(this.#kit).sockets;
+      overtaken.beginTest();
+      test.noteOnFailure(() => overtaken.noteOnFailure() ?? '');
+    }
     if (this.#isSetUpVirtual || foundation.startTimeMs == null) return;
     this.#standStill().watch();
     // A millisecond can have ended since the reset has set the date.

@@ -3,7 +3,7 @@ import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Contact } from '../waiting/socket-end.js';
 
 /** A test that waits for a service waits for longer than this. */
-const NOTABLE_SKIP_MS = 20;
+export const NOTABLE_SKIP_MS = 20;
 /** Only the latest contacts are kept while the clock does not jump. */
 const MAX_CONTACTS = 100;
 

@@ -169,6 +169,7 @@ export class SpeedObserver {
   onJumped(durationMs: number, toWakeUpMs: number, toWaitMs: number): void {
     this.#application.expiryPolls.clear();
     this.#application.sockets.contacts.onJumped(durationMs);
+    this.#application.sockets.overtaken.onJumped(durationMs);
     if (!debug.enabled) return;
     const goal = Number.isFinite(toWakeUpMs)
       ? `${toWakeUpMs === toWaitMs ? 'a wait of the handle ends' : 'the next timer is due'} in ${toWakeUpMs} ms`

@@ -1,0 +1,73 @@
+/** What a failure says after the clock has jumped beside a socket of a fixture's set-up. */
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { afterAll, describe, expect, type TestContext } from 'vitest';
+import { serverTest } from '../../src/hooks/vitest.js';
+import { vitestTestOf } from '../../src/runners/vitest-adapter.js';
+import { sleep } from '../kit/virtual-time/helpers.js';
+
+const broker = createServer((socket) => socket.on('error', () => undefined).pipe(socket));
+await once(broker.listen(0, '127.0.0.1'), 'listening');
+const { port } = broker.address() as AddressInfo;
+afterAll(() => void broker.close());
+
+const send = (socket: Socket) => socket.write('SUBSCRIBE\ndestination:orders\n\n\0') && once(socket, 'data');
+const notesOf = ({ context }: TestContext['task']) => vitestTestOf(context).notes.join('\n');
+const noteWith = (rule: string) =>
+  new RegExp(`skipped 60000 ms .* to 127.0.0.1:${port}, .* outsidePeers: '${rule}'`);
+
+describe.shuffle('a socket of a beforeEach hook', () => {
+  const test = serverTest({ virtualTime: true, strict: 'latest' });
+  let socket: Socket;
+  test.beforeEach(async () => {
+    socket = connect(port, '127.0.0.1');
+    await send(socket);
+    return () => void socket.destroy();
+  });
+
+  test('is named after a jump, also once it is used or closed', { repeats: 1 }, async ({ task, server }) => {
+    expect(notesOf(task)).not.toContain('outsidePeers');
+    await server.primary.command('SET', 'lock', 1, 'PX', 60_900);
+    await sleep(60_000);
+    await send(socket);
+    socket.destroy();
+    expect(notesOf(task)).toMatch(noteWith('real-time'));
+    expect(await server.primary.command('EXISTS', 'lock')).toBe(1);
+  });
+
+  test("needs 'always-real-time' after unref()", async ({ task }) => {
+    socket.unref();
+    await sleep(60_000);
+    expect(notesOf(task)).toMatch(noteWith('always-real-time'));
+  });
+
+  test('is not named after a sleep at real speed', async ({ task }) => {
+    await send(socket);
+    await sleep(25);
+    expect(notesOf(task)).not.toContain('outsidePeers');
+  });
+
+  test('is not named if it was closed before the jump', async ({ task }) => {
+    socket.destroy();
+    await sleep(60_000);
+    expect(notesOf(task)).not.toContain('outsidePeers');
+  });
+});
+
+const test = serverTest({ virtualTime: true, strict: 'latest' }).extend(
+  'subscriber',
+  { scope: 'file' },
+  async ({ server: _ }, { onCleanup }) => {
+    const socket = connect(port, '127.0.0.1');
+    onCleanup(() => void socket.destroy());
+    await send(socket);
+  },
+);
+
+test.for([1, 2])(
+  'a socket of a file-scoped fixture is named in test %i',
+  async (_, { subscriber: _socket, task }) => {
+    await sleep(60_000);
+    expect(notesOf(task)).toMatch(noteWith('(always-)?real-time'));
+  },
+);
