@@ -10,6 +10,7 @@ const ROLES = {
   failover: async () => (await import('./children/failover.js')).failOver,
   'idle-heap': async () => (await import('./children/idle-heap.js')).idleHeap,
   'long-advance': async () => (await import('./children/long-advance.js')).advanceLong,
+  'outage-wait': async () => (await import('./children/outage-wait.js')).waitThroughOutages,
   rollback: async () => (await import('./children/rollback.js')).rollBack,
   scale: async () => (await import('./children/scale.js')).scale,
   server: async () => (await import('./children/server.js')).serve,

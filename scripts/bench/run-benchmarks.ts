@@ -17,6 +17,7 @@ import { benchJson } from './parts/json.js';
 import { benchLeftClusters } from './parts/left-clusters.js';
 import { benchLongAdvance } from './parts/long-advance.js';
 import { benchMemory } from './parts/memory.js';
+import { benchOutageWait } from './parts/outage-wait.js';
 import { benchProcess } from './parts/process.js';
 import { benchProfile } from './parts/profile.js';
 import { benchQueue } from './parts/queue.js';
@@ -45,6 +46,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   queue: benchQueue,
   advance: benchAdvance,
   'long-advance': benchLongAdvance,
+  'outage-wait': benchOutageWait,
   sentinel: benchSentinel,
   faults: benchFaults,
   process: benchProcess,

@@ -6,6 +6,7 @@ export const PARTS = [
   'queue',
   'advance',
   'long-advance',
+  'outage-wait',
   'sentinel',
   'faults',
   'process',

@@ -1,0 +1,80 @@
+/** Which nodes a network partition has cut off from the majority of the masters. */
+
+import type { ClusterState } from '../../../server/cluster/cluster-state.js';
+import type { Kit } from '../../testkit/kit.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+
+type Parts = Pick<Kit, 'members' | 'links'>;
+
+const NO_NODES: ReadonlySet<TestNode> = new Set();
+
+export function hasSlots(view: ClusterState, { id }: TestNode): boolean {
+  return (view.nodes.get(id)?.slots.count ?? 0) > 0;
+}
+
+/** The running masters that partitions keep from a majority of the masters, and the nodes on their side. */
+export function cutOffNodes({ members, links }: Parts): ReadonlySet<TestNode> {
+  if (!links.isCutting) return NO_NODES;
+  const running = members.filter(({ state }) => state === 'running');
+  const byName = new Map(members.map((node) => [node.name, node]));
+  const shards = running[0]?.instance.node.cluster?.state.nodes.list.filter(({ slots }) => slots.count > 0);
+  const size = shards?.length ?? 0;
+  const minority = running.filter((node) => {
+    const view = node.instance.node.cluster?.state;
+    if (view === undefined) return false;
+    // The only master is a majority by itself.
+    if (size === 1 && view.myself.slots.count > 0) return links.isolates('bus', node);
+    const separated = [...links.separatedFrom('bus', node)].flatMap((name) => byName.get(name) ?? []);
+    const missing = separated.filter((other) => hasSlots(view, other)).length;
+    return missing > 0 && size - missing <= size / 2;
+  });
+  const masters = minority.filter(({ role }) => role === 'master');
+  return new Set(minority.filter((node) => masters.some((master) => !links.separates('bus', master, node))));
+}
+
+/** Caches the members that are not cut off, because finding them can take a step for each pair of nodes. */
+export class MajoritySide {
+  readonly #kit: Kit;
+  #nodes: readonly TestNode[] = [];
+  /** The values that the cached nodes depend on, in the order in which #updateInputs() reads them. */
+  readonly #inputs: unknown[] = [];
+
+  constructor(kit: Kit) {
+    this.#kit = kit;
+  }
+
+  /** The members without those of cutOffNodes(). */
+  get nodes(): readonly TestNode[] {
+    const { members, links, backend } = this.#kit;
+    if (!links.isCutting) return members;
+    // Only built-in nodes are known to count every change of their view.
+    if (backend.kind !== 'built-in' || this.#updateInputs()) {
+      const cutOff = cutOffNodes(this.#kit);
+      this.#nodes = members.filter((node) => !cutOff.has(node));
+    }
+    return this.#nodes;
+  }
+
+  /** @returns whether the faults, the members or their views have changed since the last call. */
+  #updateInputs(): boolean {
+    const { members, network } = this.#kit;
+    const inputs = this.#inputs;
+    let count = 0;
+    let hasChanged = false;
+    const note = (value: unknown): void => {
+      hasChanged ||= inputs[count] !== value;
+      inputs[count++] = value;
+    };
+    note(network.changes);
+    note(members.length);
+    for (const { instance } of members) {
+      const { state } = instance;
+      const view = state === 'running' ? instance.node.cluster?.state : undefined;
+      note(view ?? instance);
+      note(view === undefined ? state : view.nodes.changes + view.slots.changes);
+      note(view?.myself.isMaster);
+    }
+    inputs.length = count;
+    return hasChanged;
+  }
+}
