@@ -381,7 +381,11 @@ type ServerHandle =
 const UV_TCP_IPV6ONLY = 1;
 
 /** Whether something listens at a port of an address of this machine. It tries to bind the port itself, so it sends nothing. */
-export function isPortInUse(address: string, port: number, { ipv6Only = false } = {}): boolean {
+export function isPortInUse(
+  address: string,
+  port: number,
+  { ipv6Only = false, avoidsListening = false } = {},
+): boolean {
   const { _createServerHandle: create } = net as unknown as {
     _createServerHandle?(
       address: string,
@@ -395,7 +399,7 @@ export function isPortInUse(address: string, port: number, { ipv6Only = false } 
   if (typeof handle === 'number') return isAddressInUse(handle);
   // On Linux, a socket that is only bound stands in the way neither of a starting server nor of the same check in another process.
   const { bun, deno } = process.versions;
-  const onlyBinds = process.platform === 'linux' && (bun ?? deno) === undefined;
+  const onlyBinds = (avoidsListening || process.platform === 'linux') && (bun ?? deno) === undefined;
   const errno = onlyBinds ? handle.getsockname({}) : handle.listen(1);
   handle.close();
   return isAddressInUse(errno);

@@ -6,7 +6,9 @@
 import { createServer, type Server } from 'node:net';
 import { threadId } from 'node:worker_threads';
 import { RedisTestClusterError } from '../../base/error.js';
+import { isPortInUse } from '../../runtime/internals/sockets.js';
 import { realNowMs, withRealTimers } from '../../runtime/natives.js';
+import { BUS_PORT_OFFSET } from '../cluster/constants.js';
 import { Random } from '../time/random.js';
 import { findFreePort } from './free-port.js';
 import { onListening } from './listening.js';
@@ -75,10 +77,22 @@ export async function choosePort(attempt: number, host: string = HOST, probes = 
         `no free port is left for more nodes, with ${held.size} in use by this thread. Stop the deployments that are no longer needed.`,
       );
     }
-    if (port === found || round >= MAX_ROUNDS || !(await isInUse(host, port))) return port;
+    if (round >= MAX_ROUNDS) return port;
+    const isShared = [port, port + BUS_PORT_OFFSET].some(hasWildcardListener);
+    if (!isShared && (port === found || !(await isInUse(host, port)))) return port;
     held.delete(port);
     await leavePart(part);
   }
+}
+
+/**
+ * Whether a program listens on this port of all addresses. macOS and Windows let a node bind 127.0.0.1 beside
+ * such a listener, and the node then gets that program's clients. Linux refuses, so it needs no check.
+ */
+function hasWildcardListener(port: number): boolean {
+  if (process.platform === 'linux') return false;
+  // Listening on all addresses could make a firewall ask the user for permission.
+  return ['0.0.0.0', '::'].some((address) => isPortInUse(address, port, { avoidsListening: true }));
 }
 
 /** Other errors are left to the caller, who gets them when it listens. */
@@ -131,6 +145,7 @@ async function reserveRange(): Promise<Range> {
   const from = choice.below(PARTS);
   for (let index = 0; index < PARTS; index++) {
     const port = FIRST_PORT + PART_SIZE * ((from + index) % PARTS);
+    if (hasWildcardListener(port)) continue;
     const guard = createServer((socket) => void socket.destroy()).unref();
     try {
       await onListening(guard, { host: HOST, port });

@@ -1,0 +1,37 @@
+/** Outside Linux a node can bind 127.0.0.1 beside a listener on all addresses, so free ports must avoid those. */
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { isPortInUse } from '../../../src/runtime/internals/sockets.js';
+import { choosePort, giveBackPort } from '../../../src/server/io/port-range.js';
+
+vi.mock('../../../src/runtime/internals/sockets.js', () => ({ isPortInUse: vi.fn() }));
+
+async function portsOn(platform: NodeJS.Platform, probes: boolean): Promise<number[]> {
+  using _ = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
+  const ports: number[] = [];
+  onTestFinished(async () => void (await Promise.all(ports.map(giveBackPort))));
+  while (ports.length < 6) ports.push(await choosePort(1, '127.0.0.1', probes));
+  return ports;
+}
+
+it.each([
+  { kind: 'client', wildcard: '0.0.0.0', probes: true },
+  { kind: 'client', wildcard: '::', probes: false },
+  { kind: 'bus', wildcard: '0.0.0.0', probes: false },
+  { kind: 'bus', wildcard: '::', probes: true },
+])('skips a port whose $kind port has a listener on $wildcard', async ({ kind, wildcard, probes }) => {
+  vi.mocked(isPortInUse).mockImplementation(
+    (address, port) => address === wildcard && port % 2 === 1 && kind === (port < 20_000 ? 'client' : 'bus'),
+  );
+  expect((await portsOn('darwin', probes)).filter((port) => port % 2 === 1)).toEqual([]);
+});
+
+it('reserves no range whose guard port has such a listener', async () => {
+  vi.mocked(isPortInUse).mockImplementation((_, port) => port % 200 === 0);
+  expect(Math.min(...(await portsOn('win32', true)))).toBeGreaterThanOrEqual(18_000);
+});
+
+it('makes no such check on Linux', async () => {
+  vi.mocked(isPortInUse).mockReset();
+  await portsOn('linux', true);
+  expect(isPortInUse).not.toHaveBeenCalled();
+});
