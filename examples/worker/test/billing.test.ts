@@ -7,7 +7,7 @@ const cluster = useCluster(3, 1, {
   nodeTimeout: 1000,
   startTime: new Date('2030-01-01T12:00:00Z'),
   strict: 'latest',
-  virtualTime: true,
+  virtualTime: { timeouts: 'both' },
 });
 let billing: Billing;
 let errors: unknown[] = [];
