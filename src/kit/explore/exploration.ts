@@ -20,7 +20,7 @@ import { MAX_ENTRIES } from './run/recorder.js';
 import type { RunOptions, Subject } from './run/scenario-run.js';
 import { MAX_ATTEMPTS, Runner } from './runner.js';
 import type { Schedule } from './schedule.js';
-import { search, Tally } from './search.js';
+import { CoverageCounter, search } from './search.js';
 import { repeats, shrink, withFewestLost } from './shrink.js';
 import type { Run } from './trace.js';
 import { Traffic } from './traffic.js';
@@ -64,7 +64,7 @@ export function exploreSubject(plan: Plan, subject: Subject): Promise<ExploreRes
 class Exploration {
   readonly #plan: Plan;
   readonly #subject: Subject;
-  readonly #tally: Tally;
+  readonly #tally: CoverageCounter;
   readonly #progress: Progress;
   readonly #reporter: Reporter;
   readonly #failures: Failures;
@@ -85,7 +85,7 @@ class Exploration {
     this.#subject = subject;
     this.#failures = new Failures(plan.secrets);
     this.#accepted = new Failures(plan.secrets);
-    this.#tally = new Tally(plan.kinds);
+    this.#tally = new CoverageCounter(plan.kinds);
     this.#progress = new Progress(plan.progress, process.stderr);
     this.#runner = new Runner(plan, subject, () =>
       this.#progress.update(this.#runner.runs, this.#tally.coverage, this.#failures.size),

@@ -98,9 +98,9 @@ export function extensionsOf(run: Run, choice: FaultChoice, sites: CallSites): E
         race === null
           ? variantsOf(kind, target, traffic, choice)
           : [
-              ...waitsInCompany(target, race.rivals, traffic, polls),
+              ...multiClientWaits(target, race.rivals, traffic, polls),
               ...[...groupedBy(unnamed?.rivals ?? [], signatureOf)].flatMap(([signature, rivals]) =>
-                waitsInCompany(target, rivals, traffic, polls, signature),
+                multiClientWaits(target, rivals, traffic, polls, signature),
               ),
               ...waitsFor(target, race.rivals, polls),
               ...waitsBySignature(target, unnamed?.rivals ?? [], traffic, polls),
@@ -416,7 +416,7 @@ function waitsFor(
  * The `reorder` variants for three or more clients: a later connection overtakes both the target and the
  * conflicting commands of the connections in between.
  */
-function waitsInCompany(
+function multiClientWaits(
   target: Exchange,
   rivals: readonly Exchange[],
   traffic: Traffic,

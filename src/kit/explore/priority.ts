@@ -6,7 +6,7 @@ import { keyPatternOf } from './trace.js';
 /**
  * The faults to try first. They leave the client unsure whether its command ran, which breaks the most code.
  */
-const MAX_REVEALING: readonly ExploreFaultKind[] = ['lost-reply', 'crash', 'lost-request'];
+const FIRST_FAULTS: readonly ExploreFaultKind[] = ['lost-reply', 'crash', 'lost-request'];
 
 /** Orders in which up to this many commands overtake are tried early. Most races need few, or all. */
 const FEW_COMMANDS = 3;
@@ -16,7 +16,7 @@ export interface Ranked extends Extension {
   /** Lower ranks run first. */
   readonly rank: number;
   /** A random number that orders equal ranks. */
-  readonly lot: number;
+  readonly tieBreaker: number;
 }
 
 /**
@@ -28,7 +28,7 @@ export interface Ranked extends Extension {
  * 5. repeated writes, then (6) repeated reads;
  * 7. orders in which many, but not all, of the other commands run first.
  */
-export function ranked(extensions: readonly Extension[], drawLot: () => number): Ranked[] {
+export function ranked(extensions: readonly Extension[], drawTieBreaker: () => number): Ranked[] {
   const seen = new Set<string>();
   const isFirst = (group: string): boolean => seen.size < seen.add(group).size;
   const longest = new Map(extensions.map(({ fault, target }) => [`${fault.kind} ${target.endStep}`, fault]));
@@ -38,13 +38,15 @@ export function ranked(extensions: readonly Extension[], drawLot: () => number):
   return extensions
     .map((extension) => {
       const { mayWrite, isPassive } = extension.target;
-      const index = MAX_REVEALING.indexOf(extension.fault.kind);
-      const order = index < 0 ? MAX_REVEALING.length : index;
-      return { ...extension, lot: drawLot(), read: mayWrite || isPassive ? 0 : 1, order };
+      const index = FIRST_FAULTS.indexOf(extension.fault.kind);
+      const order = index < 0 ? FIRST_FAULTS.length : index;
+      return { ...extension, tieBreaker: drawTieBreaker(), read: mayWrite || isPassive ? 0 : 1, order };
     })
-    .sort((one, other) => one.read - other.read || one.order - other.order || one.lot - other.lot)
-    .map(({ fault, target, lot, read, order }) => {
-      if (isInBetween({ fault, target })) return { fault, target, lot, rank: LAST_RANK };
+    .sort(
+      (one, other) => one.read - other.read || one.order - other.order || one.tieBreaker - other.tieBreaker,
+    )
+    .map(({ fault, target, tieBreaker, read, order }) => {
+      if (isInBetween({ fault, target })) return { fault, target, tieBreaker, rank: LAST_RANK };
       // This signature covers the command's name, its script and the prefix of its key.
       const command = `command ${target.signatures[1]}`;
       const kind = `fault ${fault.kind} ${fault.stage}`;
@@ -55,6 +57,6 @@ export function ranked(extensions: readonly Extension[], drawLot: () => number):
       ];
       const later = (isNewPair ? 3 : 5) + read + order / 10;
       const rank = Math.min(isNewCommand ? 2 * read : later, isNewKind ? 1 : later);
-      return { fault, target, lot, rank };
+      return { fault, target, tieBreaker, rank };
     });
 }

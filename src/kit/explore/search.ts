@@ -29,7 +29,7 @@ export interface SearchHost {
   onFailure(run: Run): Promise<void>;
 }
 
-export class Tally {
+export class CoverageCounter {
   schedules = 0;
   equivalent = 0;
   /** How many schedules were left out because too many commands could be reordered. They count as not run. */
@@ -86,7 +86,7 @@ export class Tally {
 
 interface Candidate {
   readonly rank: number;
-  readonly lot: number;
+  readonly tieBreaker: number;
   readonly schedule: Schedule;
   /** Whether this schedule, or one that it extends, is already searched in arrival order too. */
   readonly hasForked: boolean;
@@ -108,7 +108,7 @@ class Sample {
   take(): Candidate[] {
     return this.#entries
       .splice(0)
-      .sort((one, other) => one.rank - other.rank || one.lot - other.lot)
+      .sort((one, other) => one.rank - other.rank || one.tieBreaker - other.tieBreaker)
       .slice(0, this.#size);
   }
 }
@@ -121,7 +121,7 @@ class Sample {
 export async function search(
   baselines: readonly [Run, ...Run[]],
   limits: SearchLimits,
-  tally: Tally,
+  tally: CoverageCounter,
   host: SearchHost,
 ): Promise<void> {
   let sample = new Sample(limits.maxRuns);
@@ -140,10 +140,10 @@ export async function search(
     tally.dropped += dropped;
     // Schedules that run clients serially come first, because only they allow every kind of fault.
     const firstRank = parent.isSerial ? 0 : LAST_RANK + 1;
-    for (const { fault, rank, lot } of ranked(extensions, () => random.nextUint32()))
+    for (const { fault, rank, tieBreaker } of ranked(extensions, () => random.nextUint32()))
       to.add({
         rank: firstRank + rank,
-        lot,
+        tieBreaker,
         hasForked,
         schedule: { ...parent, faults: [...parent.faults, fault] },
       });
@@ -170,7 +170,7 @@ export async function search(
   }
   for (let depth = 1; depth <= limits.depth; depth++) {
     const deeper = new Sample(limits.maxRuns);
-    const tryOne = async ({ rank, lot, schedule, hasForked }: Candidate): Promise<void> => {
+    const tryOne = async ({ rank, tieBreaker, schedule, hasForked }: Candidate): Promise<void> => {
       const first = await host.run(schedule);
       const corrected = withMovingDate(first);
       const run = corrected === null ? first : await host.run(corrected);
@@ -184,7 +184,7 @@ export async function search(
         tally.schedules++;
         sample.add({
           rank: LAST_RANK + 1 + rank,
-          lot,
+          tieBreaker,
           hasForked: true,
           schedule: { ...schedule, isSerial: false },
         });
@@ -196,14 +196,14 @@ export async function search(
         add(
           sample,
           { ...schedule, faults: schedule.faults.slice(0, -1) },
-          lot + 1,
+          tieBreaker + 1,
           schedule.faults.at(-1)?.kind === 'reorder'
             ? longerWaitOf(run)
             : shorterWaitsOf(run, limits, host.sites),
           hasForked || forks,
         );
         if (run.failure === null && depth < limits.depth)
-          add(deeper, run.schedule, lot, extensionsOf(run, limits, host.sites), hasForked || forks);
+          add(deeper, run.schedule, tieBreaker, extensionsOf(run, limits, host.sites), hasForked || forks);
       }
     };
     for (let batch = sample.take(); batch.length > 0; batch = sample.take()) {

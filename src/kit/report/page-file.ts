@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { packageFile } from '../../loading/package-files.js';
 
-const PLACE = '<!--data-->';
+const PLACEHOLDER = '<!--data-->';
 /** The id under which the page looks for each kind of data. */
 const ELEMENTS = { failure: 'recorded', exploration: 'exploration' };
 let written = 0;
@@ -26,7 +26,10 @@ export function writePageFile(
   const file = resolve(folder, `${kind}-${process.pid}-${++written}-seed-${seed}.html`);
   writeFileSync(
     file,
-    page.replace(PLACE, () => `<script type="application/json" id="${ELEMENTS[kind]}">${json}</script>`),
+    page.replace(
+      PLACEHOLDER,
+      () => `<script type="application/json" id="${ELEMENTS[kind]}">${json}</script>`,
+    ),
   );
   return file;
 }

@@ -28,7 +28,7 @@ const WEIGHTS: Readonly<Record<FaultKind, number>> = {
 const LONGEST_DELAY_MS = 400;
 /** The highest percentage of messages that the `drop` fault loses. */
 const MAX_LOST = 30;
-const ONE_WAY_OF = 5;
+const ONE_WAY_ONCE_IN = 5;
 const LONGEST_SUSPENSION_MS = 20_000;
 /**
  * The longest time that a restarted node loads its data. It exceeds some node timeouts, so a loading master
@@ -42,8 +42,8 @@ const LONGEST_LOADING_MS = 9000;
 const LONGEST_JUMP_BACK_MS = 10_000;
 const LONGEST_JUMP_MS = 3_600_000;
 /** One restart in this many keeps the data. */
-const KEPT_DATA_OF = 3;
-const LOADING_OF = 4;
+const KEPT_DATA_ONCE_IN = 3;
+const LOADING_ONCE_IN = 4;
 const FAILOVERS: readonly (readonly string[])[] = [[], [], [], ['FORCE'], ['FORCE'], ['TAKEOVER']];
 /** Directives that decide which master a replica follows, and how it gets the data. */
 const SETTINGS: readonly (readonly [name: string, byDefault: string, ...others: readonly string[]])[] = [
@@ -97,7 +97,7 @@ export class RandomFaults {
         return this.#configure();
       case 'delay':
       case 'drop':
-        return this.#spoilMessages(kind);
+        return this.#toggleMessageFault(kind);
     }
   }
 
@@ -111,8 +111,8 @@ export class RandomFaults {
       this.#run.note(`kill ${node.name} (${node.role})`);
       await node.kill();
     } else {
-      const data = onceIn(KEPT_DATA_OF, this.#random) ? 'kept' : 'lost';
-      const loadingFor = onceIn(LOADING_OF, this.#random) ? this.#random.below(LONGEST_LOADING_MS) : 0;
+      const data = onceIn(KEPT_DATA_ONCE_IN, this.#random) ? 'kept' : 'lost';
+      const loadingFor = onceIn(LOADING_ONCE_IN, this.#random) ? this.#random.below(LONGEST_LOADING_MS) : 0;
       this.#run.note(`restart ${node.name}, data ${data}, loading for ${loadingFor} ms`);
       await node.restart({ data, loadingFor });
     }
@@ -150,7 +150,7 @@ export class RandomFaults {
 
   async #loseIdentity(): Promise<void> {
     const node = this.#anyNode();
-    const data = onceIn(KEPT_DATA_OF, this.#random) ? 'kept' : 'lost';
+    const data = onceIn(KEPT_DATA_ONCE_IN, this.#random) ? 'kept' : 'lost';
     const { cluster, formerIds } = this.#run;
     // A majority of the masters must keep their ids, or no replica could be elected.
     const masters = cluster.nodes.filter(({ slots }) => slots.length > 0);
@@ -194,7 +194,7 @@ export class RandomFaults {
       this.#random,
     );
     const group = nodes.filter((other) => other === node || (other !== spared && onceIn(3, this.#random)));
-    const oneWay = onceIn(ONE_WAY_OF, this.#random);
+    const oneWay = onceIn(ONE_WAY_ONCE_IN, this.#random);
     this.#run.note(`partition ${group.map(({ name }) => name).join(' ')}${oneWay ? ', one way' : ''}`);
     this.#partitions.push(this.#run.cluster.partition(group, { oneWay }));
   }
@@ -221,7 +221,7 @@ export class RandomFaults {
   }
 
   /** Starts to delay or drop a node's messages, or ends such a fault if one is active. */
-  #spoilMessages(kind: 'delay' | 'drop'): void {
+  #toggleMessageFault(kind: 'delay' | 'drop'): void {
     if (this.#messageFault !== null) {
       this.#run.note('end a message fault');
       this.#messageFault.dispose();

@@ -25,12 +25,12 @@ export async function coverAbandonedSlots({ cluster, abandonedSlots, ask }: Oper
   const owners = cluster.masters.filter((node) => node.slots.length > 0);
   const suspected = new Set([...abandonedSlots].flatMap(({ ranges }) => [...slotsIn(ranges)]));
   const free = [...suspected].filter((slot) => !owners.some((node) => stateOf(node).myself.slots.has(slot)));
-  const [heir] = owners;
-  if (heir === undefined || free.length === 0) return false;
-  const assigned = free.filter((slot) => stateOf(heir).slots.ownerOf(slot) !== null);
-  if (assigned.length > 0) await ask(heir, 'CLUSTER', 'DELSLOTS', ...assigned);
-  await ask(heir, 'CLUSTER', 'ADDSLOTS', ...free);
-  await ask(heir, 'CLUSTER', 'BUMPEPOCH');
+  const [newOwner] = owners;
+  if (newOwner === undefined || free.length === 0) return false;
+  const assigned = free.filter((slot) => stateOf(newOwner).slots.ownerOf(slot) !== null);
+  if (assigned.length > 0) await ask(newOwner, 'CLUSTER', 'DELSLOTS', ...assigned);
+  await ask(newOwner, 'CLUSTER', 'ADDSLOTS', ...free);
+  await ask(newOwner, 'CLUSTER', 'BUMPEPOCH');
   return true;
 }
 

@@ -27,7 +27,7 @@ export async function rejoinReplacedNodes(operator: Operator): Promise<void> {
   while (nodes.some(({ process }) => process.node.loading)) await advance(ATTEMPT_MS);
   for (const newcomer of newcomers)
     await ask(host, 'CLUSTER', 'MEET', newcomer.host, newcomer.port, newcomer.busPort);
-  await until(() => acquaintanceProblem(nodes));
+  await until(() => handshakeProblem(nodes));
   for (const [id, newcomer] of formerIds) {
     const replicas = (): TestNode[] => nodes.filter((node) => stateOf(node).myself.replicaOf?.id === id);
     // A node with the same keys may have taken the newcomer's slots and become its master (clusterUpdateSlotsConfigWith of cluster.c).
@@ -73,11 +73,11 @@ async function promoteOneOf(
 async function attachIfEmpty({ cluster, ask }: Operator, newcomer: TestNode): Promise<void> {
   const { myself } = stateOf(newcomer);
   if (myself.isReplica || myself.slots.count > 0) return;
-  const neediest = cluster.nodes
+  const leastReplicated = cluster.nodes
     .filter((node) => node.slots.length > 0)
     .reduce((one, other) => (other.replicas.length < one.replicas.length ? other : one));
   await ask(newcomer, 'FLUSHALL');
-  await ask(newcomer, 'CLUSTER', 'REPLICATE', neediest.id);
+  await ask(newcomer, 'CLUSTER', 'REPLICATE', leastReplicated.id);
 }
 
 /**
@@ -95,10 +95,11 @@ function formerIdProblem(members: readonly TestNode[], formerIds: ReadonlyMap<st
 }
 
 /** Checks that every node knows every other one. */
-function acquaintanceProblem(nodes: readonly TestNode[]): Problem {
+function handshakeProblem(nodes: readonly TestNode[]): Problem {
   for (const node of nodes) {
-    const stranger = nodes.find(({ id }) => stateOf(node).nodes.get(id)?.inHandshake !== false);
-    if (stranger !== undefined) return { invariant: 'L1', text: `${node.name} has not met ${stranger.name}` };
+    const unknownNode = nodes.find(({ id }) => stateOf(node).nodes.get(id)?.inHandshake !== false);
+    if (unknownNode !== undefined)
+      return { invariant: 'L1', text: `${node.name} has not met ${unknownNode.name}` };
   }
   return null;
 }

@@ -26,7 +26,7 @@ export interface SimulationClientOptions {
   readonly retryFor?: Duration;
 }
 
-const PASSING = new Set(['ASK', 'CLUSTERDOWN', 'LOADING', 'MASTERDOWN', 'MOVED', 'TRYAGAIN']);
+const TRANSIENT = new Set(['ASK', 'CLUSTERDOWN', 'LOADING', 'MASTERDOWN', 'MOVED', 'TRYAGAIN']);
 const RETRY_AFTER_MS = 100;
 
 /** What a client needs of its simulation. */
@@ -81,7 +81,7 @@ export class SimulationClient {
       try {
         return await this.#command(args);
       } catch (error) {
-        if (cluster.parts.time.now() + RETRY_AFTER_MS > endMs || !mayPass(error)) throw error;
+        if (cluster.parts.time.now() + RETRY_AFTER_MS > endMs || !isTransient(error)) throw error;
         const againMs = cluster.parts.time.now() + RETRY_AFTER_MS;
         await runUntil(() => cluster.parts.time.now() >= againMs, RETRY_AFTER_MS);
       }
@@ -98,7 +98,7 @@ export class SimulationClient {
       try {
         return await this.#ask(node, args, asking);
       } catch (error) {
-        const word = wordOf(error);
+        const word = errorCodeOf(error);
         if ((word !== 'MOVED' && word !== 'ASK') || redirects === FOLLOWED_REDIRECTS) throw error;
         asking = word === 'ASK';
         node = cluster.node((error as Error).message.split(' ')[2] ?? '');
@@ -134,11 +134,11 @@ export class SimulationClient {
   }
 }
 
-function mayPass(error: unknown): boolean {
-  return (error as RedisTestClusterError).code === 'STOPPED' || PASSING.has(wordOf(error));
+function isTransient(error: unknown): boolean {
+  return (error as RedisTestClusterError).code === 'STOPPED' || TRANSIENT.has(errorCodeOf(error));
 }
 
 /** The first word of an error reply, such as `MOVED` or `ERR`. */
-function wordOf(error: unknown): string {
+function errorCodeOf(error: unknown): string {
   return (error as Error).message.split(' ', 1)[0] ?? '';
 }

@@ -12,7 +12,7 @@ import {
   meetingProblem,
   noOrphan,
   type Problem,
-  restingProblem,
+  steadyStateProblem,
 } from './invariants/convergence.js';
 import { slotMap, type Watched } from './invariants/invariant.js';
 import { Monitor } from './invariants/monitor.js';
@@ -41,9 +41,9 @@ const CLIENTS_OF_ROUND = 3;
 /** One-way latency of messages between nodes, at most. */
 const LONGEST_LATENCY_MS = 5;
 /** An offset to the seed, so that the simulation draws other random numbers than the nodes. */
-const OWN_SEED = 1_000_003;
+const SEED_OFFSET = 1_000_003;
 /** How long a healed cluster has to stay healthy, in node timeouts. */
-const RESTING_TIMEOUTS = 10;
+const STEADY_STATE_TIMEOUTS = 10;
 const DAY_MS = 86_400_000;
 const SHOWN_EVENTS = 40;
 const SHOWN_CALLS = 20;
@@ -73,7 +73,7 @@ export class Simulation {
     this.#plan = plan;
     this.seed = plan.seed;
     this.cluster = cluster;
-    this.random = new Random(plan.seed + OWN_SEED);
+    this.random = new Random(plan.seed + SEED_OFFSET);
     const count = plan.masters * SLOTS_OF_MASTER;
     const watched: Watched = {
       cluster,
@@ -257,8 +257,8 @@ export class Simulation {
     await this.#migrations.repair(operator, () => this.#agree(operator));
     await attachEmptyWinners(operator);
     await this.cluster.waitFor('ok', { timeout: this.#plan.boundMs });
-    await this.#advanceInRounds(RESTING_TIMEOUTS * this.#plan.nodeTimeoutMs);
-    await this.#rest();
+    await this.#advanceInRounds(STEADY_STATE_TIMEOUTS * this.#plan.nodeTimeoutMs);
+    await this.#untilSteady();
     if (onceIn(2, this.random)) await this.#loseMaster();
     this.#clients.leave();
     this.#check();
@@ -292,12 +292,12 @@ export class Simulation {
     this.#run.monitor.onFault();
     await master.restart();
     await this.#within(() => convergenceProblem(this.cluster.nodes), `after ${master.name} had come back`);
-    await this.#rest();
+    await this.#untilSteady();
   }
 
-  #rest(): Promise<void> {
+  #untilSteady(): Promise<void> {
     return this.#within(
-      () => restingProblem(this.cluster.nodes, this.#run.monitor.ledger),
+      () => steadyStateProblem(this.cluster.nodes, this.#run.monitor.ledger),
       'after the cluster converged',
     );
   }

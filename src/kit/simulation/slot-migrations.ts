@@ -102,7 +102,7 @@ export class SlotMigrations implements Invariant {
     while (rounds++ < MAX_REPAIRS && (await this.#bringBackKeys(ask)));
     this.#toRepair.clear();
     this.#run.openSlots.clear();
-    this.#run.monitor.ledger.trustAllSlots();
+    this.#run.monitor.ledger.forbidLosses();
   }
 
   /**
@@ -110,20 +110,20 @@ export class SlotMigrations implements Invariant {
    * @returns false if there were none.
    */
   async #bringBackKeys(ask: Operator['ask']): Promise<boolean> {
-    let isAnyAstray = false;
+    let isAnyMisplaced = false;
     for (const slot of this.#toRepair) {
       const owner = this.#ownerOf(slot);
       for (const node of this.#masters) {
         if (owner === undefined || node === owner || stateOf(node).host.keys.countKeysInSlot(slot) === 0)
           continue;
-        isAnyAstray = true;
+        isAnyMisplaced = true;
         await ask(node, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', owner.id);
         const keys = node.process.node.keyspace.database(0).keysInSlot(slot, Number.POSITIVE_INFINITY);
         await ask(node, 'MIGRATE', owner.host, owner.port, '', 0, 5000, 'REPLACE', 'KEYS', ...keys);
         await ask(node, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
       }
     }
-    return isAnyAstray;
+    return isAnyMisplaced;
   }
 
   get #masters(): TestNode[] {
@@ -228,7 +228,7 @@ export class SlotMigrations implements Invariant {
     if (move.isDisturbed) return;
     move.isDisturbed = true;
     this.#toRepair.add(move.slot);
-    this.#run.monitor.ledger.doubt(move.slot);
+    this.#run.monitor.ledger.allowLossesIn(move.slot);
   }
 }
 

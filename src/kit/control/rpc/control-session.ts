@@ -162,7 +162,7 @@ export class ControlSession {
     const { cluster, leases } = this.#owner;
     const name = String(method);
     const declared = declarationOf(cluster, name, 'rpc');
-    const holder = declared.effect === undefined ? leases.obstacleFor(this) : null;
+    const holder = declared.effect === undefined ? leases.otherExclusiveHolder(this) : null;
     if (holder !== null)
       throw new RedisTestClusterError(
         'IN_USE',

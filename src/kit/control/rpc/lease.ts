@@ -37,7 +37,7 @@ export class Leases {
   }
 
   /** The name of another holder that has an exclusive lease, or null. */
-  obstacleFor(holder: object): string | null {
+  otherExclusiveHolder(holder: object): string | null {
     if (this.holds(holder)) return null;
     return this.#held.find(({ kind }) => kind === 'exclusive')?.name ?? null;
   }

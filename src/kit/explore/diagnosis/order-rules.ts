@@ -24,7 +24,7 @@ export interface Inversion {
 
 const DELETES = /^(?:DEL|UNLINK|HDEL)$/;
 /** In an experiment, a command waits this much longer for its turn than the failed run suggests. */
-const PATIENCE_MS = 1500;
+const WAIT_MARGIN_MS = 1500;
 
 const accessesByHistory = new WeakMap<History, Map<ByteString, Access[]>>();
 
@@ -236,7 +236,7 @@ function inUsualOrder(evidence: Evidence, key: ByteString): Experiment | undefin
   const mayPass = inversion.overtaken.one.connection === inversion.by.one.connection;
   return {
     removals: [
-      { kind: 'order', signatures: usual.map(signatureOf), ms: Math.abs(ms) + PATIENCE_MS, mayPass },
+      { kind: 'order', signatures: usual.map(signatureOf), ms: Math.abs(ms) + WAIT_MARGIN_MS, mayPass },
     ],
     condition,
   };
@@ -257,7 +257,7 @@ function withShorterDelay({ fault }: TriggeredFault, commands: number, condition
 }
 
 function withoutOvertaking({ wait }: PlannedFault): Removal {
-  return { kind: 'overtaking', ms: (wait?.ms ?? 0) + PATIENCE_MS };
+  return { kind: 'overtaking', ms: (wait?.ms ?? 0) + WAIT_MARGIN_MS };
 }
 
 /**

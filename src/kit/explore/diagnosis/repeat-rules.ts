@@ -34,7 +34,7 @@ const LONGEST_PIPELINE = 1000;
 const WAKE_UP_KEY = /:marker$/;
 
 /** The harm that a retried command has done, and the advice for it. */
-export type Verdict = Pick<Difference, 'cause' | 'title' | 'remedy'>;
+export type RepeatVerdict = Pick<Difference, 'cause' | 'title' | 'remedy'>;
 
 /** A read that came before a write in its pipeline, and got another reply when the client sent both again. */
 export interface Reread {
@@ -211,7 +211,7 @@ function addsUp({ calls, reply }: Executed, first: Executed, asReleased: boolean
  * @param first the attempt that had an effect and whose reply was lost. @returns null if the retry did no
  * harm.
  */
-export function verdictOnRepeat(first: Executed, again: Executed, reread?: Reread): Verdict | null {
+export function verdictOnRepeat(first: Executed, again: Executed, reread?: Reread): RepeatVerdict | null {
   const own = swaps(first)
     ? verdictOnSwap(first, again)
     : verdictOnWrite(first, {
@@ -239,11 +239,11 @@ function swaps({ name, reply }: Executed): boolean {
   return name === 'GETSET' || (name === 'SET' && DATA.test(reply ?? ''));
 }
 
-function verdictOnSwap(first: Executed, again: Executed): Verdict | null {
+function verdictOnSwap(first: Executed, again: Executed): RepeatVerdict | null {
   return first.reply === again.reply ? null : sawOnlyRetry(first, again, REMEDIES.keepOldValue);
 }
 
-function verdictOnWrite(first: Executed, again: Executed, asReleased = false): Verdict | null {
+function verdictOnWrite(first: Executed, again: Executed, asReleased = false): RepeatVerdict | null {
   const take = takeOf(first);
   if (take !== undefined)
     return first.reply === again.reply
@@ -264,7 +264,7 @@ function verdictOnWrite(first: Executed, again: Executed, asReleased = false): V
   return sawOnlyRetry(first, again, isClaim ? REMEDIES.ownToken : REMEDIES.alreadyDone);
 }
 
-function sawOnlyRetry(first: Executed, again: Executed, remedy: string): Verdict {
+function sawOnlyRetry(first: Executed, again: Executed, remedy: string): RepeatVerdict {
   return {
     cause: 'retry-saw-own-write',
     title: `${first.text} succeeded, but the client only saw its retry return ${again.reply}`,
@@ -283,7 +283,7 @@ function withFirstReply(evidence: Evidence, first: Exchange, again: Exchange): R
   return [{ kind: 'effect', at: again.place, reply: first.frame }];
 }
 
-function repeatsWith(causes: readonly Verdict['cause'][], evidence: Evidence): Difference[] {
+function repeatsWith(causes: readonly RepeatVerdict['cause'][], evidence: Evidence): Difference[] {
   return repetitions(evidence).flatMap(([first, again]) => {
     const verdict = evidence.asReleased
       ? verdictOnWrite(first, again, true)
@@ -305,7 +305,7 @@ export function ranTwice(evidence: Evidence): Difference[] {
  * Suspects `ran-twice` for a retry that seems only to overwrite, but may have stored a computed value or TTL.
  * Only an experiment can tell.
  */
-export function suspicionOf(first: Executed, again: Executed): Verdict | null {
+export function suspicionOf(first: Executed, again: Executed): RepeatVerdict | null {
   const mayCompute = first.name === 'XREADGROUP' || again.calls.some(({ isWrite }) => !isWrite);
   if (!mayCompute || first.reply !== again.reply || !again.calls.some(hasEffect)) return null;
   return { cause: 'ran-twice', title: `${first.text} ran twice`, remedy: REMEDIES.idempotence };

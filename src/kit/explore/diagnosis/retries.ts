@@ -100,7 +100,7 @@ export function* retriesIn(
   for (const one of sent) for (const { all } of both(one)) all.push(one);
   for (const one of usual ?? []) for (const alike of both(one)) alike.usual++;
   // Command counts can be compared with the run without faults only if the action ran to its end.
-  const isCountless = usual === null || failure?.source === 'action' || failure?.source === 'hang';
+  const cannotCompareCounts = usual === null || failure?.source === 'action' || failure?.source === 'hang';
   for (const first of sent) {
     if (first.lost === null && !first.isLate && !isRefused(first) && first.reply !== null) continue;
     const isOnNew = (one: Exchange): boolean => (openedAt.get(one.connection) ?? 0) >= positionOf(first);
@@ -111,7 +111,8 @@ export function* retriesIn(
     let retry: Exchange | undefined;
     // Fall back to any connection, because a pool can retry on another one.
     if (usual !== null && equal.hasSurplus) retry = same.find(mayBeSame) ?? same.at(-1);
-    else if (isCountless) retry = same.find(usual === null || isRefused(first) ? mayBeSame : isElsewhere);
+    else if (cannotCompareCounts)
+      retry = same.find(usual === null || isRefused(first) ? mayBeSame : isElsewhere);
     // Without an identical command, look for a retry that the application built with a new timestamp or id.
     if (same.length === 0 && similar.usual > 0 && similar.hasSurplus)
       retry = similar

@@ -10,8 +10,8 @@ import type { RunClock } from './run-clock.js';
  * How often a command may repeat at one virtual instant, with no write in between, before it is throttled. A
  * loop that ends by itself seldom has as many rounds.
  */
-const FREE_POLLS = 5000;
-const REST_MS = 100;
+const UNTHROTTLED_POLLS = 5000;
+const THROTTLE_MS = 100;
 
 export class BusyPolls {
   /** The throttled connections, whose next command has to wait. */
@@ -36,10 +36,10 @@ export class BusyPolls {
     if (wrote || connection.head !== undefined) return;
     const count = (this.#counts.get(fingerprint) ?? 0) + 1;
     this.#counts.set(fingerprint, count);
-    if (count > FREE_POLLS) this.#polls.add(fingerprint);
+    if (count > UNTHROTTLED_POLLS) this.#polls.add(fingerprint);
     if (!this.#polls.has(fingerprint)) return;
     this.resting.add(connection);
-    this.#clock.after(REST_MS, () => {
+    this.#clock.after(THROTTLE_MS, () => {
       this.resting.delete(connection);
       this.#wake();
     });

@@ -232,7 +232,7 @@ export class Injector {
     const { fault, exchange, connection } = hit;
     const { node } = connection;
     this.#expectReconnection(hit);
-    this.remover.look();
+    this.remover.rememberState();
     switch (fault.kind) {
       case 'lost-request':
         if (fault.nthQueued !== undefined) {

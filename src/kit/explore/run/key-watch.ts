@@ -91,8 +91,8 @@ export class KeyWatch {
   /** Reads the TTLs that exist when withFaults() begins. The setup may have set them without a client. */
   start(): void {
     for (const { database, key, atMs } of this.#stage.expiries()) {
-      this.#deadlines.set(placeOf(database, key), atMs);
-      this.#expiring.set(placeOf(database, key), { database, key });
+      this.#deadlines.set(keyIdOf(database, key), atMs);
+      this.#expiring.set(keyIdOf(database, key), { database, key });
       this.#remember(database, key);
     }
   }
@@ -114,7 +114,7 @@ export class KeyWatch {
   expectLoss(node: TestNode): void {
     for (const database of node.process.node.keyspace.databases)
       for (const key of database.keys()) {
-        this.#lost.add(placeOf(database, key));
+        this.#lost.add(keyIdOf(database, key));
         this.#remember(database, key);
       }
   }
@@ -181,9 +181,9 @@ export class KeyWatch {
   /** Notes that a fault could make the key expire here, and does so if that is the plan. */
   #offerExpiry(running: Running, database: Database, key: ByteString): void {
     const { exchange, seen, earliestMs } = running;
-    const place = placeOf(database, key);
-    if (seen.size >= MAX_CALLS || seen.has(place)) return;
-    seen.add(place);
+    const keyId = keyIdOf(database, key);
+    if (seen.size >= MAX_CALLS || seen.has(keyId)) return;
+    seen.add(keyId);
     const atMs = database.isExpired(key) ? null : database.expiresAtMs(key);
     if (atMs === null || (exchange.isOnReplica && running.master === null)) return;
     const nthKey = ++running.expiring;
@@ -203,8 +203,8 @@ export class KeyWatch {
     if (exchange.phase !== 'during') return;
     let deadlines: number[] | undefined;
     for (const { database, key } of keys.slice(0, MAX_CALLS)) {
-      const place = placeOf(database, key);
-      if (seen.has(place)) continue;
+      const keyId = keyIdOf(database, key);
+      if (seen.has(keyId)) continue;
       const atMs = database.isExpired(key) ? null : database.expiresAtMs(key);
       if (atMs !== null) {
         deadlines ??= this.#stage.expiries().map((one) => one.atMs);
@@ -212,9 +212,9 @@ export class KeyWatch {
         if (!exchange.expirable.some((one) => one.earliest === earliest))
           exchange.expirable.push({ earliest });
       } else if (
-        this.#isDue(place) &&
+        this.#isDue(keyId) &&
         !this.#revive(client, exchange, database, key) &&
-        (exchange.isOnReplica || this.#expiring.delete(place))
+        (exchange.isOnReplica || this.#expiring.delete(keyId))
       )
         exchange.missing.push({
           key,
@@ -225,15 +225,15 @@ export class KeyWatch {
     }
   }
 
-  #isDue(place: string): boolean {
-    return (this.#deadlines.get(place) ?? Number.POSITIVE_INFINITY) <= this.#stage.nodesNowMs;
+  #isDue(keyId: string): boolean {
+    return (this.#deadlines.get(keyId) ?? Number.POSITIVE_INFINITY) <= this.#stage.nodesNowMs;
   }
 
   #noteIfMissing(client: Session, exchange: Exchange, database: Database, key: ByteString): void {
     if (exchange.missing.length >= MAX_CALLS || (database.isStored(key) && !database.isExpired(key))) return;
-    const place = placeOf(database, key);
-    const isLost = !exchange.isOnReplica && this.#lost.delete(place);
-    if (!(isLost || this.#isDue(place)) || this.#revive(client, exchange, database, key)) return;
+    const keyId = keyIdOf(database, key);
+    const isLost = !exchange.isOnReplica && this.#lost.delete(keyId);
+    if (!(isLost || this.#isDue(keyId)) || this.#revive(client, exchange, database, key)) return;
     exchange.missing.push({
       key,
       text: wordText(key, this.#secrets),
@@ -242,8 +242,8 @@ export class KeyWatch {
     // After a read from a replica, keep the deadline, so that the master's next command reports the key as
     // missing too.
     if (exchange.isOnReplica) return;
-    this.#deadlines.delete(place);
-    if (!isLost) this.#expired.add(place);
+    this.#deadlines.delete(keyId);
+    if (!isLost) this.#expired.add(keyId);
   }
 
   #remember(database: Database, key: ByteString): void {
@@ -251,11 +251,11 @@ export class KeyWatch {
     if (value === undefined) return;
     const atMs = database.expiresAtMs(key);
     const ttlMs = atMs === null ? null : atMs - this.#stage.nodesNowMs;
-    this.#values.set(placeOf(database, key), { value, ttlMs });
+    this.#values.set(keyIdOf(database, key), { value, ttlMs });
   }
 
   #revive(client: Session, exchange: Exchange, database: Database, key: ByteString): boolean {
-    const kept = this.#values.get(placeOf(database, key));
+    const kept = this.#values.get(keyIdOf(database, key));
     const lifeMs = kept && this.#lifeMsOf?.(exchange, key);
     if (kept === undefined || lifeMs === undefined) return false;
     database.delete(key);
@@ -280,7 +280,7 @@ export class KeyWatch {
    */
   #expireUntil(deadlineMs: number, busy: Database): void {
     const due = this.#stage.expiries().filter(({ atMs }) => atMs <= deadlineMs);
-    for (const { database, key } of due) this.#deadlines.set(placeOf(database, key), 0);
+    for (const { database, key } of due) this.#deadlines.set(keyIdOf(database, key), 0);
     this.#stage.expireUntil(deadlineMs, busy);
     if (this.plannedExpiry?.exchange.isOnReplica) hideUntil(busy, deadlineMs);
     this.plannedExpiry?.onExpired(due.length);
@@ -288,14 +288,14 @@ export class KeyWatch {
   }
 
   #afterUse(database: Database, key: ByteString): void {
-    const place = placeOf(database, key);
+    const keyId = keyIdOf(database, key);
     const atMs = database.expiresAtMs(key);
     this.#remember(database, key);
-    if (atMs === null) this.#deadlines.delete(place);
-    else this.#deadlines.set(place, atMs);
-    if (atMs === null) this.#expiring.delete(place);
-    else this.#expiring.set(place, { database, key });
-    if (atMs === null && this.#expired.has(place) && database.isStored(key)) this.keysWithoutTtl.add(key);
+    if (atMs === null) this.#deadlines.delete(keyId);
+    else this.#deadlines.set(keyId, atMs);
+    if (atMs === null) this.#expiring.delete(keyId);
+    else this.#expiring.set(keyId, { database, key });
+    if (atMs === null && this.#expired.has(keyId) && database.isStored(key)) this.keysWithoutTtl.add(key);
     else this.keysWithoutTtl.delete(key);
   }
 }
@@ -309,7 +309,7 @@ function hideUntil(database: Database, deadlineMs: number): void {
     if ((database.expiresAtMs(key) ?? Number.POSITIVE_INFINITY) <= deadlineMs) database.setExpiry(key, 1);
 }
 
-function placeOf({ index }: Database, key: ByteString): string {
+function keyIdOf({ index }: Database, key: ByteString): string {
   return `${index} ${key}`;
 }
 

@@ -10,7 +10,7 @@ import { type FaultTools, lastUntilHealthy } from './timed-faults.js';
  * The fraction of the outage within which a rolling restart stops all nodes. It stays below the default node
  * timeout, so none is replaced meanwhile.
  */
-const GOING_DOWN = 1 / 4;
+const SHUTDOWN_FRACTION = 1 / 4;
 
 /**
  * Freezes the connection's node until withFaults() settles. Then it is killed, as its operator would do,
@@ -76,7 +76,7 @@ export async function restartInTurn(
     });
   };
   for (const [index, node] of others.entries())
-    after((clock.outageMs * GOING_DOWN * (index + 1)) / others.length, () => stop(node));
+    after((clock.outageMs * SHUTDOWN_FRACTION * (index + 1)) / others.length, () => stop(node));
   after(clock.outageMs, async () => {
     for (const node of nodes) await node.restart();
     const who = others.length === 0 ? 'it returns with its' : 'they return with their';

@@ -43,7 +43,7 @@ export class Remover {
    * Remembers the scripts and the number of subscribers, which a fault could take away. Call it before any
    * fault.
    */
-  look(): void {
+  rememberState(): void {
     for (const sha of this.#all('missing-script').flatMap(({ scripts }) => scripts))
       for (const { process } of this.#tools.stage.handle.nodes.filter(({ isRunning }) => isRunning)) {
         const source = process.node.scripting?.sourceOf(sha);
@@ -97,7 +97,7 @@ export class Remover {
       this.#hasActed = true;
     }
     this.#restoreDatabase(connection, exchange);
-    this.look();
+    this.rememberState();
     const scripting = exchange.usesScriptCache && node.isRunning ? node.process.node.scripting : null;
     for (const [sha, source] of this.#sources)
       if (scripting?.has(sha) === false) {

@@ -22,7 +22,7 @@ const SHORTEST_STALL_MS = 61_000;
  */
 const LONGEST_LEASE_MS = 600_000;
 const NAMED_KEYS = 3;
-const PATIENCE_MS = 120_000;
+const WAIT_TIMEOUT_MS = 120_000;
 
 type Finish = () => Promise<string>;
 
@@ -301,7 +301,7 @@ export class Stage {
 
   async waitFor(condition: HealthCondition | (() => boolean)): Promise<void> {
     await this.handle.waitFor(condition, {
-      timeout: PATIENCE_MS + this.topology.recoveryMs(this.handle),
+      timeout: WAIT_TIMEOUT_MS + this.topology.recoveryMs(this.handle),
     });
   }
 

@@ -11,7 +11,7 @@ import type { Stage } from './stage.js';
 /** How often the nodes are checked for the end of an election. */
 const ELECTION_POLL_MS = 100;
 /** This many new connections in one virtual instant come from a client that reconnects without a pause. */
-const RESTLESS_CONNECTIONS = 200;
+const RECONNECT_LOOP_CONNECTIONS = 200;
 /**
  * How long a new connection stays open once a client reconnects without a pause. Closing it at once would
  * stop virtual time.
@@ -71,7 +71,7 @@ function closeNewConnections({ dispatcher, clock }: FaultTools): () => void {
   const closers = new Set<() => void>();
   let burst = { atMs: clock.nowMs(), count: 0 };
   dispatcher.closeNewConnection = (connection) => {
-    if (clock.settle === null || burst.count < RESTLESS_CONNECTIONS) {
+    if (clock.settle === null || burst.count < RECONNECT_LOOP_CONNECTIONS) {
       const atMs = clock.nowMs();
       burst = { atMs, count: atMs === burst.atMs ? burst.count + 1 : 1 };
       dispatcher.disconnect(connection);

@@ -14,7 +14,7 @@ export const STACK_FRAMES = 50;
  */
 const TOP_FRAMES = 10;
 /** The limit on new pending calls that are tracked, because some calls never settle. */
-const MOST_PENDING = 10_000;
+const MAX_PENDING = 10_000;
 const [OF_CLIENT, OF_PROJECT] = ['/client', '/project'];
 
 /** A call from the project into a library. V8's own stack loses it at an async function that returns a promise without awaiting it. */
@@ -33,7 +33,7 @@ interface Call {
 export class ClientCalls {
   readonly #calls = new WeakMap<object, Call>();
   /** The unsettled calls that pending() has yet to list. */
-  readonly #fresh = new Set<Call>();
+  readonly #unlisted = new Set<Call>();
   /** How many of the calls that pending() has listed are still unsettled, by stack id. */
   readonly #pending = new Map<string, number>();
   /** For each promise that a library creates, the project's call into that library. */
@@ -87,7 +87,7 @@ export class ClientCalls {
         const call = this.#calls.get(promise);
         if (call === undefined) return;
         this.#settled?.push(promise);
-        this.#fresh.delete(call);
+        this.#unlisted.delete(call);
         if (call.stack !== undefined) this.#count(call.stack, -1);
       },
     });
@@ -95,11 +95,11 @@ export class ClientCalls {
 
   /** The stacks of the calls that have not settled, oldest first. A command that is written now belongs to one of them. */
   pending(idOf: (sites: CallSites) => string): string[] {
-    for (const call of this.#fresh) {
+    for (const call of this.#unlisted) {
       call.stack = idOf(this.#sitesOf(call));
       this.#count(call.stack, 1);
     }
-    this.#fresh.clear();
+    this.#unlisted.clear();
     return [...this.#pending.keys()];
   }
 
@@ -118,7 +118,7 @@ export class ClientCalls {
 
   #add(promise: object, call: Call): void {
     this.#calls.set(promise, call);
-    if (this.#fresh.size < MOST_PENDING) this.#fresh.add(call);
+    if (this.#unlisted.size < MAX_PENDING) this.#unlisted.add(call);
   }
 
   #count(stack: string, step: number): void {

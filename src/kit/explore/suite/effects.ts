@@ -9,7 +9,7 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { KeyUse, Write } from './wire.js';
 
 /** The most elements of a value that is compared before and after a write. Larger ones would slow the run. */
-const MOST_COMPARED = 1000;
+const MAX_COMPARED = 1000;
 const COUNTS = /^(?:[HZ]?INCR|DECR)(?:BY(?:FLOAT)?)?$/;
 const APPENDS = /^(?:[LR]PUSHX?|APPEND|XADD)$/;
 const POPS = /^B?(?:[LRS]POP|[LZ]MPOP|ZPOP(?:MIN|MAX))$/;
@@ -44,7 +44,7 @@ export function changeOf({ name, argv, key }: KeyUse): Change | null {
 }
 
 /** Collects repeated writes whose effects add up and cannot cancel each other. */
-export class Tally {
+export class AdditiveChanges {
   readonly #directions = new Map<ByteString, Direction>();
   /**
    * The direction shared by all counter changes so far. A test may check the sum of several counters, so a
@@ -105,7 +105,7 @@ function digestOf(database: Database, key: ByteString): string | null {
   const value = database.peekStored(key) ?? '';
   if (typeof value !== 'string' && value.type !== 'string') {
     if (value.type === 'stream' || value.type === 'module' || value.type === 'array') return null;
-    if (value.size > MOST_COMPARED) return null;
+    if (value.size > MAX_COMPARED) return null;
   }
   return digestOfValue(database, key, DEFAULT_VERSION).toString();
 }

@@ -15,7 +15,7 @@ const RECOVERS =
 type Use = Pick<Call, 'name' | 'keys'>;
 
 /** The keys that may still hold the items which the write consumed, such as the destination of LMOVE. */
-export function keepersOf(write: Write): string[] {
+export function holdingKeysOf(write: Write): string[] {
   // Include the command itself, because a blocked command that is served later may have no `calls`.
   const uses: Use[] = [write, ...write.calls.filter(({ hasChanged }) => hasChanged)];
   // Unlike a script, a transaction cannot pass what it has popped to its next command.
@@ -31,7 +31,7 @@ export class KeptItems {
   /** For each key, the writes that left items in it which nobody has read since. */
   readonly #takers = new Map<string, Write[]>();
   /** For each tracked write, the keys that still hold a copy of its items. */
-  readonly #keepers = new WeakMap<Write, Set<string>>();
+  readonly #holdingKeys = new WeakMap<Write, Set<string>>();
   readonly #databases = new WeakMap<Write, Database>();
   readonly #discards = new WeakMap<Write, Write>();
 
@@ -58,9 +58,9 @@ export class KeptItems {
 
   /** Starts to track the items of a write whose reply may be lost. Call it after afterRun(). */
   follow(taker: Write): void {
-    const keepers = new Set(keepersOf(taker));
-    this.#keepers.set(taker, keepers);
-    for (const key of keepers) if (!this.#takers.get(key)?.push(taker)) this.#takers.set(key, [taker]);
+    const holdingKeys = new Set(holdingKeysOf(taker));
+    this.#holdingKeys.set(taker, holdingKeys);
+    for (const key of holdingKeys) if (!this.#takers.get(key)?.push(taker)) this.#takers.set(key, [taker]);
     // A transaction can delete its own temporary list.
     this.#noteDiscards(taker);
   }
@@ -71,9 +71,9 @@ export class KeptItems {
     const discards = write.calls.filter(({ name, hasChanged }) => hasChanged && DISCARDS.test(name));
     for (const key of discards.flatMap(({ keys }) => keys).filter((one) => isEmpty(database, one))) {
       for (const taker of this.#takers.get(key) ?? []) {
-        const keepers = this.#keepers.get(taker);
+        const holdingKeys = this.#holdingKeys.get(taker);
         const isThere = (this.#databases.get(taker) ?? database) === database;
-        if (isThere && keepers?.delete(key) && keepers.size === 0) this.#discards.set(taker, write);
+        if (isThere && holdingKeys?.delete(key) && holdingKeys.size === 0) this.#discards.set(taker, write);
       }
       this.#takers.delete(key);
     }

@@ -6,17 +6,17 @@ import type { Reread } from '../diagnosis/repeat-rules.js';
 import { isRefused } from '../diagnosis/retries.js';
 import { replyText } from '../run/command-facts.js';
 import type { Secrets } from '../secrets.js';
-import { type Change, Comparison, changeOf, Tally } from './effects.js';
+import { AdditiveChanges, type Change, Comparison, changeOf } from './effects.js';
 import { KeptItems } from './kept-items.js';
 import { hasWritten, type KeyUse, type Read, type WireListener, type Write } from './wire.js';
 
-const MOST_LOSSES = 100;
+const MAX_LOSSES = 100;
 /** After this many losses on one key, only every 8th, 16th, 32nd ... write loses its reply, so that no lock is starved. */
 const FIRST_OF_KEY = 4;
 /**
  * No more replies are dropped while this many writes lack a retry, because the client seems not to resend.
  */
-const MOST_UNANSWERED = 3;
+const MAX_UNANSWERED = 3;
 
 export interface Loss {
   readonly first: Write;
@@ -89,7 +89,7 @@ export class Losses implements WireListener {
   readonly #retryBatches = new Map<number, number>();
   readonly #changes = new WeakMap<Write, Change[]>();
   readonly #comparisons = new WeakMap<Write, Comparison>();
-  readonly #tally = new Tally();
+  readonly #tally = new AdditiveChanges();
   /**
    * Writes of the call site that must not run twice, even if their replies leave together with a lost one.
    */
@@ -185,10 +185,10 @@ export class Losses implements WireListener {
     this.#atPlace.set(write, this.#writes);
     this.kept.follow(write);
     return (
-      this.#closed < (choice === 'first' ? 1 : MOST_LOSSES) &&
+      this.#closed < (choice === 'first' ? 1 : MAX_LOSSES) &&
       (nth <= FIRST_OF_KEY || Number.isInteger(Math.log2(nth))) &&
       this.#retryBatches.get(write.connection) !== write.position.batch &&
-      this.#unanswered < MOST_UNANSWERED
+      this.#unanswered < MAX_UNANSWERED
     );
   }
 

@@ -18,7 +18,7 @@ import { ClientCalls, STACK_FRAMES } from './client-calls.js';
 const [write, { stringify }, { nextTick }, enqueue] = [writeSync, JSON, process, queueMicrotask];
 /** Limits the size of the notes file of a process that sends commands in an endless loop. */
 const MAX_NOTES = 750_000;
-const MOST_CALLERS = 100;
+const MAX_CALLERS = 100;
 
 /**
  * A line of the notes file. `port` is the client's end of a connection, `at` and `read` count its bytes, and
@@ -52,11 +52,11 @@ export function noteSenders(
   const notes = new Notes(file);
   whenLoaded(NEAR_CLIENT, () => notes.calls.watch());
   const follow = (socket: Socket): void => {
-    const conversation = new Conversation(socket, notes);
+    const tracer = new SocketTracer(socket, notes);
     tapSocket(socket, (direction, bytes) => {
-      if (direction === 'requests') conversation.onWrite(bytes);
+      if (direction === 'requests') tracer.onWrite(bytes);
     });
-    splitData(socket, (chunk, emit) => conversation.onData(chunk, emit));
+    splitData(socket, (chunk, emit) => tracer.onData(chunk, emit));
   };
   join({
     isLast: true,
@@ -92,7 +92,7 @@ class Notes {
   }
 }
 
-class Conversation {
+class SocketTracer {
   readonly #socket: Socket;
   readonly #notes: Notes;
   /** The byte offsets at which the decoded, undelivered replies end. */
@@ -128,7 +128,7 @@ class Conversation {
     }
     this.#written += bytes.byteLength;
     const stack = notes.idOf(captureCallSites(this.onWrite, STACK_FRAMES));
-    const pending = notes.calls.pending((sites) => notes.idOf(sites)).slice(-MOST_CALLERS);
+    const pending = notes.calls.pending((sites) => notes.idOf(sites)).slice(-MAX_CALLERS);
     notes.add({ kind: 'write', port: this.#port, at, read: this.#read, stack, pending });
     if (this.#isInBurst) return;
     this.#isInBurst = true;

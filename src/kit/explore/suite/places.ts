@@ -10,7 +10,7 @@ import { fileOf, type Sender, type Senders } from './senders.js';
 import type { Write } from './wire.js';
 
 /** Writes whose retry changes no data, and whose reply code seldom looks at. */
-const MILD = /^(?:HSET|[SZ]ADD|DEL|UNLINK|HDEL|M?SET|HMSET|P?SETEX|P?EXPIRE(?:AT)?)$/;
+const LOW_RISK = /^(?:HSET|[SZ]ADD|DEL|UNLINK|HDEL|M?SET|HMSET|P?SETEX|P?EXPIRE(?:AT)?)$/;
 
 export interface Place {
   /** Identifies the call site in a replay string. It stays the same when lines move. */
@@ -28,10 +28,12 @@ export function isHarmless({ writes }: Place): boolean {
   return writes.every(({ isBlind }) => isBlind);
 }
 
-export function isMild({ writes }: Place): boolean {
+export function isLowRisk({ writes }: Place): boolean {
   return writes.every(
     ({ name, kind, calls, isBlind }) =>
-      !/EVAL|FCALL/.test(kind) && (name !== 'SET' || isBlind) && calls.every((call) => MILD.test(call.name)),
+      !/EVAL|FCALL/.test(kind) &&
+      (name !== 'SET' || isBlind) &&
+      calls.every((call) => LOW_RISK.test(call.name)),
   );
 }
 
@@ -202,5 +204,5 @@ function nameAll(places: readonly Place[]): void {
 }
 
 function rankOf(place: Place): number {
-  return (isMild(place) ? 2 : 0) + (place.frame?.library === null ? 0 : 1);
+  return (isLowRisk(place) ? 2 : 0) + (place.frame?.library === null ? 0 : 1);
 }

@@ -27,10 +27,10 @@ export class Recording implements WireListener {
   readonly writes: Write[] = [];
   readonly #gaps: TtlGap[] = [];
   /** For each key without a TTL, the write that created it or took its TTL away. */
-  readonly #bare = new WeakMap<Database, Map<ByteString, Write>>();
+  readonly #withoutTtl = new WeakMap<Database, Map<ByteString, Write>>();
 
   get gaps(): TtlGap[] {
-    return this.#gaps.filter((gap) => !isNewStage(gap));
+    return this.#gaps.filter((gap) => !isDeliberate(gap));
   }
 
   get isFull(): boolean {
@@ -43,11 +43,11 @@ export class Recording implements WireListener {
     return () => {
       const after = stateOf(database, key);
       if (after === before || this.isFull) return;
-      const bare = this.#bare.get(database) ?? new Map<ByteString, Write>();
-      this.#bare.set(database, bare);
-      const first = bare.get(key);
-      bare.delete(key);
-      if (after === 'bare' && name !== 'PERSIST') bare.set(key, write);
+      const withoutTtl = this.#withoutTtl.get(database) ?? new Map<ByteString, Write>();
+      this.#withoutTtl.set(database, withoutTtl);
+      const first = withoutTtl.get(key);
+      withoutTtl.delete(key);
+      if (after === 'bare' && name !== 'PERSIST') withoutTtl.set(key, write);
       if (first === undefined || first === write || before !== 'bare' || after !== 'expiring') return;
       // SETNX followed by SETEX with the same value has the same gap as SETNX followed by EXPIRE.
       const keepsValue =
@@ -69,7 +69,7 @@ export class Recording implements WireListener {
  * Whether the TTL comes from a script that also changes the key's value and other keys. Such a late TTL is
  * deliberate, as when the script finishes a job.
  */
-function isNewStage({ key, second: { kind, calls } }: TtlGap): boolean {
+function isDeliberate({ key, second: { kind, calls } }: TtlGap): boolean {
   const changed = calls.flatMap(({ name, hasChanged, keys }) =>
     hasChanged && !SETS_TTL.test(name) ? keys : [],
   );

@@ -14,7 +14,7 @@ import type { SuiteFinding, SuiteResult } from './search.js';
 import type { Trial } from './trials.js';
 import type { Write } from './wire.js';
 
-const MOST_LISTED = 20;
+const MAX_LISTED = 20;
 const UNDECIDED: readonly Trial['result'][] = [
   'not-resent',
   'recoverable',
@@ -208,8 +208,8 @@ function summaryOf(result: SuiteResult): string[] {
 
 function listOf(heading: string, items: readonly string[]): string[] {
   if (items.length === 0) return [];
-  const more = items.length > MOST_LISTED ? [`and ${items.length - MOST_LISTED} more`] : [];
-  return [`${heading}:`, ...[...items.slice(0, MOST_LISTED), ...more].map((item) => `  ${item}`)];
+  const more = items.length > MAX_LISTED ? [`and ${items.length - MAX_LISTED} more`] : [];
+  return [`${heading}:`, ...[...items.slice(0, MAX_LISTED), ...more].map((item) => `  ${item}`)];
 }
 
 function textOf(place: Place): string {

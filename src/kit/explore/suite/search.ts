@@ -11,7 +11,7 @@ import type { Secrets } from '../secrets.js';
 import type { RunFindingPattern } from '../types.js';
 import { isAcceptedAt } from './accepted.js';
 import { failingLines, showsFailure } from './failing-output.js';
-import { isHarmless, isMild, type Place, Places } from './places.js';
+import { isHarmless, isLowRisk, type Place, Places } from './places.js';
 import { Recording, type TtlGap } from './recording.js';
 import type { Senders } from './senders.js';
 import {
@@ -29,7 +29,7 @@ const FIRST_RUN_MS = 600_000;
 /** A later run counts as hung after twice the time of the first, plus this. */
 const SPARE_MS = 10_000;
 /** The factor by which the timeout is extended for a replay, or for repeating a run that timed out. */
-const PATIENCE = 5;
+const EXTENDED_TIMEOUT_FACTOR = 5;
 /** Once a failure has not repeated, each finding has to fail in this many more runs. */
 const RECHECKS = 3;
 const REPLAY = /^(lost-reply|app-crash)@(\w+\.\w+\.\d+)(?::(alone|first|one-way|part\d))?$/;
@@ -107,8 +107,8 @@ export class SuiteSearch {
     const limitMs = 2 * clean.realMs + SPARE_MS;
     const limits = {
       usual: limitMs,
-      patient: PATIENCE * limitMs,
-      replay: Math.max(PATIENCE * limitMs, timeoutMs),
+      extended: EXTENDED_TIMEOUT_FACTOR * limitMs,
+      replay: Math.max(EXTENDED_TIMEOUT_FACTOR * limitMs, timeoutMs),
     };
     const trials = new Trials({
       places,
@@ -144,11 +144,11 @@ export class SuiteSearch {
 
   async #tryAll(places: Places, trials: Trials): Promise<SuiteResult['ending']> {
     this.#candidates = places.all.filter((place) => !isHarmless(place));
-    const mild = this.#candidates.filter(isMild);
+    const lowRisk = this.#candidates.filter(isLowRisk);
     const parts: (readonly [Place, Choice])[] = [];
     for (const place of this.#candidates) {
-      if (place === mild[0] && mild.length > 2 && !this.#isLate)
-        for (const [one, trial] of (await trials.tryTogether(mild)) ?? []) this.#trials.set(one, trial);
+      if (place === lowRisk[0] && lowRisk.length > 2 && !this.#isLate)
+        for (const [one, trial] of (await trials.tryTogether(lowRisk)) ?? []) this.#trials.set(one, trial);
       if (this.#trials.has(place)) continue;
       if (this.#isLate) return 'timeout';
       const trial = await trials.try(place, 'all', false);
@@ -166,7 +166,7 @@ export class SuiteSearch {
       const single = await trials.try(place, 'first', false);
       if ('repeat' in single) this.#note(place, single, 'first');
     }
-    parts.unshift(...[...trials.accompanied].map((place) => [place, 'alone'] as const));
+    parts.unshift(...[...trials.batchedWithOthers].map((place) => [place, 'alone'] as const));
     // Runs that lose only some of the replies seldom find more, so they come after every call site has been
     // tried.
     for (const [place, part] of parts) {

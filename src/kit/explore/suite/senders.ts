@@ -48,7 +48,7 @@ type Origin = Pick<Position, 'port' | 'nthOfPort'>;
  */
 export type Unit = 'burst' | 'write';
 
-interface Conversation {
+interface ConnectionNotes {
   readonly pauses: { readonly at: number }[];
   readonly writes: Extract<SenderNote, { kind: 'write' }>[];
   /** The stack id of the call that each reply settled, by the reply's byte offset. */
@@ -71,7 +71,7 @@ export class Senders {
   /** For each stack, the client libraries that it passes through. */
   readonly #clients = new Map<string, readonly string[]>();
   /** The connections of each client port, oldest first, because a port can be reused. */
-  readonly #byPort = new Map<number, Conversation[]>();
+  readonly #byPort = new Map<number, ConnectionNotes[]>();
   readonly #file: string;
   readonly #buffer = Buffer.allocUnsafe(READ_BYTES);
   readonly #decoder = new StringDecoder();
@@ -125,8 +125,7 @@ export class Senders {
 
   /** The code that sent a command. Null if no stack shows it, as for a program in another language. */
   of(position: Position): Sender | null {
-    const stack =
-      this.#conversationOf(position)?.replies.get(position.replyAt) ?? this.#writeOf(position)?.stack;
+    const stack = this.#notesOf(position)?.replies.get(position.replyAt) ?? this.#writeOf(position)?.stack;
     const sender = this.#senders.get(stack ?? '') ?? null;
     if (position.refused === undefined) return sender;
     // Prefer the sender of the refused EVALSHA. When a client falls back to EVAL by itself, its stack lacks
@@ -163,7 +162,7 @@ export class Senders {
    * sending it, and null if the client process logged nothing about it.
    */
   endOf(unit: Unit, origin: Origin, at: number): number | null {
-    const { writes = [], pauses = [] } = this.#conversationOf(origin) ?? {};
+    const { writes = [], pauses = [] } = this.#notesOf(origin) ?? {};
     const next = unit === 'write' ? writes[countUpTo(writes, at)] : undefined;
     const isSending = (writes.at(-1)?.at ?? -1) >= (pauses.at(-1)?.at ?? 0);
     return (next ?? pauses[countUpTo(pauses, at)])?.at ?? (isSending ? Number.POSITIVE_INFINITY : null);
@@ -184,12 +183,12 @@ export class Senders {
     return writers.length === 0 || called.length === 0 || writers.some((one) => called.includes(one));
   }
 
-  #conversationOf({ port, nthOfPort }: Origin): Conversation | undefined {
+  #notesOf({ port, nthOfPort }: Origin): ConnectionNotes | undefined {
     return this.#byPort.get(port)?.[nthOfPort];
   }
 
-  #writeOf(position: Position): Conversation['writes'][number] | undefined {
-    const writes = this.#conversationOf(position)?.writes ?? [];
+  #writeOf(position: Position): ConnectionNotes['writes'][number] | undefined {
+    const writes = this.#notesOf(position)?.writes ?? [];
     return writes[countUpTo(writes, position.requestAt) - 1];
   }
 }

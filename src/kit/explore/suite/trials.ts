@@ -3,17 +3,17 @@
  * the cause.
  */
 import {
+  type RepeatVerdict,
   type Reread,
   suspicionOf,
   takeOf,
-  type Verdict,
   verdictOnRepeat,
 } from '../diagnosis/repeat-rules.js';
 import type { Secrets } from '../secrets.js';
 import { placeOf as lineOf } from '../stack-frames.js';
 import type { FindingCause } from '../types.js';
-import { Tally } from './effects.js';
-import { keepersOf } from './kept-items.js';
+import { AdditiveChanges } from './effects.js';
+import { holdingKeysOf } from './kept-items.js';
 import { type Loss, Losses, type LossPlan } from './losses.js';
 import type { Place, Places } from './places.js';
 import { MAX_WRITES } from './recording.js';
@@ -21,20 +21,20 @@ import type { Sender, Senders } from './senders.js';
 import { Wire, type Write } from './wire.js';
 
 /**
- * How many subsets of a call site's writes are tried. They separate any two writes fewer than 2 ** MOST_PARTS
+ * How many subsets of a call site's writes are tried. They separate any two writes fewer than 2 ** MAX_PARTS
  * apart.
  */
-const MOST_PARTS = 4;
+const MAX_PARTS = 4;
 /** How often a run is attempted if it attributes writes to the wrong source line. */
-const MOST_AIMS = 3;
+const MAX_ATTEMPTS = 3;
 
 export type Choice = LossPlan['choice'];
-type Aim = Pick<LossPlan, 'choice' | 'undoes'>;
+type LossOptions = Pick<LossPlan, 'choice' | 'undoes'>;
 
 /**
  * Selects a run's timeout. `extended` and `replay` get more time, and the output of a `replay` is printed.
  */
-export type RunMode = 'usual' | 'patient' | 'replay';
+export type RunMode = 'usual' | 'extended' | 'replay';
 
 export interface CommandRun {
   readonly wire: Wire;
@@ -51,7 +51,7 @@ export interface RunOutcome {
   readonly output: string;
 }
 
-export interface Repeat extends Verdict {
+export interface Repeat extends RepeatVerdict {
   readonly first: Write;
   readonly again: Write;
   readonly reread: Reread | undefined;
@@ -96,7 +96,7 @@ export class Trials {
    * The call sites that lost a reply together with a command from another socket write. They are tried again
    * alone.
    */
-  readonly accompanied = new Set<Place>();
+  readonly batchedWithOthers = new Set<Place>();
   readonly #tools: TrialTools;
 
   constructor(tools: TrialTools) {
@@ -104,12 +104,12 @@ export class Trials {
   }
 
   async try(place: Place, choice: Choice, isReplay: boolean): Promise<Trial> {
-    const { outcome, losses, closed, strays, missed } = await this.#aim(
+    const { outcome, losses, closed, misattributed, missed } = await this.#runUntilAttributed(
       place,
       { choice, undoes: 'none' },
       isReplay ? 'replay' : 'usual',
     );
-    if (strays.size > 0 || (outcome.code === 0 && missed.size > 0)) return { result: 'mixed-up' };
+    if (misattributed.size > 0 || (outcome.code === 0 && missed.size > 0)) return { result: 'mixed-up' };
     if (outcome.code === 0 || losses.length === 0) return passed(losses);
     const repeats = suspectsIn(losses);
     const repeat = repeats.find(({ cause }) => !this.#tools.isAccepted(cause, place)) ?? repeats[0];
@@ -126,14 +126,14 @@ export class Trials {
    * @returns null if the tests fail, and each has to be tried alone.
    */
   async tryTogether(places: readonly Place[]): Promise<Map<Place, Trial> | null> {
-    const { outcome, losses, placeOf, strays, missed } = await this.#run(
+    const { outcome, losses, placeOf, misattributed, missed } = await this.#run(
       places,
       { choice: 'all', undoes: 'none' },
       'usual',
     );
     if (outcome.code !== 0) return null;
     const trials = places
-      .filter((place) => !strays.has(place) && !missed.has(place))
+      .filter((place) => !misattributed.has(place) && !missed.has(place))
       .map((place) => [place, passed(losses.filter(({ first }) => placeOf.get(first) === place))] as const);
     // Leave out doubtful results: other call sites may have used up the limit on lost replies, or masked a
     // retry's effect.
@@ -147,16 +147,16 @@ export class Trials {
    */
   async keepsFailing(place: Place, choice: Choice, runs: number): Promise<boolean> {
     for (let run = 0; run < runs; run++) {
-      const { outcome, strays } = await this.#aim(place, { choice, undoes: 'none' });
-      if (outcome.code === 0 || strays.size > 0) return false;
+      const { outcome, misattributed } = await this.#runUntilAttributed(place, { choice, undoes: 'none' });
+      if (outcome.code === 0 || misattributed.size > 0) return false;
     }
     return true;
   }
 
   async #prove(place: Place, choice: Choice, failed: FailedRun): Promise<Trial> {
     // In the experiment, connections close and clients retry as before, but the retries have no effect.
-    const experiment = await this.#aim(place, { choice, undoes: 'all' });
-    if (experiment.strays.size > 0) return { result: 'mixed-up' };
+    const experiment = await this.#runUntilAttributed(place, { choice, undoes: 'all' });
+    if (experiment.misattributed.size > 0) return { result: 'mixed-up' };
     // A suite can use one call site with two clients, of which only the second one retries.
     if (experiment.outcome.code !== 0 && experiment.losses[0]?.again === null)
       return { result: 'not-resent' };
@@ -166,15 +166,22 @@ export class Trials {
     if (experiment.losses.every(({ again }) => again === null)) return { result: 'unconfirmed' };
     // The tests must also fail when only this call site's retries take effect, and not others in the same
     // pipeline.
-    const { outcome, losses, strays } = await this.#aim(place, { choice, undoes: 'others' });
-    if (strays.size > 0) return { result: 'mixed-up' };
+    const { outcome, losses, misattributed } = await this.#runUntilAttributed(place, {
+      choice,
+      undoes: 'others',
+    });
+    if (misattributed.size > 0) return { result: 'mixed-up' };
     if (outcome.code === 0 || suspectsIn(losses).length === 0) return { result: 'unconfirmed' };
     // Extend the timeout if the run was killed before it printed a failure. A failure can slow the tests
     // down, as when it leaves something open that keeps the clock at real speed. Many runners print the
     // failed assertion only at their end.
     const isCutShort = failed.outcome.hasHung && !this.#tools.showsFailure(failed.outcome);
-    const last = await this.#aim(place, { choice, undoes: 'none' }, isCutShort ? 'patient' : 'usual');
-    if (last.strays.size > 0) return { result: 'mixed-up' };
+    const last = await this.#runUntilAttributed(
+      place,
+      { choice, undoes: 'none' },
+      isCutShort ? 'extended' : 'usual',
+    );
+    if (last.misattributed.size > 0) return { result: 'mixed-up' };
     if (last.outcome.code === 0) return { result: 'unconfirmed' };
     return {
       result: 'finding',
@@ -184,15 +191,15 @@ export class Trials {
     };
   }
 
-  async #aim(place: Place, plan: Aim, mode: RunMode = 'usual') {
-    for (let aim = 1; ; aim++) {
+  async #runUntilAttributed(place: Place, plan: LossOptions, mode: RunMode = 'usual') {
+    for (let attempt = 1; ; attempt++) {
       const run = await this.#run([place], plan, mode);
-      const isExact = run.strays.size === 0 && (run.outcome.code !== 0 || run.missed.size === 0);
-      if (isExact || aim === MOST_AIMS) return run;
+      const isExact = run.misattributed.size === 0 && (run.outcome.code !== 0 || run.missed.size === 0);
+      if (isExact || attempt === MAX_ATTEMPTS) return run;
     }
   }
 
-  async #run(places: readonly Place[], plan: Aim, mode: RunMode) {
+  async #run(places: readonly Place[], plan: LossOptions, mode: RunMode) {
     const recognize = this.#tools.places.recognizer();
     const kinds = new Set(places.map(({ writes }) => writes[0].kind));
     const placeOf = new Map<Write, Place | null>();
@@ -214,7 +221,7 @@ export class Trials {
       for (const loss of losses.all)
         if (losses.countOf(loss.first) <= this.#tools.places.countOf(loss.first)) loss.again = null;
     for (const loss of losses.all) {
-      if (isAccompanied(loss, senders)) this.accompanied.add(placeOf.get(loss.first) as Place);
+      if (isBatchedWithOthers(loss, senders)) this.batchedWithOthers.add(placeOf.get(loss.first) as Place);
       const discard = losses.kept.discardOf(loss.first);
       if (discard !== undefined && !isCleanup(discard, loss, senders)) loss.discard = discard;
     }
@@ -233,7 +240,7 @@ export class Trials {
     { retries }: Losses,
     senders: Senders,
   ) {
-    const [strays, missed] = [new Set<Place>(), new Set<Place>()];
+    const [misattributed, missed] = [new Set<Place>(), new Set<Place>()];
     for (const [write, guess] of guesses) {
       const answered = retries.has(write) ? retries.get(write) : write;
       if (answered == null) continue;
@@ -241,14 +248,14 @@ export class Trials {
       const actual = this.#tools.places.at(write, sender);
       if (actual === undefined || actual === guess) continue;
       if (actual === null && answered !== write && isOwnRetry(write, sender, senders)) continue;
-      if (guess !== null && places.includes(guess) && retries.has(write)) strays.add(guess);
+      if (guess !== null && places.includes(guess) && retries.has(write)) misattributed.add(guess);
       if (actual !== null && places.includes(actual)) missed.add(actual);
     }
-    return { strays, missed };
+    return { misattributed, missed };
   }
 }
 
-function isAccompanied({ again, batch }: Loss, senders: Senders): boolean {
+function isBatchedWithOthers({ again, batch }: Loss, senders: Senders): boolean {
   const [first, last] = [batch[0], batch.at(-1)].map(
     (write) => write && senders.endOf('write', write.position, write.position.requestAt),
   );
@@ -272,7 +279,7 @@ function didHarm(loss: Loss): boolean {
 }
 
 function mayCancel(losses: readonly Loss[]): boolean {
-  const tally = new Tally();
+  const tally = new AdditiveChanges();
   return !losses.every(({ changes }) => tally.add(changes));
 }
 
@@ -287,7 +294,7 @@ function mayHide(losses: readonly Loss[]): boolean {
 
 /** The `partN` choices that select some of these lost replies, but not all. */
 function partsOf(losses: readonly Loss[]): Choice[] {
-  return Array.from({ length: MOST_PARTS }, (_, bit) => bit)
+  return Array.from({ length: MAX_PARTS }, (_, bit) => bit)
     .filter((bit) => new Set(losses.map(({ nth }) => (nth >> bit) & 1)).size > 1)
     .map((bit) => `part${bit}` as const);
 }
@@ -317,7 +324,7 @@ function repeatOf({ first, again, isRedundant, reread, discard }: Loss): Repeat[
  * a test seldom waits that long.
  */
 function isRecoverable({ cause, first, discard }: Repeat): boolean {
-  return cause === 'lost-result' && discard === undefined && keepersOf(first).length > 0;
+  return cause === 'lost-result' && discard === undefined && holdingKeysOf(first).length > 0;
 }
 
 /**

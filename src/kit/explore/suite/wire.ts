@@ -25,7 +25,7 @@ const CONDITION = /^(?:NX|GET|GT|LT|IF\w+)$/i;
 /** The replies of a batch are joined into one socket write if each is smaller than this. */
 const JOINED_BYTES = 16_384;
 /** A write is compared with this many of the reads before it. */
-const MOST_READS = 1000;
+const MAX_READS = 1000;
 /** The longest real time that replies wait for the rest of their batch. The client may never log its end. */
 const LONGEST_BURST_MS = 2000;
 const ARRIVAL = { epoch: 0, follows: null, atMs: 0, step: 0 };
@@ -310,7 +310,7 @@ class Relay {
     read.frame = frame;
     // WATCH does not count as a read: it returns no data, and must really run again on a new connection.
     if (this.#output === null || keys.length === 0 || name === 'WATCH') return;
-    if (this.#reads.push(read) > MOST_READS) this.#reads.shift();
+    if (this.#reads.push(read) > MAX_READS) this.#reads.shift();
   }
 
   #claimReads(write: Write): void {

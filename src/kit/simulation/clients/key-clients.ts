@@ -11,18 +11,18 @@ import type { Response } from './routing-client.js';
 import { textOf, WireError } from './wire-reply.js';
 
 /** One write in this many is retried until it is accepted. */
-const RETRIED_OF = 3;
+const RETRIED_ONCE_IN = 3;
 /** One write in this many waits for a replica. */
-const CONFIRMED_OF = 6;
+const CONFIRMED_ONCE_IN = 6;
 const WAIT_MS = '200';
 
 /** Writes a new key. The ECHO shows that replies come in the order of requests. */
 export function write(run: Run, key: string): void {
-  const isConfirmed = onceIn(CONFIRMED_OF, run.random);
+  const isConfirmed = onceIn(CONFIRMED_ONCE_IN, run.random);
   run.router.start({
     commands: [setOf(key), ['ECHO', key]],
     keys: [key],
-    isRetried: onceIn(RETRIED_OF, run.random),
+    isRetried: onceIn(RETRIED_ONCE_IN, run.random),
     onResponse: (response) => {
       const { node, replies } = response;
       if (replies[0] === 'OK' && replies[1] === key) acknowledge(run, node, key);

@@ -8,7 +8,7 @@ import { ShardSubscribers } from './shard-subscribers.js';
 import { CLIENT_ADDRESS } from './wire-connection.js';
 
 /** One action in this many is not a plain write. */
-const OTHERS_OF = 4;
+const OTHERS_ONCE_IN = 4;
 const KEYS_TO_READ = 50;
 
 export class RandomClients {
@@ -51,7 +51,7 @@ export class RandomClients {
 
   /** Starts one action, mostly a write. */
   act(): void {
-    if (onceIn(OTHERS_OF, this.#run.random)) pick(this.#others, this.#run.random)();
+    if (onceIn(OTHERS_ONCE_IN, this.#run.random)) pick(this.#others, this.#run.random)();
     else this.write();
   }
 

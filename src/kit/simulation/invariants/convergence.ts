@@ -29,7 +29,7 @@ export function convergenceProblem(nodes: readonly TestNode[], deadId: string | 
 }
 
 /** What is wrong with a cluster that has converged, cheap checks first; null if nothing is. */
-export function restingProblem(nodes: readonly TestNode[], ledger: WriteLedger): Problem {
+export function steadyStateProblem(nodes: readonly TestNode[], ledger: WriteLedger): Problem {
   return (
     convergenceProblem(nodes) ??
     distinctEpochs(nodes) ??

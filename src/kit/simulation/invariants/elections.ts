@@ -11,7 +11,7 @@ import { clockOf, type Invariant, type LoggedEvent, majorityOf, stateOf, type Wa
  * Whether, in a server version, a master votes for the replicas of one master only once in two node timeouts.
  * Without that limit, several of them can win.
  */
-export const votesSeldom = until({ valkey: '8.1.0' });
+export const limitsVoteRate = until({ valkey: '8.1.0' });
 
 interface VoteRequest {
   /** When the votes were requested, on the candidate's clock. */
@@ -151,7 +151,7 @@ export class Elections implements Invariant {
     const votes = this.#lastVotes.get(voter) ?? new Map<string, number>();
     this.#lastVotes.set(voter, votes);
     const agoMs = clockOf(voter) - (votes.get(master.id) ?? Number.NEGATIVE_INFINITY);
-    if (agoMs < 2 * nodeTimeoutMs && votesSeldom(voter.version))
+    if (agoMs < 2 * nodeTimeoutMs && limitsVoteRate(voter.version))
       report('S4', `${what} a replica of ${master.id} ${agoMs} ms after its previous vote`);
     votes.set(master.id, clockOf(voter));
     for (const [first] of request.slots.ranges) {

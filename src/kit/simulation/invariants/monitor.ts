@@ -20,7 +20,7 @@ export class Monitor {
   readonly #invariants: Invariant[];
   readonly #nodes = new Map<string, TestNode>();
   /** The events of the current virtual instant, which observe() has yet to process. */
-  #fresh: ClusterLogEntry[] = [];
+  #unchecked: ClusterLogEntry[] = [];
 
   constructor(watched: Watched) {
     this.#watched = watched;
@@ -28,7 +28,7 @@ export class Monitor {
     this.ledger = new WriteLedger(watched, borrowed);
     this.availability = new Availability(watched);
     const own = [new Elections(watched), new Epochs(watched), new Ownership(watched)];
-    const crossed = crossedClaims(watched, (slot) => this.ledger.doubt(slot));
+    const crossed = crossedClaims(watched, (slot) => this.ledger.allowLossesIn(slot));
     this.#invariants = [...own, borrowed, crossed, this.availability, this.ledger];
     for (const node of watched.cluster.nodes) this.#nodes.set(node.name, node);
     watched.cluster.parts.log.onEvent((entry) => this.#onEvent(entry));
@@ -41,9 +41,9 @@ export class Monitor {
 
   /** Checks the invariants for the nodes with new events. Call it after every virtual instant. */
   observe(): void {
-    const events = this.#fresh;
+    const events = this.#unchecked;
     if (events.length === 0) return;
-    this.#fresh = [];
+    this.#unchecked = [];
     for (const { node: name, event } of events) {
       const node = this.#nodeOf(name);
       if (event.kind === 'config-epoch-changed' && event.reason !== 'election')
@@ -65,7 +65,7 @@ export class Monitor {
 
   #onEvent(entry: ClusterLogEntry): void {
     if (entry.node === 'cluster') return;
-    this.#fresh.push(entry);
+    this.#unchecked.push(entry);
     const { event } = entry;
     if (event.kind === 'internal-error') this.#watched.report('internal error', event.message);
     const node = this.#nodeOf(entry.node);

@@ -8,7 +8,7 @@
 import { slotForKey } from '../../../../fixtures/keys.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { BorrowedEpochs } from './borrowed-epochs.js';
-import { votesSeldom } from './elections.js';
+import { limitsVoteRate } from './elections.js';
 import { type Invariant, isStored, type LoggedEvent, stateOf, type Watched } from './invariant.js';
 
 interface Write {
@@ -123,7 +123,7 @@ export class WriteLedger implements Invariant {
       if (write.slot !== slot || isStored(from, write.key)) continue;
       if (!isStored(to, write.key))
         this.#report('S16', `${write.key} went from ${from.name} to ${to.name} and did not arrive`);
-      this.#hand(write, to);
+      this.#transfer(write, to);
       write.confirmedBy = null;
     }
     for (const { key } of this.#heldBy(to)) {
@@ -136,13 +136,13 @@ export class WriteLedger implements Invariant {
    * Allows the writes of a slot to be lost, because its migration was interrupted and its keys may be
    * anywhere.
    */
-  doubt(slot: number): void {
+  allowLossesIn(slot: number): void {
     this.#slotsInDoubt.add(slot);
     this.#lose(IN_DOUBT, (write) => write.slot === slot);
   }
 
   /** Stops allowing losses in slots with an interrupted migration, once all of those are repaired. */
-  trustAllSlots(): void {
+  forbidLosses(): void {
     this.#slotsInDoubt.clear();
   }
 
@@ -194,7 +194,7 @@ export class WriteLedger implements Invariant {
     if ((this.#ids.get(node) ?? node.id) !== node.id) this.#lose(FORGOTTEN, ({ holder }) => holder === node);
     this.#ids.set(node, node.id);
     this.#lose('memory of a restarted process', ({ key, holder }) => holder === node && !isStored(node, key));
-    for (const write of [...this.#heldBy(node)]) this.#hand(write, node);
+    for (const write of [...this.#heldBy(node)]) this.#transfer(write, node);
   }
 
   #forgetConfirmations(replica: TestNode): void {
@@ -203,7 +203,7 @@ export class WriteLedger implements Invariant {
 
   #onPromotion(winner: TestNode, formerMasterId: string, epoch: number): void {
     const former = this.#watched.cluster.nodes.find(({ id }) => id === formerMasterId);
-    const rival = votesSeldom(winner.version) ? undefined : this.#successors.get(formerMasterId);
+    const rival = limitsVoteRate(winner.version) ? undefined : this.#successors.get(formerMasterId);
     this.#successors.set(formerMasterId, winner);
     this.#replace(former, winner, epoch);
     if (rival !== undefined && rival !== winner && this.#hadSlotsOf(rival, winner))
@@ -221,7 +221,7 @@ export class WriteLedger implements Invariant {
     const graceful = this.#graceful.delete(winner);
     // The winner may already be a replica again, because elections without a delay can follow within one
     // instant.
-    const isReplacedAlready = myself.isReplica && !votesSeldom(winner.version);
+    const isReplacedAlready = myself.isReplica && !limitsVoteRate(winner.version);
     if (former !== undefined && this.#ownsStill(former, epoch)) {
       // The replica won with stale votes: the others do not follow it, and its writes are lost.
       this.#replacedAtMs.set(winner, this.#watched.nowMs());
@@ -236,7 +236,7 @@ export class WriteLedger implements Invariant {
     for (const write of [...this.#heldBy(former)]) {
       if (!myself.slots.has(write.slot) && !isReplacedAlready) continue;
       if (isStored(winner, write.key)) {
-        this.#hand(write, winner);
+        this.#transfer(write, winner);
         continue;
       }
       // After a promotion, the earlier replication stream has the secondary replication id.
@@ -301,7 +301,7 @@ export class WriteLedger implements Invariant {
       if (myself.slots.has(write.slot) || isStored(node, write.key)) continue;
       const target = this.#movingTo.get(write.slot);
       if (target?.isRunning === true && isStored(target, write.key)) {
-        this.#hand(write, target);
+        this.#transfer(write, target);
         write.confirmedBy = null;
         continue;
       }
@@ -326,7 +326,7 @@ export class WriteLedger implements Invariant {
   }
 
   /** Assigns a write to another holder, at that node's current replication offset. */
-  #hand(write: Write, to: TestNode): void {
+  #transfer(write: Write, to: TestNode): void {
     const { replication } = to.process.node;
     this.#heldBy(write.holder).delete(write);
     Object.assign(write, {
