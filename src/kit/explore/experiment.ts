@@ -1,6 +1,6 @@
 /**
- * An experiment repeats a failed run with one suspected difference removed and the rest kept. It is plain data: the rules of a
- * diagnosis describe it, and run/remover.ts carries it out.
+ * An experiment repeats a failed run with one suspected cause removed, to see whether it still fails. It is
+ * plain data: the rules of a diagnosis describe it, and run/remover.ts carries it out.
  */
 import type { ReplyFrame } from '../../server/resp/reply-decoder.js';
 import type { CommandId, PlannedFault, Schedule } from './schedule.js';
@@ -23,7 +23,7 @@ export type Removal =
   | { readonly kind: 'old-primary' }
   /** The node of an `empty-restart` returns with its data. */
   | { readonly kind: 'lost-data' }
-  /** An outage does not close the connections that wait in a command with this signature. */
+  /** An outage does not close the connections that are blocked or subscribed with this command. */
   | { readonly kind: 'lost-wait'; readonly signature: string }
   /** Once a node has had one of these scripts, every node has it. */
   | { readonly kind: 'missing-script'; readonly scripts: readonly string[] }

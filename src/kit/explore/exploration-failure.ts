@@ -25,7 +25,7 @@ export class ExplorationFailure extends RedisTestClusterError {
   declare readonly accepted: readonly Finding[];
   /** How often the scenario ran. */
   declare readonly runs: number;
-  /** How many schedules were tried. */
+  /** How many fault schedules were tried. */
   declare readonly coverage: ExploreCoverage;
   /** The path of the HTML report; null if none was written. */
   declare readonly report: string | null;
@@ -40,7 +40,7 @@ export class ExplorationFailure extends RedisTestClusterError {
     super('EXPLORATION_FAILED', message, cause === undefined ? {} : { cause });
     this.name = 'ExplorationFailure';
     // Put the fields on a prototype, because test runners print own properties, even non-enumerable ones.
-    // That would repeat the message, and print errors unredacted.
+    // Printing them would repeat the message, and show errors unredacted.
     const fields = Object.assign(Object.create(new.target.prototype), details, {
       runs,
       coverage,

@@ -19,7 +19,10 @@ import { LOOKAHEAD, Traffic } from './traffic.js';
 const WAIT_MARGIN_MS = 50;
 /** A wait longer than this gets a 5% margin on the excess, because the other client's real delays add up. */
 const SHORT_WAIT_MS = 1000;
-/** A client that has overtaken a held command with this many commands of one signature is taken to be in a loop. */
+/**
+ * The number of equal commands after which an overtaking client counts as looping, so that a `reorder` stops
+ * waiting for more.
+ */
 const LOOP_ROUNDS = 3;
 
 type Variant = Omit<PlannedFault, 'kind' | 'at'>;
@@ -29,17 +32,19 @@ type Target = Exchange & { readonly id: CommandId };
 export interface FaultChoice {
   /** The selected fault kinds that the topology allows. */
   readonly kinds: readonly ExploreFaultKind[];
-  /** A `migration` also leads to a master that has just joined. */
+  /** Whether a `migration` also moves the slot to a master that has just joined. */
   readonly addsMasters: boolean;
-  /** A `migration` also moves only the keys that a script does not declare. */
+  /** Whether a `migration` also moves only the keys that a script does not declare. */
   readonly movesUnnamed: boolean;
-  /** The master of a `lost-write` also serves further commands before it dies. */
+  /** Whether the master of a `lost-write` also serves further commands before it dies. */
   readonly crashesLater: boolean;
-  /** A `silent-connection` also begins while a client waits for a message or in a blocking command. */
+  /**
+   * Whether a `silent-connection` also begins while a client waits for a message or in a blocking command.
+   */
   readonly silencesWaits: boolean;
-  /** A `lost-request` also hits each command of a transaction that is sent step by step. */
+  /** Whether a `lost-request` also hits each command of a transaction that is sent step by step. */
   readonly splitsTransactions: boolean;
-  /** A `stale-read` also hits a single replica, and outlasts a WAIT. */
+  /** Whether a `stale-read` also hits a single replica, and outlasts a WAIT. */
   readonly lagsOneReplica: boolean;
   /**
    * A `stall` also ends before and after each command that overtakes it, and waits for a conflicting command
@@ -367,8 +372,8 @@ function variantsOf(
       return [{ wait: { commands: ALL_COMMANDS, ms } }];
     }
     case 'stall': {
-      // Wait for the maximum number of commands, because other clients may send more once a lease has
-      // expired.
+      // Let as many commands as possible overtake the stalled one, because other clients may send more
+      // than usual once a lock has expired.
       const other = traffic.firstConcurrentWith(target);
       if (other === undefined) return [{}];
       const ms = Math.min(waitMs(other.arrivedAtMs - target.arrivedAtMs), SHORT_WAIT_MS);

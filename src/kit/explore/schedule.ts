@@ -138,7 +138,10 @@ export interface PlannedFault {
      * all.
      */
     readonly companions?: number;
-    /** For `reorder`: no schedule waits for more commands. It guides the search, and is not part of a replay. */
+    /**
+     * For `reorder`: whether no other schedule waits for more commands. It guides the search, and is not part
+     * of a replay.
+     */
     readonly isLongest?: boolean;
   };
 }

@@ -57,7 +57,10 @@ function* smallerThan(faults: readonly PlannedFault[]): Generator<readonly Plann
   }
 }
 
-/** The schedule of a run with only the signatures that its faults depend on, which keeps a replay string short. */
+/**
+ * The schedule of a run with only the command signatures that its faults depend on, which keeps a replay
+ * string short.
+ */
 export function minimalSchedule({ schedule, triggered, entries }: Run): Schedule {
   const known = new Set(schedule.faults.map(({ at }) => at.signature));
   for (const { fault } of triggered) {

@@ -1,4 +1,7 @@
-/** What happened in one run. Generating, shrinking and reporting read this and never see a cluster. */
+/**
+ * The types of a run's trace: its commands, replies, connections and faults. Schedule generation, shrinking
+ * and reports read only the trace, never a cluster.
+ */
 import type { ByteString } from '../../server/resp/byte-string.js';
 import type { ReplyFrame } from '../../server/resp/reply-decoder.js';
 import type { CommandId, PlannedFault, Schedule } from './schedule.js';
@@ -220,7 +223,7 @@ export interface Run {
   readonly connections: readonly ConnectionLife[];
   /** The keys that expired and were then written again, and have no TTL in the end. */
   readonly keysWithoutTtl: ReadonlySet<ByteString>;
-  /** The scenario went on for long enough after its faults for any client to reconnect. */
+  /** Whether the scenario went on for long enough after its faults for any client to reconnect. */
   readonly hadTimeToReconnect: boolean;
   readonly failure: RunFailure | null;
   /** A client that lives across runs had not connected when the scenario began. */
@@ -233,7 +236,9 @@ export interface Run {
   readonly obstacle: string | null;
   /** Whether an experiment's removals were all carried out as planned. */
   readonly hasRemoved: boolean;
-  /** Commands that look alike arrived together, so the same schedule can run their clients in another order. */
+  /**
+   * Whether identical commands arrived together, so the same schedule can run their clients in another order.
+   */
   readonly isAmbiguous: boolean;
   /** Whether running the clients serially made a command execute before one that had arrived earlier. */
   readonly leftArrivalOrder: boolean;

@@ -131,7 +131,10 @@ export interface ExploreSentinelContext extends ScenarioTools {
 
 /** How many fault schedules were tried. `schedules` is the sum of `covered`, `notTriggered` and `notRun`. */
 export interface ExploreCoverage {
-  /** The distinct schedules found. Deeper ones are found only by running those that they extend. */
+  /**
+   * The number of distinct fault schedules found. Those with several faults are found only by running the
+   * shorter ones.
+   */
   readonly schedules: number;
   /** Schedules that ran, and in which every fault triggered. */
   readonly covered: number;
@@ -156,7 +159,7 @@ export interface ExploreResult {
   readonly runs: number;
   /** The number of commands inside `withFaults()` that faults can target. */
   readonly commands: number;
-  /** How many schedules were tried. */
+  /** How many fault schedules were tried. */
   readonly coverage: ExploreCoverage;
   /** Failures that did not repeat with the same schedule. They do not make `explore()` reject. */
   readonly unconfirmed: readonly Finding[];

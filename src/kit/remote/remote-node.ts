@@ -92,7 +92,7 @@ export interface RemoteSlotMove
     Received<Pick<SlotMove, MoveFields | 'moved' | 'movedKeys' | 'left'>>,
     Forwarded<SlotMove, 'begin' | keyof AsyncDisposable> {}
 
-/** What a node needs of its cluster. */
+/** The parts of a remote cluster that a RemoteNode uses. */
 export interface RemoteNodeOwner {
   readonly call: Call;
   readonly nodes: readonly RemoteNode[];
@@ -130,7 +130,10 @@ type Counterparts = [
   [AtomicMove, RemoteAtomicMove],
 ];
 
-/** A result from another process. */
+/**
+ * The type of a result as a remote caller gets it, with nodes, faults and migrations replaced by their remote
+ * types.
+ */
 type Received<T, Pairs = Counterparts> = Pairs extends [[infer Local, infer Counterpart], ...infer Rest]
   ? T extends Local
     ? Counterpart

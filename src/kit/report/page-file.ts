@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { packageFile } from '../../loading/package-files.js';
 
 const PLACEHOLDER = '<!--data-->';
-/** The id under which the page looks for each kind of data. */
+/** The id of the script element from which the page reads each kind of data. */
 const ELEMENTS = { failure: 'recorded', exploration: 'exploration' };
 let written = 0;
 

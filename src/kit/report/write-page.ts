@@ -14,7 +14,7 @@ import { type UiState, uiStateOf } from './ui-state.js';
 /** The data embedded in a report. */
 export interface Recorded {
   readonly failure: string;
-  /** The line that repeats the run. */
+  /** The line of code that repeats the run. */
   readonly repeat: string;
   /** For a run of simulate(), a relative link that replays it in the playground. */
   readonly playground?: string;
@@ -94,7 +94,7 @@ function playgroundFor(
 
 /** What a report contains besides the cluster. */
 export interface ReportDetails {
-  /** The line that repeats the failure. */
+  /** The line of code that repeats the failure. */
   readonly repeat?: string;
   /** The options that repeat a run of simulate(), or a sentence on why the playground cannot repeat it. */
   readonly run?: object | string;

@@ -4,7 +4,7 @@ import { runPlan, type Workload } from './simulate.js';
 import { SimulationFailure } from './simulation-failure.js';
 import { planRuns, type RunPlan, type SimulateOptions, type SimulationRun } from './simulation-options.js';
 
-/** Lines before the first difference that are shown. */
+/** How many lines before the first difference between two runs the error shows. */
 const SHOWN_BEFORE = 5;
 
 /**

@@ -18,7 +18,8 @@ export interface Operator extends Run {
 }
 
 /**
- * Assigns the slots that lost their owner in a known way. Any other slot without an owner violates an invariant.
+ * Assigns the slots that lost their owner with its nodes.conf or through a known server defect. Any other
+ * slot without an owner violates an invariant.
  * @returns false when there were none.
  */
 export async function coverAbandonedSlots({ cluster, abandonedSlots, ask }: Operator): Promise<boolean> {

@@ -1,4 +1,4 @@
-/** What the clients, the faults and the operator of one run share. */
+/** The state that the clients, faults and repairs of one simulation run share. */
 import type { Random } from '../../server/time/random.js';
 import type { RoutingClient } from './clients/routing-client.js';
 import type { Watched } from './invariants/invariant.js';

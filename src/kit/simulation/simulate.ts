@@ -97,7 +97,7 @@ export function simulate(options: SimulateOptions = {}, workload?: Workload): Pr
   });
 }
 
-/** Runs one seed. The record is for comparing runs. */
+/** Runs the simulation of one seed. The returned `record` lists all its events, for checkDeterminism(). */
 export async function runPlan(
   plan: RunPlan,
   workload?: Workload,

@@ -29,7 +29,7 @@ export interface SimulationClientOptions {
 const TRANSIENT = new Set(['ASK', 'CLUSTERDOWN', 'LOADING', 'MASTERDOWN', 'MOVED', 'TRYAGAIN']);
 const RETRY_AFTER_MS = 100;
 
-/** What a client needs of its simulation. */
+/** The parts of a simulation that its clients use. */
 export interface SimulationClientOwner {
   readonly cluster: Cluster;
   readonly random: Random;

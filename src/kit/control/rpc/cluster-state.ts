@@ -35,7 +35,7 @@ export class NodeKeys {
   }
 }
 
-/** What the remote handle of each topology mirrors besides the data nodes. */
+/** The topology-specific state that remote clients receive besides the data nodes. */
 const OWN_STATE: Record<TopologyKind, (handle: never, keys: NodeKeys) => Omit<ClusterStateMessage, 'nodes'>> =
   {
     cluster: () => ({}),

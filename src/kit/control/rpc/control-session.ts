@@ -91,7 +91,10 @@ export class ControlSession {
     );
   }
 
-  /** Resolves when the client has read its other sockets and reacted. Before `hello` it resolves immediately. */
+  /**
+   * Pings the client, and resolves when it has read its other sockets and reacted. Before `hello` it resolves
+   * immediately.
+   */
   roundTrip(): Promise<void> {
     if (!this.#welcomed || !this.#isOpen || this.#isLate) return Promise.resolve();
     const ping = ++this.#lastPing;

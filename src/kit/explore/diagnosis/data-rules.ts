@@ -249,7 +249,9 @@ function isUsuallyWatched(history: History, exec: Exchange): boolean {
 function lostWatches({ history, asReleased }: Evidence): Difference[] {
   const found: Difference[] = [];
   const watching = new Map<number, Exchange[]>();
-  /** For each connection, a second WATCH of the same keys that an EXEC has ended together with the first. */
+  /**
+   * For each connection, a second WATCH of the same keys that another transaction's EXEC has already ended.
+   */
   const ended = new Map<number, Exchange>();
   const lastEnds = new Map(
     history.sent
@@ -295,7 +297,8 @@ function lostWatches({ history, asReleased }: Evidence): Difference[] {
         ),
       );
     else if (open.some((watch) => mayGuard(watch, one))) found.push(moved);
-    // Clients that reconnect together and send the same commands can be mistaken for each other.
+    // Report only a weak suspicion, because clients that reconnect together and send the same commands can be
+    // mistaken for each other.
     else if (open.length > 0 && isUsuallyWatched(history, one)) found.push(weak(moved));
   }
   return found.map((one) => checkedBy(withAbort(one.subject), one));

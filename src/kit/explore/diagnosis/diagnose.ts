@@ -136,7 +136,8 @@ function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
 }
 
 function wentAsPlanned(run: Run, { faults }: Schedule, failed: Run): boolean {
-  // A cluster client connects to a node only when it needs it, so a missing connection alone does not spoil a run.
+  // A cluster client connects to a node only when it needs it, so a missing connection alone does not
+  // invalidate the experiment.
   const mayFailForClient = run.failure !== null && run.lacksClients && !failed.lacksClients;
   return (
     run.hasRemoved && run.obstacle === null && !mayFailForClient && run.triggered.length >= faults.length
@@ -194,7 +195,7 @@ async function test(proposals: readonly Difference[], trial: Trial): Promise<Res
     if (verdicts.get(one.key) === 'gone') return { verdicts };
   }
   for (const one of testable.filter(isAboutOrder)) verdicts.set(one.key, await verdictOn(one));
-  // Each of two differences can break the same assertion. Then the failure stays until both are removed.
+  // Two causes can each break the same assertion. Then the failure stays until both are removed.
   if (ofData.length < 2 || [...verdicts.values()].includes('gone') || (await trial(ofData)) !== 'gone')
     return { verdicts };
   const masked = new Map<string, RunFailure>();
@@ -230,7 +231,7 @@ function bestOf(proposals: readonly Difference[], verdicts: Verdicts): Cause[] {
   const ranks = proposals.map((one) => rankOf(one, verdicts.get(one.key)));
   const best = Math.min(...ranks);
   const first = proposals.filter((_, index) => ranks[index] === best && Number.isFinite(best));
-  // A proof of one cause says nothing against another one that has no experiment.
+  // Also list the causes that have no experiment, because proving one cause does not rule them out.
   const beside = proposals.filter(
     (one) => one.experiment === undefined && !verdicts.has(one.key) && !one.weight && !first.includes(one),
   );

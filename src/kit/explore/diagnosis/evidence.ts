@@ -1,4 +1,4 @@
-/** What the rules of a diagnosis look at, and what they find. */
+/** The input and output types of the rules that diagnose a failed run. */
 import type { Experiment } from '../experiment.js';
 import {
   type Exchange,

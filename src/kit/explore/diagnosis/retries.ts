@@ -66,7 +66,8 @@ export function lateRetriesIn(
     one?.entries.filter(isExchange).filter(({ phase, role }) => phase === 'after' && role !== 'queued') ?? [];
   const [late, usual] = [lateIn(run), lateIn(run.baseline)];
   return open.flatMap((first) => {
-    // Only the run without faults tells the retry of a read from the read of an assertion.
+    // A read after withFaults() can be a retry or part of an assertion. Without a baseline run, they cannot
+    // be told apart.
     const mayBeCheck = run.baseline === null && !first.mayWrite && !BLOCKS.test(first.name);
     if (first.lost === null || mayBeCheck) return [];
     const isEqual = (one: Exchange): boolean => one.fingerprint === first.fingerprint && !isRefused(one);

@@ -34,7 +34,7 @@ interface Outcome extends Status {
   readonly located: Run | null;
 }
 
-/** A finding as text. */
+/** One finding, formatted for the error message and the HTML report. */
 export interface Section {
   readonly title: string;
   readonly faults: string;

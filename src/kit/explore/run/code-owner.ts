@@ -15,7 +15,10 @@ const abandoned = new Set<CodeOwner>();
 let explorations = 0;
 let uninstall = (): void => undefined;
 
-/** A scenario, its action or one of its cleanups, with everything that it starts. It works within watchingOwners(). */
+/**
+ * Represents a scenario, its action or one of its cleanups, and owns the timers and unhandled errors of that
+ * code. It works only inside watchingOwners().
+ */
 export class CodeOwner {
   readonly onStray: (failure: RunFailure) => void;
   readonly #parent: CodeOwner | null;

@@ -40,7 +40,7 @@ export class Injector {
   readonly appCrash: AppCrash;
   readonly slowTasks: SlowTasks;
   readonly remover: Remover;
-  /** Why a fault did not go as far as planned. */
+  /** Why a fault could not be carried out completely, or null. */
   gap: string | null = null;
   /** How many `reorder` faults have delayed a command that no conflicting command has overtaken. */
   unmetHolds = 0;

@@ -35,7 +35,7 @@ export interface RunClock {
    * wait a few turns of the event loop instead.
    */
   readonly settle: (() => Promise<void>) | null;
-  /** Runs a change of the nodes, whose duration the clients do not see. */
+  /** Runs a change of the nodes, without advancing the clients' clock. */
   freeze(change: () => unknown): unknown;
   /** Gives the nodes and the clients the same date again, after changes whose duration the clients did not see. */
   catchUp(): void;

@@ -103,7 +103,7 @@ export class ClientCalls {
     return [...this.#pending.keys()];
   }
 
-  /** The stack of the first call whose promise the function settles. */
+  /** Calls `run`, and returns the stack trace of the first client call whose promise it settles. */
   settledBy(run: () => void): CallSites | undefined {
     const settled: object[] = [];
     this.#settled = settled;

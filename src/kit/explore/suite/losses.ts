@@ -22,9 +22,9 @@ export interface Loss {
   readonly first: Write;
   /** The retry of the write. Null if the client has not sent it again. */
   again: Write | null;
-  /** The retry has left its keys as they were. */
+  /** Whether the write's retry left its keys unchanged. */
   isRedundant: boolean;
-  /** What both attempts have changed. */
+  /** The changes that the write and its retry have made to their keys. */
   readonly changes: Change[];
   /**
    * Whether the write comes from the call site under test, rather than only sharing a batch with such a
@@ -85,7 +85,7 @@ export class Losses implements WireListener {
   readonly #arrivals = new Map<string, number>();
   readonly #secrets: Secrets;
   readonly #countsOfKeys = new Map<string, number>();
-  /** For each connection, the last batch with a retry. */
+  /** For each connection, the number of its last batch of commands that contained a retry. */
   readonly #retryBatches = new Map<number, number>();
   readonly #changes = new WeakMap<Write, Change[]>();
   readonly #comparisons = new WeakMap<Write, Comparison>();
@@ -112,7 +112,7 @@ export class Losses implements WireListener {
     return new Map(this.#all.map(({ first, again }) => [first, again]));
   }
 
-  /** How many connections were closed. */
+  /** How many connections were closed to drop replies. */
   get closed(): number {
     return this.#closed;
   }

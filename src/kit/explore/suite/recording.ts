@@ -15,7 +15,10 @@ const SETS_TTL = /^(?:P?EXPIRE(?:AT)?|GETEX)$/;
  */
 const LONGEST_GAP_MS = 1000;
 
-/** A key had no TTL after the first write, and got it from the second. */
+/**
+ * A key that one write left without a TTL until a second write set it. A crash in between would keep the key
+ * forever.
+ */
 export interface TtlGap {
   readonly key: ByteString;
   readonly first: Write;

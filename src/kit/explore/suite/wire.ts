@@ -55,7 +55,7 @@ export interface Read {
   frame: ReplyFrame;
 }
 
-/** One key of one call that may write. */
+/** A key that a write command uses, directly or inside a script or transaction. */
 export interface KeyUse {
   readonly name: string;
   readonly argv: readonly ByteString[];

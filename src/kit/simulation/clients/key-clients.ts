@@ -12,7 +12,7 @@ import { textOf, WireError } from './wire-reply.js';
 
 /** One write in this many is retried until it is accepted. */
 const RETRIED_ONCE_IN = 3;
-/** One write in this many waits for a replica. */
+/** One write in this many is followed by WAIT. */
 const CONFIRMED_ONCE_IN = 6;
 const WAIT_MS = '200';
 

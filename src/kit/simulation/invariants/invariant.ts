@@ -13,7 +13,7 @@ export type LoggedEvent = ClusterLogEntry['event'];
 export interface Watched {
   readonly cluster: Cluster;
   readonly nodeTimeoutMs: number;
-  /** Slots that are written to. */
+  /** The slots to which the simulated clients write. */
   readonly slotsInUse: readonly number[];
   /** Slots that are migrating, or whose migration was interrupted: their keys are in two places. */
   readonly openSlots: Set<number>;

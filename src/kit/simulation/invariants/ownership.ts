@@ -27,7 +27,10 @@ export class Ownership implements Invariant {
   readonly #withFormerSlots = new Set<TestNode>();
   /** For each master, the replication offset at which it had deleted the keys of the slots that it lost. */
   readonly #purges = new Map<TestNode, number>();
-  /** Masters that were promoted with foreign keys: of a master they had before, or of lost slots whose deletion did not reach them. */
+  /**
+   * Masters that were promoted with keys of slots that they do not own: from an earlier master, or from lost
+   * slots whose deletion did not reach them.
+   */
   readonly #withForeignKeys = new Set<TestNode>();
   /**
    * Whether a relevant event has happened since the last check. Roles, slots and epochs do not change without
@@ -63,7 +66,7 @@ export class Ownership implements Invariant {
     this.#unsynced.delete(node);
     this.#withFormerSlots.delete(node);
     this.#withForeignKeys.delete(node);
-    // A replica inherits the foreign keys of its master.
+    // If the master has keys of slots that it does not own, its replica copies them.
     const source = this.#sources.get(node);
     if (event.kind !== 'in-sync' || source === undefined) return;
     if (source.isRunning) this.#copied.set(node, source.id);
