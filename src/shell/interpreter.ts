@@ -35,7 +35,7 @@ const MAX_DEPTH = 8;
  * The limit on the loop iterations of one script. No time passes in a loop, so a polling loop might never
  * end.
  */
-const MAX_ROUNDS = 1000;
+const MAX_ITERATIONS = 1000;
 /** The options of `set` that change a result, by their letters. */
 const OPTIONS: Readonly<Record<string, string>> = { a: 'allexport', e: 'errexit', u: 'nounset' };
 /** Matches the variables that Docker, the shell or the image always sets, so that `set -u` accepts them. */
@@ -65,7 +65,7 @@ export class Shell {
   #functions = new Map<string, SyntaxNode>();
   #depth: number;
   #status = 0;
-  #rounds = 0;
+  #iterations = 0;
   /** The exit code of the last `$(…)` in the current command. */
   #substituted = 0;
   readonly #isBash: boolean;
@@ -288,13 +288,13 @@ export class Shell {
 
   async #runLoop(node: For | While, context: Context): Promise<number> {
     let status = 0;
-    const runRound = async (): Promise<void> => {
-      if (++this.#rounds > MAX_ROUNDS)
+    const runIteration = async (): Promise<void> => {
+      if (++this.#iterations > MAX_ITERATIONS)
         throw new UnsupportedContainer('its shell script has a loop that does not end');
       status = await until('continue', () => this.#runNode(node.body, context));
     };
     if (node.type === 'While')
-      while ((await this.#holds(node.clause, context)) === (node.kind === 'while')) await runRound();
+      while ((await this.#holds(node.clause, context)) === (node.kind === 'while')) await runIteration();
     else {
       // A loop that starts servers is refused, because an emulated container could run only the first of
       // them.
@@ -304,7 +304,7 @@ export class Shell {
         ? this.#args
         : await this.#fieldsOf(node.wordlist, context)) {
         this.#variables.set(node.name.value, value);
-        await runRound();
+        await runIteration();
       }
     }
     return status;

@@ -38,7 +38,7 @@ export interface Script extends Pick<Setting, 'origin' | 'file'> {
   readonly isCmd?: boolean;
 }
 
-export interface Surroundings {
+export interface PredictionEnvironment {
   readonly variables: Readonly<Variables>;
   readonly folder: string;
   /**
@@ -82,13 +82,13 @@ const MAX_VALUE = 32_768;
  * Returns the program calls that a command line may make.
  * @param argv the program and its arguments. The `arg` of each edit is an index into this array.
  */
-export function predictSteps(argv: readonly string[], surroundings: Surroundings): Step[] {
+export function predictSteps(argv: readonly string[], surroundings: PredictionEnvironment): Step[] {
   return new Prediction(surroundings).read(argv);
 }
 
 class Prediction {
   readonly #steps: Step[] = [];
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: PredictionEnvironment;
   readonly #functions = new Map<
     string,
     { readonly body: SyntaxNode; readonly context: Context; isCalled: boolean }
@@ -97,7 +97,7 @@ class Prediction {
   readonly #outputs = new Map<SyntaxNode, string>();
   #nodes = 0;
 
-  constructor(surroundings: Surroundings) {
+  constructor(surroundings: PredictionEnvironment) {
     this.#surroundings = surroundings;
   }
 

@@ -28,7 +28,7 @@ export interface Streams {
   printError(text: string): void;
 }
 
-export interface Surroundings {
+export interface ShellEnvironment {
   readonly files: Files;
   readonly variables: ReadonlyMap<string, string>;
   readonly folder: string;
@@ -40,7 +40,7 @@ export interface Surroundings {
 export type Program = (
   args: readonly string[],
   streams: Streams,
-  shell: Surroundings,
+  shell: ShellEnvironment,
 ) => number | Promise<number>;
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '\\': '\\' };
@@ -209,7 +209,12 @@ export const TOOLS: Readonly<Record<string, Program>> = {
   '[': test,
 };
 
-function read(program: string, path: string, { printError }: Streams, shell: Surroundings): string | null {
+function read(
+  program: string,
+  path: string,
+  { printError }: Streams,
+  shell: ShellEnvironment,
+): string | null {
   if (path.startsWith('-') || path.includes('*')) throw lacksForm(program, path);
   const text = shell.files.read(shell.pathOf(path));
   if (text === null) printError(`${program}: ${path}: No such file or directory\n`);
@@ -228,7 +233,7 @@ export function write(
   path: string,
   text: string,
   streams: Streams,
-  shell: Surroundings,
+  shell: ShellEnvironment,
 ): boolean {
   const problem = whyNotWritable(shell.files, shell.pathOf(path));
   if (problem === null) shell.files.write(shell.pathOf(path), text);

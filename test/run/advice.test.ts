@@ -3,10 +3,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { settingFor, type Visit } from '../../src/run/launcher/advice.js';
+import { type ClientAttempt, settingFor } from '../../src/run/launcher/advice.js';
 import { composeProjectsFrom } from '../../src/run/stand-ins/compose/projects.js';
 
-const visit = (topology: Visit['topology'], port: number, found: Visit['found'] = null): Visit => ({
+const visit = (
+  topology: ClientAttempt['topology'],
+  port: number,
+  found: ClientAttempt['found'] = null,
+): ClientAttempt => ({
   topology,
   address: { host: 'localhost', port },
   found,

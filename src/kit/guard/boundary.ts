@@ -9,10 +9,10 @@ import { warnOnce } from '../../runtime/warn-once.js';
 import { AddressBook, NOWHERE, SENTINELS } from '../addresses/address-book.js';
 import { addressesIn, sharesLogin, type Variables } from '../addresses/environment.js';
 import { NO_NODES, type Nodes, type NodesData } from '../addresses/nodes.js';
-import { FamilyJournal } from '../processes/family.js';
 import { type Inheritance, inheritedNodes, isPlaceholder, type Parent } from '../processes/inheritance.js';
 import { withNames } from '../processes/inherited-names.js';
 import { JournalHead, JournalMember, type SharedJournal } from '../processes/journal-protocol.js';
+import { TestFileJournal } from '../processes/test-file-journal.js';
 import { type Address, ipOf, isName, textOf } from '../routing/hosts.js';
 import type { Answer, Outcome, Rule, TlsShortcut } from '../routing/rule.js';
 import { isCalledByHttpClient, isCalledByRedisClient } from './clients.js';
@@ -26,7 +26,7 @@ const POLL_MS = 10;
  * How long a child process waits for its parent's nodes. The limit is needed because a killed parent leaves
  * its journal file behind, and it is long because containers start slowly.
  */
-const PATIENCE_MS = 120_000;
+const START_TIMEOUT_MS = 120_000;
 
 export class Boundary implements Rule, Parent {
   readonly book: AddressBook;
@@ -44,11 +44,11 @@ export class Boundary implements Rule, Parent {
   readonly #waiting: (() => void)[] = [];
   readonly #connecting = new Set<Socket>();
   /**
-   * The publishing side of the journal. In a test file, it and #family exist from the start of the first
+   * The publishing side of the journal. In a test file, it and #fileJournal exist from the start of the first
    * child process until the tests have ended.
    */
   #head: JournalHead | null = null;
-  #family: FamilyJournal | null = null;
+  #fileJournal: TestFileJournal | null = null;
   #member: JournalMember | null = null;
   #describeNodes = (): NodesData | undefined => (this.#nodes?.isLent ? undefined : this.#nodes?.describe());
 
@@ -66,9 +66,9 @@ export class Boundary implements Rule, Parent {
     this.#inherited = inherited;
     this.#secureLists = inherited?.starting?.secureLists ?? [];
     if (inherited === null) return;
-    this.#family = inherited.family === undefined ? null : FamilyJournal.open(inherited.family);
-    if (this.#family !== null) this.follow(this.#family);
-    if (this.#isStarting && (inherited.starting === undefined || this.#family === null))
+    this.#fileJournal = inherited.family === undefined ? null : TestFileJournal.open(inherited.family);
+    if (this.#fileJournal !== null) this.follow(this.#fileJournal);
+    if (this.#isStarting && (inherited.starting === undefined || this.#fileJournal === null))
       this.#inherit(inherited.nodes);
   }
 
@@ -95,7 +95,7 @@ export class Boundary implements Rule, Parent {
   /** Reads the new journal entries of the other processes. */
   catchUp(): void {
     (this.#head ?? this.#member)?.journal.catchUp();
-    if (this.#isStarting && this.#member !== null && this.#family?.isRemoved) this.#inherit(NO_NODES);
+    if (this.#isStarting && this.#member !== null && this.#fileJournal?.isRemoved) this.#inherit(NO_NODES);
   }
 
   get rules(): Rule[] {
@@ -181,15 +181,15 @@ export class Boundary implements Rule, Parent {
     if (this.#head === null) return;
     process.off('exit', this.releaseChildren);
     this.#head.end();
-    this.#family?.remove();
+    this.#fileJournal?.remove();
     this.#head = null;
-    this.#family = null;
+    this.#fileJournal = null;
   };
 
   async started(): Promise<void> {
     if (this.#isStarting && this.#member === null)
       await new Promise<void>((wake) => this.#waiting.push(wake));
-    for (const endMs = realMonotonicMs() + PATIENCE_MS; this.#isStarting; this.catchUp())
+    for (const endMs = realMonotonicMs() + START_TIMEOUT_MS; this.#isStarting; this.catchUp())
       if (realMonotonicMs() > endMs) this.#inherit(NO_NODES);
       else await holdProcessFor(new Promise<void>((wake) => startRealTimer(POLL_MS, wake)));
   }
@@ -212,8 +212,8 @@ export class Boundary implements Rule, Parent {
     const { book } = this;
     this.catchUp();
     book.remember([...addressesIn(environment), ...book.named]);
-    if (this.#family !== null) this.#member?.shareLogins(null, environment);
-    if (this.#inherited === null && !this.#isClosed && this.#head === null) this.#startFamily();
+    if (this.#fileJournal !== null) this.#member?.shareLogins(null, environment);
+    if (this.#inherited === null && !this.#isClosed && this.#head === null) this.#startFileJournal();
     const runsHere = this.#nodes?.runInThisThread ?? (this.#inherited === null && !this.#isClosed);
     const isBlocked = this.#inherited?.isBlocked === true || (isSynchronous && runsHere);
     // The parent's password is registered first, because the nodes treat the first one as correct, and a test
@@ -224,7 +224,7 @@ export class Boundary implements Rule, Parent {
     const inheritance = {
       book: book.describe(),
       nodes,
-      family: this.#family?.path,
+      family: this.#fileJournal?.path,
       version: (this.#head ?? this.#member)?.version ?? 0,
       isBlocked,
       isCutOff: this.#inherited?.isCutOff,
@@ -317,10 +317,10 @@ export class Boundary implements Rule, Parent {
     this.onRedirect?.(address);
   }
 
-  #startFamily(): void {
-    this.#family = FamilyJournal.create();
-    if (this.#family === null) return;
-    this.lead(this.#family);
+  #startFileJournal(): void {
+    this.#fileJournal = TestFileJournal.create();
+    if (this.#fileJournal === null) return;
+    this.lead(this.#fileJournal);
     process.on('exit', this.releaseChildren);
   }
 

@@ -4,7 +4,7 @@ import { isClientFile } from '../../runtime/client-files.js';
 
 const HTTP_CLIENT = /^node:(_http_|https?$|internal\/(http|deps\/undici))|[\\/]node_modules[\\/]undici[\\/]/;
 /** Matches the stack frames to skip in the search for the calling client: this package's and node:net's. */
-const PLUMBING = /^$|^node:net$|[\\/](src[\\/](kit|runtime|thread)|\.build)[\\/]/;
+const INTERNAL_FRAME = /^$|^node:net$|[\\/](src[\\/](kit|runtime|thread)|\.build)[\\/]/;
 /** The number of stack frames to capture: enough to see past tls.connect() and other tools' wrappers. */
 const FRAMES = 24;
 
@@ -25,7 +25,7 @@ export function isCalledByRedisClient(): boolean {
  */
 export function isCalledByHttpClient(): boolean {
   const files = captureCallSites(isCalledByHttpClient, FRAMES).map((site) => site.getFileName() ?? '');
-  const [caller = '', next = ''] = files.filter((file) => !PLUMBING.test(file));
+  const [caller = '', next = ''] = files.filter((file) => !INTERNAL_FRAME.test(file));
   return HTTP_CLIENT.test(caller) || /^node:(_http_|internal\/http\/)(client|agent)$/.test(next);
 }
 

@@ -22,9 +22,9 @@ export type RefusalSource = (address: Address, expected?: Expectation) => Error 
 
 export class UnlistedConnections {
   /** The address of each watched socket whose first bytes have not yet shown its protocol. */
-  readonly #silent = new WeakMap<Socket, Address>();
+  readonly #unidentified = new WeakMap<Socket, Address>();
   /** The bytes that each watched socket has written so far, while they are too few to show the protocol. */
-  readonly #beginnings = new WeakMap<Socket, Buffer>();
+  readonly #firstBytes = new WeakMap<Socket, Buffer>();
 
   readonly #refusalOf: RefusalSource;
 
@@ -33,7 +33,7 @@ export class UnlistedConnections {
     noteClients(patches);
     patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
       const socket = self as Socket;
-      const address = this.#silent.get(socket);
+      const address = this.#unidentified.get(socket);
       // A write on a connecting socket is not checked, because Node.js repeats the call after it has
       // connected.
       const refusal =
@@ -47,8 +47,8 @@ export class UnlistedConnections {
   /** Watches a socket for Redis commands. It reads the stack, so call it synchronously within connect(). */
   watch(socket: Socket, address: Address): void {
     if (portsOfHandles.has(address.port)) return;
-    this.#silent.set(socket, address);
-    this.#beginnings.delete(socket);
+    this.#unidentified.set(socket, address);
+    this.#firstBytes.delete(socket);
     const expected = expectationAt(address);
     if (expected === null || (address.port > 0 && isMalformed(address.host))) return;
     const onError = ({ code }: NodeJS.ErrnoException): void => warnOfFailure(address, code, expected);
@@ -62,22 +62,22 @@ export class UnlistedConnections {
    * then.
    */
   forget(socket: Socket): void {
-    this.#silent.delete(socket);
+    this.#unidentified.delete(socket);
   }
 
   /** Watches the TLS socket that wraps a watched socket, because only the TLS socket sees the plain text. */
   watchInstead(socket: Socket, secure: Socket): void {
-    const address = this.#silent.get(socket);
-    if (address !== undefined) this.#silent.set(secure, address);
+    const address = this.#unidentified.get(socket);
+    if (address !== undefined) this.#unidentified.set(secure, address);
   }
 
   #onFirstWrite(socket: Socket, address: Address, args: unknown[]): Error | undefined {
-    const first = Buffer.concat([this.#beginnings.get(socket) ?? Buffer.alloc(0), ...bytesOfWrite(args)]);
+    const first = Buffer.concat([this.#firstBytes.get(socket) ?? Buffer.alloc(0), ...bytesOfWrite(args)]);
     if (first.length === 0 || isPartOfHeader(first)) {
-      this.#beginnings.set(socket, first);
+      this.#firstBytes.set(socket, first);
       return undefined;
     }
-    this.#silent.delete(socket);
+    this.#unidentified.delete(socket);
     if (!beginsCommand(first) || nodeSockets.has(socket)) return undefined;
     return refuseOrWarn(address, this.#refusalOf(address));
   }

@@ -11,7 +11,7 @@ const NEW_LINE = 10;
 export class JournalFile<Entry> {
   #file: number | null;
   readonly #listeners: ((entry: Entry) => void)[] = [];
-  readonly #said = new Set<string>();
+  readonly #appended = new Set<string>();
   #buffer = Buffer.allocUnsafe(16_384);
   #position = 0;
   /** Lines that have been read, and how many of them the listeners have got. */
@@ -37,8 +37,8 @@ export class JournalFile<Entry> {
   /** Appends an entry, unless this method has already appended an equal one. */
   appendOnce(entry: Entry): void {
     const text = stringify(entry);
-    if (!this.#said.has(text)) this.append(entry);
-    this.#said.add(text);
+    if (!this.#appended.has(text)) this.append(entry);
+    this.#appended.add(text);
   }
 
   /**

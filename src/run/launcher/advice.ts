@@ -14,7 +14,7 @@ import { quoteForTerminal, type RunArguments } from './arguments.js';
 type Topology = Expectation['topology'];
 
 /** The topology that a client has expected at one address, and the topology that was found there. */
-export interface Visit extends Omit<Expectation, 'addresses'> {
+export interface ClientAttempt extends Omit<Expectation, 'addresses'> {
   readonly address: Address;
   readonly found: Topology | null;
 }
@@ -25,7 +25,7 @@ const CLUSTER_NODES = 6;
 const FIRST_EPHEMERAL_PORT = 32_768;
 
 /** Whether a client has found the topology that it expected. A standalone client accepts any node. */
-function isMet({ topology, found }: Pick<Visit, 'topology' | 'found'>): boolean {
+function isMet({ topology, found }: Pick<ClientAttempt, 'topology' | 'found'>): boolean {
   return found === topology || (topology === 'server' && found !== null);
 }
 
@@ -34,16 +34,16 @@ function isMet({ topology, found }: Pick<Visit, 'topology' | 'found'>): boolean 
  * @param failedPorts the ports of all failed connections, including those of unrecognised clients.
  */
 export async function adviceFor(
-  visits: readonly Visit[],
+  attempts: readonly ClientAttempt[],
   failedPorts: readonly number[],
   { words, hasStandIns }: RunArguments,
   hasFailed: boolean,
 ): Promise<string | null> {
   const folder = process.cwd();
-  const command = hasStandIns ? await composeAdvice(visits, failedPorts, words, folder) : null;
-  if (command !== null || !hasFailed || visits.every(isMet)) return command;
+  const command = hasStandIns ? await composeAdvice(attempts, failedPorts, words, folder) : null;
+  if (command !== null || !hasFailed || attempts.every(isMet)) return command;
   const setting = settingFor(
-    visits,
+    attempts,
     readOptions(undefined, [folder]),
     (port) => port < FIRST_EPHEMERAL_PORT && !isLocalPortInUse(port),
   );
@@ -52,13 +52,15 @@ export async function adviceFor(
 
 /**
  * Returns advice on replacing a skipped Compose service with nodes, while keeping the file's other services.
- * @param vacancies the topologies that may replace a skipped service.
+ * @param missingTopologies the topologies that may replace a skipped service.
  */
 export function skippedServiceAdviceFor(
-  visits: readonly Visit[],
-  vacancies: readonly Topology[],
+  attempts: readonly ClientAttempt[],
+  missingTopologies: readonly Topology[],
 ): string | null {
-  const unmet = visits.filter(({ topology, found }) => found === null && vacancies.includes(topology));
+  const unmet = attempts.filter(
+    ({ topology, found }) => found === null && missingTopologies.includes(topology),
+  );
   if (unmet.length === 0) return null;
   const setting = { ...readOptions(undefined, [process.cwd()]) };
   for (const { topology, address, name } of unmet) {
@@ -89,12 +91,12 @@ export function passwordAdviceFor(topologies: readonly Topology[]): string | nul
 }
 
 async function composeAdvice(
-  visits: readonly Visit[],
+  attempts: readonly ClientAttempt[],
   failedPorts: readonly number[],
   args: readonly string[],
   folder: string,
 ): Promise<string | null> {
-  const unmet = visits.filter((visit) => !isMet(visit));
+  const unmet = attempts.filter((attempt) => !isMet(attempt));
   const ports = [...new Set([...unmet.map(({ address }) => address.port), ...failedPorts])];
   if (ports.length === 0) return null;
   const servedBy = ({ topologies }: ComposeProject): number[] => ports.filter((port) => topologies.has(port));
@@ -121,12 +123,12 @@ async function composeAdvice(
 
 /** Returns the project's `present` options, extended by the nodes and addresses that clients have missed. */
 export function settingFor(
-  visits: readonly Visit[],
+  attempts: readonly ClientAttempt[],
   present: SetupOptions,
   isFree: (port: number) => boolean,
 ): SetupOptions {
-  const unmet = visits
-    .filter((visit) => !isMet(visit))
+  const unmet = attempts
+    .filter((attempt) => !isMet(attempt))
     .sort((one, other) => one.address.port - other.address.port);
   const addressesFor = (kind: Topology): Address[] =>
     unmet.flatMap(({ topology, address }) => (topology === kind ? address : []));
@@ -142,7 +144,7 @@ export function settingFor(
   const ofCluster = listens ? without(seeds, block) : [...block, ...seeds];
   const taken = [...block, ...seeds, ...sentinels];
   const plain = without(addressesFor('server'), taken);
-  const name = unmet.find((visit) => visit.name !== undefined)?.name;
+  const name = unmet.find((attempt) => attempt.name !== undefined)?.name;
 
   const moved = taken.map(textOf);
   const { addresses: listed, ...rest } = present;
@@ -155,7 +157,7 @@ export function settingFor(
   // the option `addresses` to the new Sentinel group.
   const hasPlainClients =
     without(
-      visits.flatMap(({ topology, address }) => (topology === 'server' ? address : [])),
+      attempts.flatMap(({ topology, address }) => (topology === 'server' ? address : [])),
       taken,
     ).length > 0;
   const losesToCluster =

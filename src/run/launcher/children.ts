@@ -54,9 +54,9 @@ export class Children implements MemberListener {
   #unseen: Hold | null = null;
   #verdict: Verdict = { hold: STARTING, starters: [], hasReader: false, untilMs: 0 };
   /** The events since the process table was last read, which may make that snapshot outdated. */
-  #news = { hasChanged: false, hasPrinted: false, active: new Set<Member | undefined>() };
+  #changes = { hasChanged: false, hasPrinted: false, active: new Set<Member | undefined>() };
   #busySinceMs = 0;
-  #patienceMs: number | null = null;
+  #maxHoldMs: number | null = null;
 
   /** Construct it before the user's command starts. `folder` is the run's temporary folder. */
   constructor(journal: Journal, folder: string) {
@@ -66,7 +66,7 @@ export class Children implements MemberListener {
       if (entry.kind === 'background') this.#unseen ??= { kind: 'unseen', what: entry.name };
       if (entry.kind !== 'child') return;
       this.#known.set(entry.child.token, { ...entry.child, parent: entry.parent, sinceMs: machineMs() });
-      this.#news.hasChanged = true;
+      this.#changes.hasChanged = true;
     });
   }
 
@@ -75,18 +75,18 @@ export class Children implements MemberListener {
   }
 
   onJoin(): void {
-    this.#news.hasChanged = true;
+    this.#changes.hasChanged = true;
   }
 
   onAnswer(member: Member, { isActive, hasPrinted, offspring }: Answer): void {
-    const news = this.#news;
-    news.hasChanged ||= offspring.join() !== member.answer?.offspring.join();
-    news.hasPrinted ||= hasPrinted;
-    if (isActive) news.active.add(member);
+    const changes = this.#changes;
+    changes.hasChanged ||= offspring.join() !== member.answer?.offspring.join();
+    changes.hasPrinted ||= hasPrinted;
+    if (isActive) changes.active.add(member);
   }
 
   onLeave({ id }: Member): void {
-    this.#news.hasChanged = true;
+    this.#changes.hasChanged = true;
     this.#journal.catchUp();
     for (const [token, child] of this.#known) {
       if (child.parent !== id) continue;
@@ -95,25 +95,25 @@ export class Children implements MemberListener {
     }
   }
 
-  /** Why a child process keeps the clock from jumping, as of the last look(). It is null if none does. */
+  /** Why a child process keeps the clock from jumping, as of the last scan(). It is null if none does. */
   get hold(): Hold | null {
-    return this.#verdict.hold ?? (this.#news.hasChanged ? STARTING : null);
+    return this.#verdict.hold ?? (this.#changes.hasChanged ? STARTING : null);
   }
 
   /**
    * Checks the process table for programs that prevent a clock jump. Call it when all members are idle.
-   * @param patienceMs set once advance() has waited this long. A child that has run for as long is then
+   * @param maxHoldMs set once advance() has waited this long. A child that has run for as long is then
    * ignored.
    * @returns whether the members must be polled again, because a program may have written to one before it
    * went to sleep, or time has passed.
    */
-  async look(members: readonly Member[], patienceMs: number | null): Promise<boolean> {
+  async scan(members: readonly Member[], maxHoldMs: number | null): Promise<boolean> {
     this.#journal.catchUp();
-    this.#news.hasChanged ||= patienceMs !== this.#patienceMs;
-    this.#patienceMs = patienceMs;
+    this.#changes.hasChanged ||= maxHoldMs !== this.#maxHoldMs;
+    this.#maxHoldMs = maxHoldMs;
     if (this.#table.isSlow && this.#isCurrent()) return false;
-    if (this.#news.hasChanged || this.#verdict.hold === null) this.#busySinceMs = machineMs();
-    this.#news = { hasChanged: false, hasPrinted: false, active: new Set() };
+    if (this.#changes.hasChanged || this.#verdict.hold === null) this.#busySinceMs = machineMs();
+    this.#changes = { hasChanged: false, hasPrinted: false, active: new Set() };
     const children = this.#childrenOf(members);
     const open = children.filter((child) => !isAwaited(child, members));
     const accounted = pidsOf([...members, ...children.filter((child) => !open.includes(child))]);
@@ -123,9 +123,9 @@ export class Children implements MemberListener {
     let hold: Hold | null = null;
     for (const child of open) hold ??= this.#holdOf(child, entries, programs);
     if (reading === 'changing') hold ??= STARTING;
-    if (reading === 'unavailable' && patienceMs === null) hold ??= this.#unseen;
+    if (reading === 'unavailable' && maxHoldMs === null) hold ??= this.#unseen;
     for (const root of programs.rootsBeside(accounted))
-      hold ??= unlessService(programs.holdOf(root, patienceMs !== null));
+      hold ??= unlessService(programs.holdOf(root, maxHoldMs !== null));
     const nowMs = machineMs();
     this.#verdict = {
       hold,
@@ -141,7 +141,7 @@ export class Children implements MemberListener {
 
   #isCurrent(): boolean {
     const { hold, starters, hasReader, untilMs } = this.#verdict;
-    const { hasChanged, hasPrinted, active } = this.#news;
+    const { hasChanged, hasPrinted, active } = this.#changes;
     const mayHaveWoken = (hasReader && hasPrinted) || starters.some((starter) => active.has(starter));
     return !hasChanged && machineMs() < untilMs && (hold !== null || !mayHaveWoken);
   }
@@ -169,7 +169,7 @@ export class Children implements MemberListener {
     // A thread or a synchronous child has no pid here. It counts as pending work, which advance() never
     // ignores.
     const isProgram = pid !== null && waitsFor !== 'any';
-    const isLeftBehind = isProgram && this.#patienceMs !== null && machineMs() - sinceMs >= this.#patienceMs;
+    const isLeftBehind = isProgram && this.#maxHoldMs !== null && machineMs() - sinceMs >= this.#maxHoldMs;
     const entry = entries.find((one) => one.pid === pid);
     const hold =
       entry === undefined ? holdOfProgram(name, isLeftBehind) : programs.holdOf(entry, isLeftBehind);

@@ -12,10 +12,10 @@ import type { Journal } from '../member/journal.js';
 import type { OffsetFile } from '../member/offset-file.js';
 import { type Answer, machineMs } from '../member/protocol.js';
 import type { Children } from './children.js';
+import { HangDetector } from './hang-detector.js';
 import type { Hold } from './hold.js';
 import type { Member, Members } from './members.js';
 import type { NodeTime } from './node-time.js';
-import { Patience } from './patience.js';
 import type { SocketTable } from './socket-table.js';
 import type { Summary } from './summary.js';
 
@@ -38,11 +38,11 @@ const SILENCE_MS = 2;
 /**
  * The longest delay before all processes learn of a clock jump, even if the one that it woke is still busy.
  */
-const TELL_MS = 4;
+const NOTIFY_DELAY_MS = 4;
 /** The longest pause between attempts to jump while no Node.js process runs any code. */
 const IDLE_PAUSE_MS = 100;
 /** The pause before each jump of a run that seems to hang. */
-const REST_MS = 50;
+const HANG_PAUSE_MS = 50;
 /**
  * The number of idle polling rounds that a jump requires. On Windows, pipes deliver through other threads, so
  * data can miss a round.
@@ -65,16 +65,16 @@ export interface DriverParts {
 
 export class TreeDriver {
   readonly #parts: DriverParts;
-  readonly #patience = new Patience();
+  readonly #hangDetector = new HangDetector();
   #offsetMs = 0;
   #traffic = 0;
   #trafficAtPause = 0;
-  #hasRested = false;
+  #hasPaused = false;
   #isStopped = false;
 
   constructor(parts: DriverParts) {
     this.#parts = parts;
-    const onProgress = (): void => this.#patience.onProgress();
+    const onProgress = (): void => this.#hangDetector.onProgress();
     parts.members.listeners.push(parts.connections, parts.children, {
       onJoin: onProgress,
       onLeave: onProgress,
@@ -141,11 +141,11 @@ export class TreeDriver {
    */
   async #wakeDue(): Promise<Hold | null> {
     const { members } = this.#parts;
-    const soonMs = machineMs() + this.#offsetMs + 2 * TELL_MS;
+    const soonMs = machineMs() + this.#offsetMs + 2 * NOTIFY_DELAY_MS;
     const isDue = ({ nextMs }: Answer): boolean => nextMs !== null && nextMs < soonMs;
     const count = members.all.filter(({ answer }) => answer === null || isDue(answer)).length;
     if (count === 0 || count === members.all.length) return await this.#round();
-    const timer = startRealTimer(TELL_MS, () => members.tell());
+    const timer = startRealTimer(NOTIFY_DELAY_MS, () => members.tell());
     const slowest = await members.ask(isDue);
     timer.cancel();
     return { kind: 'computing', what: '', who: slowest?.name };
@@ -171,9 +171,9 @@ export class TreeDriver {
       if (busy !== null) return busy;
     }
     const { members, children, nodes, maxHoldMs } = this.#parts;
-    const patienceMs = nodes.isAdvanceOverdue(maxHoldMs) ? maxHoldMs : null;
+    const overdueAfterMs = nodes.isAdvanceOverdue(maxHoldMs) ? maxHoldMs : null;
     if (members.all.some(({ answer }) => answer?.hold)) return null;
-    return (await children.look(members.all, patienceMs)) ? await this.#round() : null;
+    return (await children.scan(members.all, overdueAfterMs)) ? await this.#round() : null;
   }
 
   /** Returns why the clock may not jump although all Node.js processes are idle, or null if it may. */
@@ -197,7 +197,7 @@ export class TreeDriver {
     const answers = members.all.map(({ answer }) => answer as Answer);
     const { activity, traffic } = nodes;
     // A pending wait such as advance('30d') counts as activity, so that it is not mistaken for a hang.
-    if (traffic !== this.#traffic || Number.isFinite(nodes.msToNextWait)) this.#patience.onTraffic();
+    if (traffic !== this.#traffic || Number.isFinite(nodes.msToNextWait)) this.#hangDetector.onTraffic();
     this.#traffic = traffic;
     // The lock makes a process that wakes now wait for the new clock offset. If one has woken earlier, its
     // timer is due, so no gap is found below.
@@ -212,18 +212,18 @@ export class TreeDriver {
       if (gapMs < MIN_GAP_MS) return { kind: 'short', what: '' };
       const goals = answers.flatMap(({ goalMs }) => goalMs ?? []);
       const isAwaited = answers.some((answer) => answer.isAwaited) || nodes.isAwaited;
-      const verdict = this.#patience.judge({
+      const verdict = this.#hangDetector.judge({
         gapMs,
         isAwaited,
         goalMs: goals.length === 0 ? null : Math.max(...goals),
       });
-      this.#hasRested = verdict === 'rest' && !this.#hasRested;
-      if (verdict === 'stop' || this.#hasRested) return HANG;
+      this.#hasPaused = verdict === 'rest' && !this.#hasPaused;
+      if (verdict === 'stop' || this.#hasPaused) return HANG;
       if (nodes.leavesClientBehind(maxHoldMs, (port) => connections.isOfMember(port)))
         summary.notice(SKIPPED_PAST_CLIENT);
       const skippedMs = nodes.skip(gapMs);
       this.#offsetMs += skippedMs;
-      this.#patience.onJump(skippedMs);
+      this.#hangDetector.onJump(skippedMs);
       summary.addJump(skippedMs);
       debug('the common clock jumps by %d ms', skippedMs);
       return null;
@@ -238,7 +238,7 @@ export class TreeDriver {
  * @param idleFailures how many attempts in a row have failed although all Node.js processes were idle.
  */
 function pauseAfter(hold: Hold, failures: number, idleFailures: number): number {
-  if (hold === HANG) return REST_MS;
+  if (hold === HANG) return HANG_PAUSE_MS;
   const pauseMs = Math.min(
     1 + failures / TRIES_PER_MS,
     BUSY_PAUSE_MS + idleFailures / TRIES_PER_MS,

@@ -12,7 +12,7 @@ export interface Member extends Hello {
   answer: Answer | null;
 }
 
-interface Line {
+interface MemberConnection {
   readonly socket: Socket;
   /** The file descriptor of the socket, or -1 on Windows. */
   readonly fd: number;
@@ -35,14 +35,14 @@ export class Members {
   /** The processes and threads that have sent `hello` and are still connected. */
   all: readonly Member[] = [];
   readonly listeners: MemberListener[] = [];
-  readonly #lines = new Set<Line>();
+  readonly #connections = new Set<MemberConnection>();
   readonly #server = createServer((socket) => this.#accept(socket));
   #round: { slowest: Member | null; readonly end: (slowest: Member | null) => void } | null = null;
   #lastGone: Member | null = null;
 
   /** The newest process or thread that has not answered its poll, or else the last one that disconnected. */
   get lastBusy(): Member | null {
-    return [...this.#lines].findLast(({ isAsked }) => isAsked)?.member ?? this.#lastGone;
+    return [...this.#connections].findLast(({ isAsked }) => isAsked)?.member ?? this.#lastGone;
   }
 
   async listen(folder: string): Promise<void> {
@@ -66,7 +66,7 @@ export class Members {
   /** Closes all connections, which makes the processes that are still running exit. */
   close(): void {
     this.#server.close();
-    for (const { socket } of this.#lines) socket.destroy();
+    for (const { socket } of this.#connections) socket.destroy();
   }
 
   /**
@@ -83,55 +83,56 @@ export class Members {
 
   /** Sends a poll without waiting for the answers. A poll also makes its receiver read the clock offset. */
   tell(isMeant: (answer: Answer) => boolean = () => true): void {
-    for (const line of this.#lines) {
-      const answer = line.member?.answer;
-      if (line.isAsked || (answer && (answer.isBlocked || !isMeant(answer)))) continue;
-      line.isAsked = true;
-      sendQuestion(line);
+    for (const connection of this.#connections) {
+      const answer = connection.member?.answer;
+      if (connection.isAsked || (answer && (answer.isBlocked || !isMeant(answer)))) continue;
+      connection.isAsked = true;
+      sendQuestion(connection);
     }
   }
 
   #checkRound(): void {
     const round = this.#round;
     if (round === null) return;
-    for (const { isAsked, member } of this.#lines) if (isAsked && member?.answer?.isBlocked !== true) return;
+    for (const { isAsked, member } of this.#connections)
+      if (isAsked && member?.answer?.isBlocked !== true) return;
     this.#round = null;
     round.end(round.slowest);
   }
 
   #accept(socket: Socket): void {
-    const line: Line = { socket, fd: identityOf(socket).fd, member: null, isAsked: false };
+    const connection: MemberConnection = { socket, fd: identityOf(socket).fd, member: null, isAsked: false };
     let rest = '';
-    this.#lines.add(line);
+    this.#connections.add(connection);
     this.changes++;
     socket.setEncoding('utf8').on('error', () => undefined);
     socket.on('data', (text: string) => {
       const texts = (rest + text).split('\n');
       rest = texts.pop() as string;
-      for (const one of texts) this.#onMessage(line, JSON.parse(one) as Message);
+      for (const one of texts) this.#onMessage(connection, JSON.parse(one) as Message);
     });
     socket.once('close', () => {
-      const { member } = line;
-      this.#lines.delete(line);
+      const { member } = connection;
+      this.#connections.delete(connection);
       this.#lastGone = member;
       this.all = this.all.filter((other) => other !== member);
       this.changes++;
       if (member !== null) for (const listener of this.listeners) listener.onLeave?.(member);
-      if (this.#round !== null && line.isAsked) this.#round.slowest = member;
+      if (this.#round !== null && connection.isAsked) this.#round.slowest = member;
       this.#checkRound();
     });
   }
 
-  #onMessage(line: Line, message: Message): void {
+  #onMessage(connection: MemberConnection, message: Message): void {
     if (message.kind === 'connecting') {
       for (const listener of this.listeners) listener.onConnecting?.(message.key);
       return;
     }
     if (message.kind === 'hello') {
-      line.member = { ...message, answer: null };
-      this.all = [...this.all, line.member];
+      connection.member = { ...message, answer: null };
+      this.all = [...this.all, connection.member];
     }
-    const member = line.member as Member;
+    const member = connection.member as Member;
     if (message.kind !== 'answer' || message.isBlocked) this.changes++;
     if (message.kind === 'hello') for (const listener of this.listeners) listener.onJoin?.(member);
     else if (message.kind === 'unblocked')
@@ -139,7 +140,7 @@ export class Members {
     else {
       for (const listener of this.listeners) listener.onAnswer?.(member, message);
       member.answer = message;
-      if (!message.isBlocked) line.isAsked = false;
+      if (!message.isBlocked) connection.isAsked = false;
       if (this.#round !== null) this.#round.slowest = member;
       this.#checkRound();
     }
@@ -150,7 +151,7 @@ export class Members {
  * Writes the poll byte directly to the file descriptor. At most one is unread, so the write needs no
  * buffering.
  */
-function sendQuestion({ socket, fd }: Line): void {
+function sendQuestion({ socket, fd }: MemberConnection): void {
   if (socket.destroyed) return;
   try {
     if (fd < 0) socket.write(QUESTION);

@@ -27,7 +27,7 @@ const LONGEST_JUMP_MS = 3000;
  * The servers that stand in for containers and programs. They are in no deployment, but share the run's
  * clock.
  */
-export interface Guests {
+export interface StandInServers {
   /** The driver of the stand-in servers' clock. It is undefined until the first of them starts. */
   readonly pump: RealTimePump | undefined;
   readonly traffic: number;
@@ -41,14 +41,14 @@ export interface Guests {
 export class NodeTime {
   readonly #kits: readonly Kit[];
   readonly #clocks: NodeClocks;
-  readonly #guests: Guests;
+  readonly #standIns: StandInServers;
   readonly #userAdvances = new Advances();
   #timer: RealTimer | null = null;
   #endedWaits = 0;
   #advances = 0;
 
-  constructor(kits: readonly [Kit, ...Kit[]], guests: Guests) {
-    this.#guests = guests;
+  constructor(kits: readonly [Kit, ...Kit[]], standIns: StandInServers) {
+    this.#standIns = standIns;
     this.#kits = kits;
     this.#clocks = new NodeClocks(kits, kits[0].foundation.strict === 'latest');
     for (const [index, { pump, log }] of kits.entries()) {
@@ -82,7 +82,7 @@ export class NodeTime {
 
   /** Grows with each read and write of a node. */
   get traffic(): number {
-    return this.#clocks.traffic + this.#guests.traffic;
+    return this.#clocks.traffic + this.#standIns.traffic;
   }
 
   /**
@@ -102,7 +102,7 @@ export class NodeTime {
   get isAwaited(): boolean {
     return (
       this.msToNextWait < Number.POSITIVE_INFINITY ||
-      this.#guests.isAwaited ||
+      this.#standIns.isAwaited ||
       this.#kits.some(({ network }) => [...network.disturbedClients].some(({ hasTimer }) => hasTimer)) ||
       (this.#clocks.hasWaitingClient && !this.#clocks.hasNothingAhead())
     );
@@ -113,7 +113,7 @@ export class NodeTime {
    * real-time delay.
    */
   get isCalled(): boolean {
-    if (this.#guests.isCalled || this.#kits.some(({ network }) => network.heldInRealTime.size > 0))
+    if (this.#standIns.isCalled || this.#kits.some(({ network }) => network.heldInRealTime.size > 0))
       return true;
     return this.#kits.some(
       (kit, index) => kit.calls.count - blockedCommandsOf(kit) > (this.#clocks.waits[index] as Waits).count,
@@ -137,7 +137,7 @@ export class NodeTime {
   /** Brings the nodes' clocks up to date, and runs their due timers. */
   sync(): void {
     for (const { pump } of this.#kits) pump.sync();
-    this.#guests.pump?.sync();
+    this.#standIns.pump?.sync();
   }
 
   /**
@@ -148,15 +148,15 @@ export class NodeTime {
   skip(durationMs: number): number {
     const leads = this.#kits.map(({ pump }) => pump.leadMs);
     const startMs = this.#clocks.steadyMs;
-    const guests = this.#guests.pump;
+    const standIns = this.#standIns.pump;
     if (this.#clocks.isSuspending) this.#passSuspension();
     else this.#advance(durationMs);
     this.#expireOverdue();
     const skippedMs = Math.round(this.#clocks.steadyMs - startMs);
     for (const [index, { pump }] of this.#kits.entries())
       pump.creditRealTime(skippedMs, leads[index] as number);
-    guests?.creditRealTime(skippedMs, 0);
-    this.#guests.skippedMs += skippedMs;
+    standIns?.creditRealTime(skippedMs, 0);
+    this.#standIns.skippedMs += skippedMs;
     this.#endWaits();
     return skippedMs;
   }
@@ -201,23 +201,23 @@ export class NodeTime {
   }
 
   #advance(durationMs: number): void {
-    const guests = this.#guests.pump;
-    if (guests === undefined) this.#clocks.advance(durationMs, { activity: 0 });
-    else this.#advanceWith(guests, durationMs);
+    const standIns = this.#standIns.pump;
+    if (standIns === undefined) this.#clocks.advance(durationMs, { activity: 0 });
+    else this.#advanceWith(standIns, durationMs);
   }
 
   /**
    * Advances the nodes and the stand-in servers together. No clock can go back, so each step ends at the next
    * timer of a stand-in.
    */
-  #advanceWith(guests: RealTimePump, durationMs: number): void {
-    const [clocks, { clock }, { traffic }] = [this.#clocks, guests, this];
+  #advanceWith(standIns: RealTimePump, durationMs: number): void {
+    const [clocks, { clock }, { traffic }] = [this.#clocks, standIns, this];
     for (let [leftMs, steps] = [durationMs, 0]; leftMs > 0 && steps < MAX_STEPS; steps++) {
       const startMs = clocks.steadyMs;
       const stepMs = Math.min(leftMs, (clock.nextDueAtMs() ?? Number.POSITIVE_INFINITY) - clock.nowMs());
       clocks.advance(stepMs, { activity: 0 });
       const movedMs = Math.round(clocks.steadyMs - startMs);
-      guests.jumpTo(clock.nowMs() + movedMs);
+      standIns.jumpTo(clock.nowMs() + movedMs);
       if (movedMs < stepMs || this.traffic !== traffic || this.msToNextWait <= 0) return;
       leftMs -= movedMs;
     }

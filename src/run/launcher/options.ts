@@ -58,10 +58,10 @@ export function optionsOf(
     unserved: unreachable.filter((address) => !isListed(address, own.unreachable ?? [])),
     hasStandIns,
     seats:
-      composition?.seats.map((seat) => ({
-        ...seat,
-        deployment: seat.deployment + (seat.topology === 'sentinel' ? added : 0),
-        addresses: seat.addresses.filter(isOfFile),
+      composition?.seats.map((entry) => ({
+        ...entry,
+        deployment: entry.deployment + (entry.topology === 'sentinel' ? added : 0),
+        addresses: entry.addresses.filter(isOfFile),
       })) ?? null,
     servers: list.map(completed),
     ...(server && { server: completed(server) }),
@@ -79,14 +79,14 @@ function isListed(address: string, list: readonly string[]): boolean {
  * Merges the options with a Compose file. Its services replace all configured deployments, except one whose
  * `addresses` stand for a skipped service.
  */
-function composed(own: SetupOptions, { options, vacancies }: Composition): SetupOptions {
+function composed(own: SetupOptions, { options, missingTopologies }: Composition): SetupOptions {
   if (engineOf(undefined) !== null)
     invalid(
       'run --compose',
       'its services are built-in nodes, but REDIS_TEST_CLUSTER_ENGINE asks for real servers. Remove one of the two',
     );
   const { server: _server, servers: _servers, cluster: _cluster, sentinel: _sentinel, ...rest } = own;
-  const added = vacancies.filter((kind) => own[kind]?.addresses !== undefined);
+  const added = missingTopologies.filter((kind) => own[kind]?.addresses !== undefined);
   for (const kind of added) Object.assign(rest, { [kind]: own[kind] });
   const replaced = Object.keys(own).filter((name) => !Object.hasOwn(rest, name));
   if (replaced.length > 0)

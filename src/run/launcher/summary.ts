@@ -47,7 +47,7 @@ const CAUSES: Readonly<Record<Hold['kind'], (what: string) => string>> = {
   timers: () => 'its timers cannot be moved',
 };
 
-const DOUBTS = {
+const TIMER_WARNINGS = {
   unknown:
     'has timers that are not recognised, so no time is skipped while it runs. Use Node.js 20, 22, 24 or 26.',
   earlier:
@@ -58,7 +58,7 @@ export class Summary implements MemberListener {
   /** The name of the process or thread that was busy when the command ended. */
   lastBusy: string | undefined;
   readonly #print: (text: string) => void;
-  readonly #said = new Set<string>();
+  readonly #printedTopics = new Set<string>();
   readonly #spent = new Map<string, number>();
   /** Maps each piece of advice to the real time of the waits that it would shorten. */
   readonly #remedies = new Map<string, number>();
@@ -78,12 +78,12 @@ export class Summary implements MemberListener {
 
   /** Prints a notice, at most once for each topic. */
   notice(text: string, topic = text): void {
-    if (!this.#said.has(topic)) this.#print(`${PREFIX} ${text}\n`);
-    this.#said.add(topic);
+    if (!this.#printedTopics.has(topic)) this.#print(`${PREFIX} ${text}\n`);
+    this.#printedTopics.add(topic);
   }
 
   onJoin({ doubt, name }: Member): void {
-    if (doubt !== null) this.notice(`${name} ${DOUBTS[doubt]}`, doubt);
+    if (doubt !== null) this.notice(`${name} ${TIMER_WARNINGS[doubt]}`, doubt);
   }
 
   onEntry(entry: Entry): void {

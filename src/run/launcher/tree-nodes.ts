@@ -18,9 +18,9 @@ import type { Deployment } from '../../kit/topologies/deployment.js';
 import { Deployments } from '../../project/deployments.js';
 import type { Journal } from '../member/journal.js';
 import type { Services } from '../member/protocol.js';
-import type { Seat } from '../stand-ins/compose/compose.js';
+import type { ServiceAddresses } from '../stand-ins/compose/compose.js';
 import { PublishedPorts } from '../stand-ins/launcher/published-ports.js';
-import type { Visit } from './advice.js';
+import type { ClientAttempt } from './advice.js';
 import type { RunOptions } from './options.js';
 
 const FORWARDS = 'forwards';
@@ -29,7 +29,7 @@ const FORWARDS = 'forwards';
  */
 const MAX_FORWARDS = 100;
 
-function topologyOf({ parts }: Deployment): Visit['topology'] {
+function topologyOf({ parts }: Deployment): ClientAttempt['topology'] {
   return parts.topology.kind === 'standalone' ? 'server' : parts.topology.kind;
 }
 
@@ -68,7 +68,7 @@ export class TreeNodes {
   async start(maySkip: boolean, defer: (cleanup: () => void) => void): Promise<void> {
     const [deployments, journal, { handles }] = [this.#deployments, this.#journal, this];
     await deployments.start();
-    if (this.#options.seats !== null) await this.#seat(this.#options.seats, defer);
+    if (this.#options.seats !== null) await this.#assignAddresses(this.#options.seats, defer);
     this.boundary.lead(journal, () => this.#describe());
     defer(this.boundary.releaseChildren);
     this.boundary.serve(deployments);
@@ -98,7 +98,10 @@ export class TreeNodes {
   }
 
   /** Gives the nodes the addresses of their Compose services. */
-  async #seat(seats: readonly Seat[], defer: (cleanup: () => void) => void): Promise<void> {
+  async #assignAddresses(
+    seats: readonly ServiceAddresses[],
+    defer: (cleanup: () => void) => void,
+  ): Promise<void> {
     const published = new PublishedPorts(this.#journal);
     defer(() => published.close());
     this.#deployments.takesLogins = false;
@@ -115,7 +118,7 @@ export class TreeNodes {
    * Returns the topology found at each address of a client. The list is empty if the client has used other
    * nodes, or is meant to fail.
    */
-  visitsOf({ addresses, ...expected }: Expectation, failedPorts: readonly number[]): Visit[] {
+  attemptsOf({ addresses, ...expected }: Expectation, failedPorts: readonly number[]): ClientAttempt[] {
     const { book } = this.boundary;
     const isMeantToFail = (one: Address): boolean =>
       book.listOf(one) === NOWHERE && !this.#options.unserved.includes(textOf(one));
@@ -124,13 +127,13 @@ export class TreeNodes {
     return open.map((address) => ({ ...expected, address, found: this.#topologyAt(address) }));
   }
 
-  #topologyAt(address: Address): Visit['found'] {
+  #topologyAt(address: Address): ClientAttempt['found'] {
     const handle = this.#deployments.handleAt(address);
     return handle === undefined ? null : topologyOf(handle);
   }
 
   /** The topologies that have no password, although a client has sent one. */
-  get lackingPassword(): Visit['topology'][] {
+  get lackingPassword(): ClientAttempt['topology'][] {
     return [...this.#deployments.lackingPassword].map(topologyOf);
   }
 

@@ -165,12 +165,12 @@ export class Tree {
     const ports = [...this.#failedPorts].filter(
       (port) => port !== REDIS_PORT && !own.stateOf(`localhost:${port}`),
     );
-    const visits = [...this.#expectations.values()].flatMap((one) => this.nodes.visitsOf(one, ports));
+    const attempts = [...this.#expectations.values()].flatMap((one) => this.nodes.attemptsOf(one, ports));
     const { adviceFor, passwordAdviceFor, skippedServiceAdviceFor } = await import('./advice.js');
     const advice =
       composition !== undefined
-        ? skippedServiceAdviceFor(visits, composition.vacancies)
-        : ((await adviceFor(visits, ports, given, hasFailed)) ??
+        ? skippedServiceAdviceFor(attempts, composition.missingTopologies)
+        : ((await adviceFor(attempts, ports, given, hasFailed)) ??
           (hasFailed ? passwordAdviceFor(this.nodes.lackingPassword) : null));
     if (advice !== null) this.#summary.notice(advice);
     return advice !== null;

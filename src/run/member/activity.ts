@@ -23,12 +23,12 @@ const NO_WORK =
  * How long an addon's pending callback counts as work while the process uses almost no CPU. An addon may keep
  * a callback that it never calls.
  */
-const ADDON_PATIENCE_MS = 5000;
+const ADDON_IDLE_TIMEOUT_MS = 5000;
 const COMPUTING_SHARE = 0.2;
 
 export class Activity implements WorkHolder {
   /** The connection to the launcher, whose callbacks do not count as activity. */
-  line = { asyncId: -1, isConnecting: false };
+  connection = { asyncId: -1, isConnecting: false };
   /** Whether the process has ever had a signal listener. */
   hearsSignals = false;
   /** Called for each timer of the user's code. @param hook the async hook that has seen it. */
@@ -63,14 +63,14 @@ export class Activity implements WorkHolder {
     watchCallbacks({
       init,
       before: (id) => {
-        if (id === this.line.asyncId || (this.#own.size > 0 && this.#own.delete(id))) return;
+        if (id === this.connection.asyncId || (this.#own.size > 0 && this.#own.delete(id))) return;
         this.note();
         this.#work.onCallback(id);
       },
     });
     patches.intercept('process.getActiveResourcesInfo', (real, self, args) => {
       let own = [...this.#own.values()].filter((type) => type === 'Immediate').length;
-      let connecting = Number(this.line.isConnecting);
+      let connecting = Number(this.connection.isConnecting);
       return (real.apply(self, args) as string[])
         .filter((type) => type !== 'Immediate' || own-- <= 0)
         .filter((type) => type !== 'ConnectWrap' || connecting-- <= 0);
@@ -139,7 +139,7 @@ export class Activity implements WorkHolder {
           : (this.#files.pending ?? this.#fileEvents.pending);
     const watch = this.#addonWatch ?? { sinceMs: machineMs(), usage: process.cpuUsage() };
     const elapsedMs = machineMs() - watch.sinceMs;
-    this.#addonWatch = elapsedMs < ADDON_PATIENCE_MS ? watch : null;
+    this.#addonWatch = elapsedMs < ADDON_IDLE_TIMEOUT_MS ? watch : null;
     if (this.#addonWatch === null) {
       const { user, system } = process.cpuUsage(watch.usage);
       if ((user + system) / 1000 < COMPUTING_SHARE * elapsedMs) this.#work.forgetAddons();

@@ -13,11 +13,11 @@ import { patchTlsUpgrades } from '../../runtime/net/socket-tap.js';
 import { Patches } from '../../runtime/patches.js';
 import { Activity } from './activity.js';
 import { patchNotifications, patchWait, type Waiter } from './atomics.js';
+import type { ChildTracker } from './child-tracker.js';
 import { HeldTimeouts } from './held-timeouts.js';
 import type { Journal } from './journal.js';
-import type { Line } from './line.js';
+import type { LauncherConnection } from './launcher-connection.js';
 import { OffsetFile } from './offset-file.js';
-import type { Offspring } from './offspring.js';
 import { type Answer, machineMs, type Services } from './protocol.js';
 
 /**
@@ -28,9 +28,9 @@ const DUE_MS = 2;
 export interface FollowerParts {
   readonly id: string;
   readonly folder: string;
-  readonly line: Line;
+  readonly connection: LauncherConnection;
   readonly journal: Journal;
-  readonly offspring: Offspring;
+  readonly children: ChildTracker;
   readonly services: Services;
 }
 
@@ -57,7 +57,7 @@ export class Follower implements Waiter {
     this.#timers = new TimerLists(patches, machineMs);
     shiftClocks(patches, this.#offset);
     const activity = new Activity(patches, () => this.#catchUp());
-    activity.line = parts.line;
+    activity.connection = parts.connection;
     this.#timeouts = new HeldTimeouts(this.#timers, this.#offset);
     activity.onTimer = (timer, hook) => this.#timeouts.onTimer(timer, hook);
     timeoutHolders.push(this.#timeouts);
@@ -75,13 +75,13 @@ export class Follower implements Waiter {
       patches.intercept(`tcp_wrap.TCP.prototype.${method}`, (real, self, args) => {
         const result = real.apply(self, args);
         const key = `${localPortOf(self as object)}>${args[2]}`;
-        activity.unnoticed(() => parts.line.send({ kind: 'connecting', key }));
+        activity.unnoticed(() => parts.connection.send({ kind: 'connecting', key }));
         return result;
       });
     patchTlsUpgrades(patches);
     patchHiddenWork(patches, () => activity);
     patchNotifications(patches, () => activity.note(), Atomics);
-    if (parts.line.worksWhileBlocked) patchWait(patches, this);
+    if (parts.connection.worksWhileBlocked) patchWait(patches, this);
     patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
       this.#hasPrinted ||= isStdio(self as Socket);
       return real.apply(self, args);
@@ -131,13 +131,13 @@ export class Follower implements Waiter {
    * Runs a synchronous spawn, and tells the launcher that the clock may jump without this thread's answers.
    */
   whileBlocked<Result>(wait: () => Result): Result {
-    const { line } = this.#parts;
-    if (!line.worksWhileBlocked) return wait();
+    const { connection } = this.#parts;
+    if (!connection.worksWhileBlocked) return wait();
     this.#answer(Number.POSITIVE_INFINITY, true);
     try {
       return wait();
     } finally {
-      line.send({ kind: 'unblocked' });
+      connection.send({ kind: 'unblocked' });
       this.onWake();
     }
   }
@@ -160,7 +160,7 @@ export class Follower implements Waiter {
   }
 
   isAsked(): boolean {
-    this.#isAsked ||= this.#parts.line.takeQuestion();
+    this.#isAsked ||= this.#parts.connection.takeQuestion();
     if (this.#isAsked) this.#catchUp();
     return this.#isAsked;
   }
@@ -194,7 +194,7 @@ export class Follower implements Waiter {
    * @param untilMs the end of a wait that blocks the thread. It is reported instead of the thread's timers.
    */
   #answer(untilMs?: number, isBlocked = false): void {
-    const { line, offspring } = this.#parts;
+    const { connection, children } = this.#parts;
     if (!isBlocked) this.#isAsked = false;
     this.#answers++;
     const sockets = this.sockets.changes(untilMs !== undefined);
@@ -211,22 +211,22 @@ export class Follower implements Waiter {
       isAwaited: untilMs === undefined ? isAwaited : Number.isFinite(untilMs),
       hasPrinted: this.#hasPrinted,
       sockets,
-      offspring: offspring.tokens,
+      offspring: children.tokens,
       isBlocked,
     };
-    this.#activity.unnoticed(() => line.send(answer));
+    this.#activity.unnoticed(() => connection.send(answer));
     this.#wasHeld = hold !== null;
     this.#hasPrinted = false;
   }
 
   #hold(): Answer['hold'] {
-    const { journal, offspring } = this.#parts;
+    const { journal, children } = this.#parts;
     const { clockInUse = null, lastUsed = null } = this.#databases ?? {};
     if (lastUsed !== null) journal.appendOnce({ kind: 'database', name: lastUsed });
     const database = clockInUse ?? this.#databases?.abandonedStatement() ?? this.sockets.activeDatabase;
     const work =
       this.#activity.pendingWork ??
-      (offspring.isImporting ? 'an import()' : null) ??
+      (children.isImporting ? 'an import()' : null) ??
       (this.sockets.isReceivingRequest ? 'the rest of an HTTP request' : null);
     if (database !== null) return { kind: 'database', what: database };
     return work === null ? null : { kind: 'work', what: work };

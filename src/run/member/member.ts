@@ -23,14 +23,14 @@ import type { Patches } from '../../runtime/patches.js';
 import { watchRealms } from '../../runtime/sandboxes.js';
 import { joinStandIns } from '../stand-ins/member/join-stand-ins.js';
 import { claimPublishedPorts } from '../stand-ins/member/published-ports.js';
+import { ChildTracker } from './child-tracker.js';
+import { noteClientAttempts, noteNativeAttempt } from './client-attempts.js';
 import { Follower } from './follower.js';
 import { Journal } from './journal.js';
-import { Line } from './line.js';
+import { LauncherConnection } from './launcher-connection.js';
 import { patchNxTerminal } from './nx-terminal.js';
-import { Offspring } from './offspring.js';
 import { CONTROL, missingVariables, SENDERS_FILE } from './protocol.js';
 import { Redirects } from './redirects.js';
-import { noteNativeVisit, noteVisits } from './visits.js';
 
 /** Real time for which a process that has outlived the run may handle SIGTERM. */
 const GRACE_MS = 2000;
@@ -61,13 +61,13 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   if (token === '') process.env[CONTROL] ??= services.variables[CONTROL];
   // The module loader thread (null token) does not connect, because it polls and so is never idle. Its parent
   // reports when it is working.
-  const line =
+  const connection =
     token === null
       ? null
-      : new Line(
+      : new LauncherConnection(
           folder,
           () => follower?.onQuestion(),
-          () => leave(offspring),
+          () => leave(children),
         );
   const patches = guardThread({
     get boundary() {
@@ -77,25 +77,25 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
       const usesItsNodes = boundary === redirects.boundary;
       return {
         folder,
-        token: offspring.token,
+        token: children.token,
         usesItsNodes,
         variables: usesItsNodes ? missingVariables(redirects.services, environment) : {},
       };
     },
     refusalOf: (address, expected) => redirects.refusalOf(address, expected),
-    onNativeClient: (expected) => noteNativeVisit(journal, redirects.boundary.book, expected),
+    onNativeClient: (expected) => noteNativeAttempt(journal, redirects.boundary.book, expected),
   });
   noteListeners(patches, () => redirects.boundary.book);
-  const offspring: Offspring = new Offspring(patches, journal, id, {
+  const children: ChildTracker = new ChildTracker(patches, journal, id, {
     onOtherProgram: (variables) => redirects.shareLogins(null, variables),
     whileBlocked: (wait) => (follower === null ? wait() : follower.whileBlocked(wait)),
   });
   const follower: Follower | null =
-    services.skips && line !== null
-      ? new Follower(patches, { id, folder, line, journal, offspring, services })
+    services.skips && connection !== null
+      ? new Follower(patches, { id, folder, connection, journal, children, services })
       : null;
   patches.apply(() => {
-    noteVisits(patches, journal);
+    noteClientAttempts(patches, journal);
     patchNxTerminal(patches);
     watchSandboxes(patches, redirects, follower);
     joinStandIns(patches, folder, journal, redirects, (wait) =>
@@ -126,7 +126,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
     addressOf: (kind) => (services.shared.find(([other]) => other === kind) ?? services.shared[0])?.[1],
     noteOwnNodes: () => journal.appendOnce({ kind: 'own-nodes', name }),
   });
-  line?.send({
+  connection?.send({
     kind: 'hello',
     id,
     token: token as string,
@@ -171,8 +171,8 @@ function watchSandboxes(patches: Patches, redirects: Redirects, follower: Follow
 /**
  * Ends this process and its children after the launcher has exited, because the nodes and the clock are gone.
  */
-function leave(offspring: Offspring): void {
-  offspring.endAll();
+function leave(children: ChildTracker): void {
+  children.endAll();
   if (!isMainThread) return;
   startRealTimer(GRACE_MS, () => process.kill(process.pid, 'SIGKILL'));
   process.kill(process.pid, 'SIGTERM');

@@ -12,7 +12,7 @@ import { machineMs } from './protocol.js';
 const { wait } = Atomics;
 
 /** How long a reader waits for the lock. A launcher that is killed during a jump never unlocks the file. */
-const PATIENCE_MS = 5000;
+const LOCK_TIMEOUT_MS = 5000;
 const RETRY_MS = 0.05;
 
 export class OffsetFile {
@@ -34,7 +34,7 @@ export class OffsetFile {
     for (let endMs: number | undefined; ; ) {
       readReal(this.#file, cells, 0, cells.byteLength, 0);
       if (cells[0] === cells[1]) return cells[0] as number;
-      endMs ??= machineMs() + PATIENCE_MS;
+      endMs ??= machineMs() + LOCK_TIMEOUT_MS;
       if (machineMs() > endMs) return cells[0] as number;
       this.#pause ??= new Int32Array(new SharedArrayBuffer(4));
       wait(this.#pause, 0, 0, RETRY_MS);

@@ -21,7 +21,7 @@ import { networkOwnerOf } from './shared-network.js';
 import type { Lookup } from './variables.js';
 
 /** The addresses that a Compose file gives to one node or Sentinel. */
-export interface Seat {
+export interface ServiceAddresses {
   /** The index of the node's deployment among those that the launcher starts. */
   readonly deployment: number;
   /** The index of the node in its deployment, counting data nodes first and then Sentinels. */
@@ -32,9 +32,9 @@ export interface Seat {
 
 export interface Composition {
   readonly options: Pick<SetupOptions, 'servers' | 'cluster' | 'sentinel' | 'unreachable'>;
-  readonly seats: readonly Seat[];
+  readonly seats: readonly ServiceAddresses[];
   /** The topologies that the options may add, because a service was skipped and the others do not form them. */
-  readonly vacancies: readonly ('cluster' | 'sentinel')[];
+  readonly missingTopologies: readonly ('cluster' | 'sentinel')[];
   /** The full report of which services are started and which are skipped. */
   readonly report: string;
   /** The part of the report that is printed without --verbose. */
@@ -125,7 +125,7 @@ export async function readCompose(files: readonly string[], environment = proces
       unreachable,
     },
     seats,
-    vacancies: (['cluster', 'sentinel'] as const).filter(
+    missingTopologies: (['cluster', 'sentinel'] as const).filter(
       (kind) => reading.hasSkippedRedis && ofKind(kind).length === 0,
     ),
     usage: escaped(`stand-ins were used for the services ${[...new Set(names)].join(', ')} of ${file}.`),

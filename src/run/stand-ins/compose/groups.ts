@@ -25,7 +25,7 @@ export interface Group {
  * Matches the directives that the launcher sets itself: addresses, process files, replication and cluster
  * mode.
  */
-const OF_PLACE =
+const SET_BY_LAUNCHER =
   /^(port|bind|bind-source-addr|protected-mode|daemonize|supervised|pidfile|logfile|syslog-.*|unixsocket.*|tls-.*|aclfile|(replica|slave)(of|-announce-(ip|port))|cluster-(enabled|config-file|port|announce-.*|preferred-endpoint-type))$/;
 /**
  * Matches the Sentinel settings that are not copied, because they describe runtime state or the container
@@ -221,7 +221,7 @@ function sentinelOptionsOf(sentinels: readonly ComposedServer[]) {
 function configOf(lines: readonly ConfigLine[]): Record<string, ConfigValue> {
   const config: Record<string, string | string[]> = {};
   for (const { name, args } of lines) {
-    if (OF_PLACE.test(name) || (name === 'sentinel' && NOT_COPIED.test(args[0] ?? 'myid'))) continue;
+    if (SET_BY_LAUNCHER.test(name) || (name === 'sentinel' && NOT_COPIED.test(args[0] ?? 'myid'))) continue;
     const [words, before] = [args.map(fromByteString), [config[name] ?? []].flat()];
     if (/^(user|rename-command|sentinel)$/.test(name))
       config[name] = [...before, args.map((arg) => quoteArgument(arg)).join(' ')];

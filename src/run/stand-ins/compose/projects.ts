@@ -2,7 +2,7 @@
 import { type Dirent, existsSync, readdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { textOfFile } from '../images/mounted-files.js';
-import type { Seat } from './compose.js';
+import type { ServiceAddresses } from './compose.js';
 
 export interface ComposeProject {
   /** The main file, and its override. */
@@ -10,7 +10,7 @@ export interface ComposeProject {
   /** Suggested values for the image variables that the Compose file expects from a script or a Makefile. */
   readonly variables: Readonly<Record<string, string>>;
   /** The topology that the project serves at each port. */
-  readonly topologies: ReadonlyMap<number, Seat['topology']>;
+  readonly topologies: ReadonlyMap<number, ServiceAddresses['topology']>;
 }
 
 /** How far the search goes below the working directory, and below the folders above it. */
@@ -27,7 +27,7 @@ export async function composeProjectsFrom(start: string): Promise<ComposeProject
       continue;
     const { overridesOf, readCompose } = await import('./compose.js');
     const files = [file, ...overridesOf(file)];
-    const seatsWith = (variables: object): Promise<readonly Seat[]> =>
+    const seatsWith = (variables: object): Promise<readonly ServiceAddresses[]> =>
       readCompose(files, { ...variables, ...process.env }).then(
         ({ seats }) => seats,
         () => [],

@@ -107,7 +107,7 @@ function serverOf(
   files: MountedFiles,
   owner: NetworkOwner,
 ): ComposedServer {
-  const [{ version }, { isOnHost }, { way }] = [image, owner, command];
+  const [{ version }, { isOnHost }, { startup }] = [image, owner, command];
   const missing = (path: string): never => {
     const source = sourceOf(posix.resolve(command.folder, path), service.mounts);
     const place = source === null ? '' : ` (it would be ${escaped(source)})`;
@@ -116,7 +116,7 @@ function serverOf(
   try {
     const all = configurationOf(command, image, files, missing, isOnHost);
     const loaded = all.flatMap((line) => moduleLoadedBy(line, version) ?? []);
-    const modules = [...new Set([...(way.hasModules ? image.modules : []), ...loaded])];
+    const modules = [...new Set([...(startup.hasModules ? image.modules : []), ...loaded])];
     const lines = all
       .flatMap((line) => (line.name === 'loadmodule' ? moduleDirectivesOf(line) : line))
       .filter(({ name }) => name !== 'dir')
@@ -129,7 +129,7 @@ function serverOf(
       modulesOf(version, modules),
     );
     const ports = [values.port, values['tls-port']].filter((port) => port !== 0);
-    if (values.daemonize && !way.isFollowed)
+    if (values.daemonize && !startup.isFollowed)
       throw new UnsupportedContainer("with 'daemonize yes' its container exits at once");
     const [, , ...monitored] = lines.find((line) => isSentinelLine(line, 'monitor'))?.args ?? [];
     const primary = lines.findLast(({ name }) => /^(replica|slave)of$/.test(name))?.args ?? [];
@@ -153,7 +153,7 @@ function serverOf(
       networkOwner: owner.name,
       values,
       ignoredArguments: ignoredModuleArguments(all),
-      lookedUp: way.lookedUp,
+      lookedUp: startup.lookedUp,
       isDaemon: values.daemonize,
       role: isSentinel ? 'sentinel' : values['cluster-enabled'] ? 'cluster' : 'data',
       published: isOnHost ? ports : [...new Set(published)],

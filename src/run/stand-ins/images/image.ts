@@ -47,7 +47,7 @@ const KINDS: readonly (readonly [RegExp, Image['kind']])[] = [
  */
 const OF_MODULES = /(^|\/)redislabs\/(redismod|rejson|redisearch|rebloom|redistimeseries)$/;
 /** Matches the vendors' images on Docker Hub, whose tags can be validated. Others may use any tags. */
-const OF_MAKERS = /^(docker\.io\/)?((library|redis|valkey|bitnami\w*)\/)?[^/]+$/;
+const VENDOR_IMAGE = /^(docker\.io\/)?((library|redis|valkey|bitnami\w*)\/)?[^/]+$/;
 const TAG_WORD =
   /^(v?\d+(\.\d+){0,3}|(rc|m|r|v|beta)\d*|latest|unstable|edge|alpine[\d.]*|wheezy|jessie|stretch|buster|bullseye|bookworm|trixie|forky|duke|32bit|arm64|amd64|x86_64|debian|ol|centos|rhel|photon|windowsservercore|nanoserver)$/;
 const FIRST_WITH_MODULES = '7.2';
@@ -130,7 +130,7 @@ function mistakeIn(reference: string, name: string, tag: string | undefined): st
     return `its image is called ${show(`${name.replace(/-.*/, '')}/${name}`)} on Docker Hub`;
   const isStray = (word: string, index: number): boolean =>
     !TAG_WORD.test(word) || (index === 0 && word.startsWith('v'));
-  const word = OF_MAKERS.test(name) ? tag?.split('-').find(isStray) : undefined;
+  const word = VENDOR_IMAGE.test(name) ? tag?.split('-').find(isStray) : undefined;
   return word === undefined
     ? null
     : `its tag has the word ${show(word)}, which no known tag of that image has`;

@@ -6,7 +6,7 @@ import { parseCommandLine, parseConfigFile } from '../../../server/config/config
 import { titleOf } from '../../../server/releases/releases.js';
 import { fromByteString, toByteString } from '../../../server/resp/byte-string.js';
 import { Shell } from '../../../shell/interpreter.js';
-import type { Files, Program, Streams, Surroundings } from '../../../shell/tools.js';
+import type { Files, Program, ShellEnvironment, Streams } from '../../../shell/tools.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { bitnamiArguments } from './bitnami.js';
 import type { Image } from './image.js';
@@ -23,7 +23,7 @@ export interface ContainerStart {
 }
 
 /** What the container's entrypoint and scripts have done before they start the server. */
-interface Way {
+interface Startup {
   /**
    * Whether the image's modules are loaded. It is false if the entrypoint or command that does so was
    * replaced.
@@ -42,10 +42,10 @@ export class ServerCommand {
   readonly argv: readonly string[];
   /** The server's working directory in the container. */
   readonly folder: string;
-  readonly way: Way;
+  readonly startup: Startup;
 
-  constructor(argv: readonly string[], folder: string, way: Partial<Way> = {}) {
-    this.way = { hasModules: true, isFollowed: false, lookedUp: [], stdin: '', ...way };
+  constructor(argv: readonly string[], folder: string, startup: Partial<Startup> = {}) {
+    this.startup = { hasModules: true, isFollowed: false, lookedUp: [], stdin: '', ...startup };
     this.argv = argv;
     this.folder = folder;
   }
@@ -103,14 +103,14 @@ export async function serverCommandOf(start: ContainerStart, files: Files): Prom
   const lookedUp: string[] = [];
   const serve =
     (
-      argvOf: (args: readonly string[], shell: Surroundings) => readonly string[],
+      argvOf: (args: readonly string[], shell: ShellEnvironment) => readonly string[],
       hasModules = true,
     ): Program =>
     (args, { isFollowed = false, stdin }, shell) => {
-      const way = { hasModules, isFollowed, lookedUp, stdin };
-      throw new ServerCommand(argvOf(args, shell).map(fromByteString), shell.folder, way);
+      const startup = { hasModules, isFollowed, lookedUp, stdin };
+      throw new ServerCommand(argvOf(args, shell).map(fromByteString), shell.folder, startup);
     };
-  const words = (shell: Surroundings, name: string): string[] =>
+  const words = (shell: ShellEnvironment, name: string): string[] =>
     shell.variables.get(name)?.match(/\S+/g) ?? [];
   const stack = serve((args, shell) => [
     ...(files.read('/redis-stack.conf') === null
@@ -235,7 +235,7 @@ export function configurationOf(
     return files.read(posix.resolve(folder, path)) ?? onMissing(path);
   };
   const { file, readsStdin, options } = parseCommandLine(argv);
-  const text = `${file === null ? '' : read(file)}${readsStdin ? command.way.stdin : ''}\n${options}`;
+  const text = `${file === null ? '' : read(file)}${readsStdin ? command.startup.stdin : ''}\n${options}`;
   const lines = parseConfigFile(text, (path) => [read(fromByteString(path))], version);
   for (const line of lines.filter(({ name }) => name === 'loadmodule')) {
     const [path = ''] = line.args;

@@ -11,7 +11,7 @@ interface Configured {
   readonly command: {
     readonly folder: string;
     readonly isSentinel: boolean;
-    readonly way: { readonly hasModules: boolean };
+    readonly startup: { readonly hasModules: boolean };
   };
   readonly image: Image;
   readonly files: Files;
@@ -31,8 +31,8 @@ export function settingIn(lines: readonly ConfigLine[], name: string): string {
 /**
  * Returns an image's default for `protected-mode`. It is off, except in Redis Stack with a replaced command.
  */
-export function usualProtection(image: Image, { way, isSentinel }: Configured['command']): ConfigLine {
-  const isOn = image.kind === 'stack' && !way.hasModules && !isSentinel;
+export function usualProtection(image: Image, { startup, isSentinel }: Configured['command']): ConfigLine {
+  const isOn = image.kind === 'stack' && !startup.hasModules && !isSentinel;
   return { name: 'protected-mode', args: [isOn ? 'yes' : 'no'], number: null, text: '' };
 }
 

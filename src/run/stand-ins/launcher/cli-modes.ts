@@ -2,12 +2,16 @@
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { encodeRequest } from '../../../server/resp/request-encoder.js';
 import { type CliArguments, CliRefusal } from './cli-arguments.js';
-import { type CliSurroundings, type Opened, printReply } from './cli-session.js';
+import { type CliEnvironment, type Opened, printReply } from './cli-session.js';
 
 /** The marker that --pipe sends with a final ECHO, to recognise the last reply. */
 const END_OF_PIPE = '\x00end of the pipe\xff';
 
-export async function scan({ send }: Opened, given: CliArguments, around: CliSurroundings): Promise<number> {
+export async function scan(
+  { send }: Opened,
+  given: CliArguments,
+  environment: CliEnvironment,
+): Promise<number> {
   const { pattern, count } = given;
   const options = [
     ...(pattern === null ? [] : ['MATCH', pattern]),
@@ -19,7 +23,7 @@ export async function scan({ send }: Opened, given: CliArguments, around: CliSur
     if (reply === null) throw new CliRefusal('\nI/O error');
     if (reply.type === '-') throw new CliRefusal(`SCAN error: ${reply.text}`);
     const [next, keys] = reply.items ?? [];
-    for (const key of keys?.items ?? []) printReply([], key, given, around);
+    for (const key of keys?.items ?? []) printReply([], key, given, environment);
     cursor = next?.text ?? '0';
   } while (cursor !== '0');
   return 0;
@@ -28,19 +32,19 @@ export async function scan({ send }: Opened, given: CliArguments, around: CliSur
 export async function pipe(
   { connection, read }: Opened,
   input: ByteString,
-  around: CliSurroundings,
+  environment: CliEnvironment,
 ): Promise<number> {
   connection.write(`${input}\r\n${encodeRequest(['ECHO', END_OF_PIPE])}`);
-  around.print('All data transferred. Waiting for the last reply...\n');
+  environment.print('All data transferred. Waiting for the last reply...\n');
   let [errors, replies] = [0, 0];
   for (let reply = await read(); reply?.text !== END_OF_PIPE; reply = await read()) {
     if (reply === null) throw new CliRefusal('Error reading from the server');
     replies++;
     if (reply.type !== '-') continue;
     errors++;
-    around.printError(`${reply.text}\n`);
+    environment.printError(`${reply.text}\n`);
   }
-  around.print(`Last reply received from server.\nerrors: ${errors}, replies: ${replies}\n`);
+  environment.print(`Last reply received from server.\nerrors: ${errors}, replies: ${replies}\n`);
   return errors === 0 ? 0 : 1;
 }
 
@@ -48,9 +52,9 @@ export async function pipe(
 export function evalCommand(
   file: ByteString,
   words: readonly ByteString[],
-  around: CliSurroundings,
+  environment: CliEnvironment,
 ): ByteString[] {
-  const script = around.readFile(file);
+  const script = environment.readFile(file);
   if (script === null) throw new CliRefusal(`Can't open file '${file}': No such file or directory`);
   const keys = words.includes(',') ? words.indexOf(',') : words.length;
   return ['EVAL', script, String(keys), ...words.toSpliced(keys, 1)];

@@ -13,7 +13,7 @@ export interface CliConnection {
   close(): void;
 }
 
-export interface CliSurroundings {
+export interface CliEnvironment {
   readonly version: RedisVersion;
   /** The password from the environment variable REDISCLI_AUTH. */
   readonly password: ByteString | undefined;
@@ -64,14 +64,14 @@ export interface Opened {
 }
 
 /** The connection state of redis-cli. After losing its connection, it reconnects for the next command. */
-export class Session {
+export class CliSession {
   readonly #given: CliArguments;
-  readonly #around: CliSurroundings;
+  readonly #around: CliEnvironment;
   #opened: Opened | null = null;
 
-  constructor(given: CliArguments, around: CliSurroundings) {
+  constructor(given: CliArguments, environment: CliEnvironment) {
     this.#given = { ...given };
-    this.#around = around;
+    this.#around = environment;
   }
 
   async connect(): Promise<Opened> {
@@ -126,7 +126,7 @@ function problemOf({ host, port, socket }: CliArguments): string | null {
   return port === 0 || port > 65_535 ? 'Connection refused' : null;
 }
 
-async function open(given: CliArguments, around: CliSurroundings): Promise<Opened> {
+async function open(given: CliArguments, environment: CliEnvironment): Promise<Opened> {
   const replies = new Readable({ objectMode: true, read: () => undefined });
   const decoder = new ReplyDecoder<Reply>((_, reply) => void replies.push(reply), {
     scalar: (type, text) => ({ type, text }),
@@ -141,11 +141,11 @@ async function open(given: CliArguments, around: CliSurroundings): Promise<Opene
     if (!isClosed) decoder.push(bytes);
     if (decoder.error !== null) onClose();
   };
-  const connection = problemOf(given) ?? (await around.connect(given, onData, onClose));
+  const connection = problemOf(given) ?? (await environment.connect(given, onData, onClose));
   if (typeof connection === 'string') {
     const place = given.socket ?? `${given.host}:${given.port}`;
     throw new Disconnected(
-      `Could not connect to ${wordsOf(around.version).title} at ${place}: ${connection}`,
+      `Could not connect to ${wordsOf(environment.version).title} at ${place}: ${connection}`,
     );
   }
   const unread = replies[Symbol.asyncIterator]();
@@ -158,12 +158,12 @@ async function open(given: CliArguments, around: CliSurroundings): Promise<Opene
 }
 
 /** Sends AUTH and SELECT. Like the real redis-cli, it prints a failure and continues. */
-async function logIn(send: Send, given: CliArguments, around: CliSurroundings): Promise<void> {
+async function logIn(send: Send, given: CliArguments, environment: CliEnvironment): Promise<void> {
   const { user, database } = given;
-  const password = given.password ?? around.password;
+  const password = given.password ?? environment.password;
   const attempt = async (label: string, command: ByteString[]): Promise<boolean> => {
     const reply = await send(command);
-    if (reply?.type === '-') around.printError(`${label} failed: ${reply.text}\n`);
+    if (reply?.type === '-') environment.printError(`${label} failed: ${reply.text}\n`);
     return reply?.type !== '-';
   };
   const isIn =
@@ -175,7 +175,7 @@ export function printReply(
   command: readonly ByteString[],
   reply: Reply,
   { isRaw, failsOnError }: CliArguments,
-  { print, isTty }: CliSurroundings,
+  { print, isTty }: CliEnvironment,
 ): void {
   if (reply.type === '-' && failsOnError) throw new CliRefusal(String(reply.text));
   if (PLAIN_TEXT.test(command.slice(0, 2).join(' '))) print(raw(reply));

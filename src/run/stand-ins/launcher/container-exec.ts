@@ -12,7 +12,7 @@ import { UnsupportedCliFeature } from './cli-arguments.js';
 import type { CliConnection } from './cli-session.js';
 import { redisCli } from './redis-cli.js';
 
-export interface Inside {
+export interface ExecContext {
   readonly start: ContainerStart;
   readonly files: Files;
   readonly pump: RealTimePump;
@@ -31,28 +31,32 @@ const PORT_CHECK =
  * Runs a command in an emulated container, and returns its exit code.
  * @throws RedisTestClusterError UNSUPPORTED
  */
-export async function execIn(inside: Inside, argv: readonly string[], streams: Streams): Promise<number> {
+export async function execIn(
+  context: ExecContext,
+  argv: readonly string[],
+  streams: Streams,
+): Promise<number> {
   const [isPortCheck, hex, decimal] = PORT_CHECK.exec(argv[2] ?? '') ?? [];
   if (isPortCheck)
-    return inside.listensAt(hex === undefined ? Number(decimal) : Number.parseInt(hex, 16)) ? 0 : 1;
+    return context.listensAt(hex === undefined ? Number(decimal) : Number.parseInt(hex, 16)) ? 0 : 1;
   const cli: Program = (args, { stdin, ...output }, shell) =>
     redisCli(args, {
       ...output,
-      version: inside.start.image.version,
+      version: context.start.image.version,
       password: shell.variables.get('REDISCLI_AUTH') ?? shell.variables.get('VALKEYCLI_AUTH'),
       // An unsupported feature throws, because few callers of exec() check the exit code.
       throwsIfUnsupported: true,
       readInput: () => stdin,
       readFile: (path) => shell.files.read(shell.pathOf(path)),
       connect({ host, port, socket }, onData, onClose) {
-        const server = socket === null ? inside.serverAt(host, port) : undefined;
+        const server = socket === null ? context.serverAt(host, port) : undefined;
         return Promise.resolve(
-          server === undefined ? 'Connection refused' : connectTo(server, inside.pump, onData, onClose),
+          server === undefined ? 'Connection refused' : connectTo(server, context.pump, onData, onClose),
         );
       },
     });
   try {
-    const shell = shellOf(inside.start, inside.files, { 'redis-cli': cli, 'valkey-cli': cli });
+    const shell = shellOf(context.start, context.files, { 'redis-cli': cli, 'valkey-cli': cli });
     return await shell.run(argv.map(toByteString), streams);
   } catch (error) {
     if (!(error instanceof UnsupportedContainer || error instanceof UnsupportedCliFeature)) throw error;

@@ -87,7 +87,7 @@ export class Container {
     for (const path of Object.keys(options.HostConfig.Tmpfs ?? {})) if (this.#hasRun) disk.clear(path);
     disk.makeFolder(this.#start.folder || DATA_FOLDER);
     const command = await serverCommandOf(this.#start, disk);
-    const { argv, folder, way } = command;
+    const { argv, folder, startup } = command;
     const close = await this.#publish();
     // The start time must be later than the previous run's last log line, because logs are read from that
     // time on.
@@ -96,11 +96,11 @@ export class Container {
     this.#state = { ...this.#state, ExitCode: 0, StartedAt: new Date(host.nowMs).toISOString() };
     const { clock } = host.pump;
     const started = await host.start({
-      image: way.hasModules ? image : { ...image, modules: [] },
+      image: startup.hasModules ? image : { ...image, modules: [] },
       ...{ argv, ip, folder: disk.folderAt(folder), mayDetach: false },
       announcesStdin: argv[0] === '-' || argv.at(-1) === '-',
       source: {
-        stdin: way.stdin,
+        stdin: startup.stdin,
         pathOf: (path) => disk.realPathOf(posix.resolve(folder, path)),
         adapt: (lines) => [usualProtection(image, command), ...this.#adapt(lines, folder)],
       },
@@ -195,7 +195,7 @@ export class Container {
       );
     const names = ['localhost', '127.0.0.1', '::1', '0.0.0.0', ip, this.#hostname];
     const variables = [...this.#start.variables, ...variablesIn(Env)];
-    const inside = {
+    const context = {
       start: { ...this.#start, variables, folder: WorkingDir ?? this.#start.folder },
       files: disk,
       pump: host.pump,
@@ -206,7 +206,7 @@ export class Container {
           ? process
           : undefined,
     };
-    return execIn(inside, Cmd, streams);
+    return execIn(context, Cmd, streams);
   }
 
   /** Returns the container's state in the format of `docker inspect`. */

@@ -15,7 +15,7 @@ import { type ByteString, fromByteString, toByteString } from '../../../server/r
 import { textOfFile } from '../images/mounted-files.js';
 import { type CallEvent, callLauncher } from '../member/calls.js';
 import { type ProgramIdentity, READY_FILE } from '../member/program-files.js';
-import { type CliSurroundings, UNKNOWN_HOST } from './cli-session.js';
+import { type CliEnvironment, UNKNOWN_HOST } from './cli-session.js';
 import { runPortTool } from './port-tools.js';
 import { redisCli } from './redis-cli.js';
 
@@ -82,7 +82,7 @@ async function run(
   // --version.
   if (AS_DAEMON in process.env) return await serve(identity, argv);
   const version = await callLauncher(folder, 'release', { program, image }).result;
-  if (program.endsWith('-cli')) return await redisCli(words, surroundings(version));
+  if (program.endsWith('-cli')) return await redisCli(words, cliEnvironment(version));
   return runSpecialOption(argv, version) ?? (await serve(identity, argv));
 }
 
@@ -155,7 +155,7 @@ function sayReady(): void {
   }
 }
 
-function surroundings(version: RedisVersion): CliSurroundings {
+function cliEnvironment(version: RedisVersion): CliEnvironment {
   const password = process.env['REDISCLI_AUTH'] ?? process.env['VALKEYCLI_AUTH'];
   return {
     version,

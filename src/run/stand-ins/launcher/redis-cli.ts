@@ -11,7 +11,7 @@ import {
   UnsupportedCliFeature,
 } from './cli-arguments.js';
 import { evalCommand, pipe, scan } from './cli-modes.js';
-import { type CliSurroundings, Disconnected, Session } from './cli-session.js';
+import { type CliEnvironment, CliSession, Disconnected } from './cli-session.js';
 
 /**
  * Matches the unsupported commands after which the real redis-cli streams output, changes its protocol, or
@@ -24,33 +24,35 @@ const NOT_ONE_REPLY = /^(monitor|[ps]?subscribe|p?sync|hello 3|help|\?)( |$)/i;
 const OF_THE_PROMPT = /^(:.*|clear|connect|restart)$/i;
 
 /** Runs the emulated redis-cli, and returns its exit code. */
-export async function redisCli(args: readonly ByteString[], around: CliSurroundings): Promise<number> {
-  let session: Session | undefined;
+export async function redisCli(args: readonly ByteString[], environment: CliEnvironment): Promise<number> {
+  let session: CliSession | undefined;
   try {
-    const given = parseCliArguments(args, around.version);
+    const given = parseCliArguments(args, environment.version);
     if (given.showsVersion) {
-      around.print(`${wordsOf(around.version).name}-cli ${releaseOf(around.version).number}\n`);
+      environment.print(
+        `${wordsOf(environment.version).name}-cli ${releaseOf(environment.version).number}\n`,
+      );
       return 0;
     }
-    given.command = commandOf(given, around);
-    const lines = given.command.length > 0 || given.mode !== 'commands' ? null : linesOf(around);
+    given.command = commandOf(given, environment);
+    const lines = given.command.length > 0 || given.mode !== 'commands' ? null : linesOf(environment);
     assertSupported(given.command);
     if (given.password !== null && given.warnsOfPassword)
-      around.printError(
+      environment.printError(
         "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\n",
       );
-    session = new Session(lines === null ? given : { ...given, failsOnError: false }, around);
-    if (given.mode === 'scan') return await scan(await session.connect(), given, around);
-    if (given.mode === 'pipe') return await pipe(await session.connect(), inputOf(around), around);
-    await (lines === null ? session.run(given.command, 1) : runLines(lines, session, around));
+    session = new CliSession(lines === null ? given : { ...given, failsOnError: false }, environment);
+    if (given.mode === 'scan') return await scan(await session.connect(), given, environment);
+    if (given.mode === 'pipe') return await pipe(await session.connect(), inputOf(environment), environment);
+    await (lines === null ? session.run(given.command, 1) : runLines(lines, session, environment));
     return 0;
   } catch (error) {
     if (
       !(error instanceof CliRefusal) ||
-      (around.throwsIfUnsupported && error instanceof UnsupportedCliFeature)
+      (environment.throwsIfUnsupported && error instanceof UnsupportedCliFeature)
     )
       throw error;
-    around.printError(`${error.message}\n`);
+    environment.printError(`${error.message}\n`);
     return 1;
   } finally {
     session?.close();
@@ -59,14 +61,14 @@ export async function redisCli(args: readonly ByteString[], around: CliSurroundi
 
 function commandOf(
   { command, script, appendsInput }: CliArguments,
-  around: CliSurroundings,
+  environment: CliEnvironment,
 ): readonly ByteString[] {
-  if (script !== null) return evalCommand(script, command, around);
-  return appendsInput && command.length > 0 ? [...command, inputOf(around)] : command;
+  if (script !== null) return evalCommand(script, command, environment);
+  return appendsInput && command.length > 0 ? [...command, inputOf(environment)] : command;
 }
 
-function inputOf(around: CliSurroundings): ByteString {
-  const input = around.readInput();
+function inputOf(environment: CliEnvironment): ByteString {
+  const input = environment.readInput();
   if (input === null) throw lacks('an interactive mode');
   return input;
 }
@@ -75,8 +77,8 @@ function inputOf(around: CliSurroundings): ByteString {
 type Line = { readonly command: readonly ByteString[]; readonly count: number } | ByteString;
 
 /** Parses the commands on standard input, up to `quit` or `exit`, like repl() in redis-cli.c. */
-function linesOf(around: CliSurroundings): Line[] {
-  const input = inputOf(around);
+function linesOf(environment: CliEnvironment): Line[] {
+  const input = inputOf(environment);
   const lines: Line[] = [];
   for (const words of input.split('\n').map((line) => splitArguments(line))) {
     if (words?.length === 0) continue;
@@ -88,7 +90,7 @@ function linesOf(around: CliSurroundings): Line[] {
     assertSupported(command);
     if (words === null) lines.push('Invalid argument(s)\n');
     else if (count > 0 && count < 2 ** 63) lines.push({ command, count });
-    else lines.push(`Invalid ${wordsOf(around.version).name}-cli repeat command option value.\n`);
+    else lines.push(`Invalid ${wordsOf(environment.version).name}-cli repeat command option value.\n`);
   }
   return lines;
 }
@@ -101,13 +103,17 @@ function assertSupported(command: readonly ByteString[]): void {
 /**
  * Runs the commands from standard input. A failed command neither stops the rest nor changes the exit code.
  */
-async function runLines(lines: readonly Line[], session: Session, around: CliSurroundings): Promise<void> {
+async function runLines(
+  lines: readonly Line[],
+  session: CliSession,
+  environment: CliEnvironment,
+): Promise<void> {
   const report = (error: unknown): void => {
     if (!(error instanceof Disconnected)) throw error;
-    around.printError(`${error.message}\n`);
+    environment.printError(`${error.message}\n`);
   };
   await session.connect().catch(report);
   for (const line of lines)
-    if (typeof line === 'string') around.print(line);
+    if (typeof line === 'string') environment.print(line);
     else await session.run(line.command, line.count).catch(report);
 }

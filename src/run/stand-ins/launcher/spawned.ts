@@ -27,7 +27,7 @@ export interface Caller {
 /**
  * The poll interval for SIGSTOP and SIGCONT. Each client request also checks, so clients see a stop at once.
  */
-const LOOK_MS = 25;
+const SIGNAL_POLL_MS = 25;
 
 /** Runs a server on behalf of a spawned redis-server process, and returns its exit code. */
 export async function serveFor(
@@ -86,7 +86,7 @@ export async function serveFor(
       server.setPaused(wasStopped);
     }
   };
-  const timer = setInterval(follow, LOOK_MS).unref();
+  const timer = setInterval(follow, SIGNAL_POLL_MS).unref();
   void caller.gone.then(() => server.kill());
   caller.onSignal = (signal) => {
     follow();

@@ -16,7 +16,7 @@ import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detecto
 import { JsonLines } from '../../../server/io/json-lines.js';
 import { servingVersion } from '../../../server/releases/read-version.js';
 import { releaseOf } from '../../../server/releases/releases.js';
-import type { Guests } from '../../launcher/node-time.js';
+import type { StandInServers } from '../../launcher/node-time.js';
 import type { TreeNodes } from '../../launcher/tree-nodes.js';
 import { type Answer, type Calls, standInSocketIn } from '../member/calls.js';
 import { findProgram, programsIn, writePortTools, writeProgram } from '../member/program-files.js';
@@ -30,7 +30,7 @@ interface Request {
   readonly request: never;
 }
 
-export class StandIns implements Guests {
+export class StandIns implements StandInServers {
   skippedMs = 0;
   readonly #folder: string;
   readonly #nodes: TreeNodes;
@@ -109,9 +109,9 @@ export class StandIns implements Guests {
     await this.#answers?.host.close();
   }
 
-  // The following getters implement the interface Guests.
+  // The following getters implement the interface StandInServers.
 
-  get pump(): Guests['pump'] {
+  get pump(): StandInServers['pump'] {
     return this.#answers?.host.pump;
   }
 

@@ -13,14 +13,14 @@ import type { Journal } from './journal.js';
 import { noteProgram, type Program, programOf, SERVICE } from './programs.js';
 import type { Child } from './protocol.js';
 
-export interface OffspringOwner {
+export interface ChildTrackerOwner {
   /** Called before a program other than Node.js starts with these environment variables. */
   onOtherProgram(variables: Variables): void;
   /** Runs `wait`, a synchronous spawn that blocks this thread. */
   whileBlocked<Result>(wait: () => Result): Result;
 }
 
-export class Offspring {
+export class ChildTracker {
   readonly #id: string;
   readonly #journal: Journal;
   /**
@@ -33,7 +33,7 @@ export class Offspring {
   #count = 0;
 
   /** Construct it after guardThread(). `id` identifies this thread among all threads of the run. */
-  constructor(patches: Patches, journal: Journal, id: string, owner: OffspringOwner) {
+  constructor(patches: Patches, journal: Journal, id: string, owner: ChildTrackerOwner) {
     this.#id = id;
     this.#journal = journal;
     const inspect = (options: unknown): Program | null => {

@@ -1,15 +1,18 @@
 import { expect, it } from 'vitest';
-import { Patience } from '../../src/run/launcher/patience.js';
+import { HangDetector } from '../../src/run/launcher/hang-detector.js';
 
 /** Jumps from one timer to the next, as a worker that polls Redis makes them. @returns the number of jumps at full speed. */
-function fastJumps(goalAt: (nowMs: number) => number | null, between?: (patience: Patience) => void): number {
-  const patience = new Patience();
+function fastJumps(
+  goalAt: (nowMs: number) => number | null,
+  between?: (detector: HangDetector) => void,
+): number {
+  const detector = new HangDetector();
   for (let jumps = 0; jumps < 50_000; jumps++) {
-    if (patience.judge({ gapMs: 1000, isAwaited: true, goalMs: goalAt(1000 * jumps) }) !== 'jump')
+    if (detector.judge({ gapMs: 1000, isAwaited: true, goalMs: goalAt(1000 * jumps) }) !== 'jump')
       return jumps;
-    patience.onJump(1000);
-    patience.onTraffic();
-    between?.(patience);
+    detector.onJump(1000);
+    detector.onTraffic();
+    between?.(detector);
   }
   return Number.POSITIVE_INFINITY;
 }
@@ -23,16 +26,16 @@ it('keeps full speed while one long timer is awaited, or while the run makes pro
   expect(
     fastJumps(
       () => null,
-      (patience) => patience.onProgress(),
+      (detector) => detector.onProgress(),
     ),
   ).toBe(Number.POSITIVE_INFINITY);
 });
 
 it('stops after a day without a Redis command, and goes on with the next one', () => {
-  const patience = new Patience();
+  const detector = new HangDetector();
   const prospect = { gapMs: 3_600_000, isAwaited: true, goalMs: null };
-  for (let hours = 0; hours < 25; hours++) patience.onJump(3_600_000);
-  expect(patience.judge(prospect)).toBe('stop');
-  patience.onTraffic();
-  expect(patience.judge(prospect)).toBe('jump');
+  for (let hours = 0; hours < 25; hours++) detector.onJump(3_600_000);
+  expect(detector.judge(prospect)).toBe('stop');
+  detector.onTraffic();
+  expect(detector.judge(prospect)).toBe('jump');
 });

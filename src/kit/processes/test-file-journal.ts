@@ -11,7 +11,7 @@ type Entry =
   | SharedEntry
   | { readonly kind: 'warning'; readonly message: string; readonly topic: string; readonly stderr: string };
 
-export class FamilyJournal extends JournalFile<Entry> {
+export class TestFileJournal extends JournalFile<Entry> {
   readonly path: string;
 
   private constructor(path: string, flags: string | number) {
@@ -23,9 +23,9 @@ export class FamilyJournal extends JournalFile<Entry> {
    * Creates the journal of a test file.
    * @returns null if no temporary folder is writable. Child processes then get no updates after their start.
    */
-  static create(): FamilyJournal | null {
+  static create(): TestFileJournal | null {
     const journal = orNull(
-      () => new FamilyJournal(join(mkdtempSync(join(tmpdir(), 'redis-test-cluster-')), 'journal'), 'a+'),
+      () => new TestFileJournal(join(mkdtempSync(join(tmpdir(), 'redis-test-cluster-')), 'journal'), 'a+'),
     );
     journal?.onEntry((entry) => {
       // A child's warning is repeated here if its stderr differs, because the test may capture and discard
@@ -37,8 +37,8 @@ export class FamilyJournal extends JournalFile<Entry> {
   }
 
   /** Opens the journal of a test file from a descendant. Returns null if the file's tests have ended. */
-  static open(path: string): FamilyJournal | null {
-    const journal = orNull(() => new FamilyJournal(path, constants.O_RDWR | constants.O_APPEND));
+  static open(path: string): TestFileJournal | null {
+    const journal = orNull(() => new TestFileJournal(path, constants.O_RDWR | constants.O_APPEND));
     warningListeners.add((message, topic) =>
       journal?.append({ kind: 'warning', message, topic, stderr: identityOfStderr() }),
     );

@@ -20,14 +20,14 @@ const LASTING_JUMPS = 1000;
 /** The tolerance for comparing two reports of a timer's due time, which differ by rounding. */
 const SAME_MS = 2;
 
-export interface Prospect {
+export interface PlannedJump {
   readonly gapMs: number;
   readonly isAwaited: boolean;
   /** The due time of the latest one-shot timer that keeps a process alive, or null if there is none. */
   readonly goalMs: number | null;
 }
 
-export class Patience {
+export class HangDetector {
   #skippedMs = 0;
   #jumps = 0;
   #goal: { readonly dueMs: number; jumps: number } | null = null;
@@ -51,7 +51,7 @@ export class Patience {
   /**
    * Decides whether the next jump is made at once (`jump`), after a pause (`rest`), or not at all (`stop`).
    */
-  judge({ gapMs, isAwaited, goalMs }: Prospect): 'jump' | 'rest' | 'stop' {
+  judge({ gapMs, isAwaited, goalMs }: PlannedJump): 'jump' | 'rest' | 'stop' {
     if (goalMs === null) this.#goal = null;
     else if (Math.abs(goalMs - (this.#goal?.dueMs ?? 0)) > SAME_MS) this.#goal = { dueMs: goalMs, jumps: 0 };
     const isOver = isAwaited

@@ -6,7 +6,7 @@ import { type Message, socketIn } from './protocol.js';
 
 const { stringify } = JSON;
 
-export class Line {
+export class LauncherConnection {
   /** The async id under which the socket's read callbacks run. */
   readonly asyncId: number;
   readonly #socket: Socket;

@@ -7,7 +7,7 @@ import { connectArguments } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Journal } from './journal.js';
 
-export function noteVisits(patches: Patches, journal: Journal): void {
+export function noteClientAttempts(patches: Patches, journal: Journal): void {
   const ports = new WeakMap<object, number>();
   function onError(this: object, { code }: NodeJS.ErrnoException): void {
     const port = ports.get(this) ?? 0;
@@ -29,7 +29,7 @@ export function noteVisits(patches: Patches, journal: Journal): void {
  * Reports a native client's addresses to the launcher. Its errors cannot be observed, so every unknown
  * address is reported as refused, which is what the guard does with it.
  */
-export function noteNativeVisit(journal: Journal, book: AddressBook, expectation: Expectation): void {
+export function noteNativeAttempt(journal: Journal, book: AddressBook, expectation: Expectation): void {
   journal.appendOnce({ kind: 'expected', expectation });
   for (const address of expectation.addresses)
     if (book.listOf(address) === undefined && !book.isMeantAsReal(address))
