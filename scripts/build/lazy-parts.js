@@ -49,6 +49,7 @@ export const LAZY_PARTS = {
   'outside-clients': ['kit/waiting/outside-clients'],
   subscriptions: ['kit/virtual-time/subscriptions'],
   'retry-timers': ['kit/testkit/lifecycle/retry-timers'],
+  'slot-maps': ['kit/testkit/lifecycle/slot-maps'],
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
   'undone-writes': ['kit/testkit/data/undone-writes'],
   'volatile-keys': ['kit/testkit/data/volatile-keys'],

@@ -1,7 +1,8 @@
 /** reset() on a real server, as clients that stay connected see it. */
 import { expect, it } from 'vitest';
-import { startServer } from '../../src/index.js';
+import { startCluster, startServer } from '../../src/index.js';
 import { client } from '../kit/virtual-time/helpers.js';
+import { nodeRedis } from '../scenarios/cookbook/cookbook.js';
 import { needs, redisServer } from '../support/needs.js';
 import { openFile, seenAfter } from './kept-clients.js';
 import { seenAfterAbandoning } from './kept-clients-abandoned.js';
@@ -73,4 +74,13 @@ it('ends the calls of an abandoned test on an engine', needs(real), async () => 
     const { seen, ended } = await seenAfterAbandoning(file, { first: steps, call, turns: 10 }, steps);
     expect([...seen.map(([, result]) => result), ended], call).toEqual([1, 2, 'CANCELLED']);
   }
+});
+
+it('node-redis reloads its slot map when a reset undoes a migration on an engine', needs(real), async () => {
+  await using cluster = await startCluster({ masters: 2, replicas: 0, engine: real.path });
+  const redis = await nodeRedis(cluster);
+  await cluster.migrateSlot({ key: 'a', to: cluster.nodeForKey('b') });
+  await redis.incr('a');
+  await cluster.reset({ waitForClients: true });
+  expect(await redis.multi().incr('a').execAsPipeline()).toEqual([1]);
 });

@@ -30,6 +30,10 @@ const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
     'Until a client uses a hook or fixture',
     'To warn if [all clients go to another Redis](applications.md#if-the-application-misses-the-nodes), hooks and fixtures replace this function until a client has used the nodes, or until their file or suite ends.',
   ],
+  'changed topology': [
+    'After a change of the topology',
+    'These functions are replaced when a node of a cluster stops, joins or leaves, when roles or slots change, or when a reset closes connections. They stay replaced until a reset has waited for the clients, or the cluster stops.',
+  ],
   cancellation: [
     'After a cancelled call',
     'This function is replaced when the package first [cancels a pending call](runners.md#when-a-test-ends), such as a `waitFor()` whose test has ended. It stays replaced until the process ends.',

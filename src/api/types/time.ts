@@ -117,6 +117,9 @@ export interface ResetOptions {
   /**
    * Waits up to a second for the clients that a fault or the reset has disconnected, and deletes the data after they have sent their
    * queued commands. The hooks and fixtures do this by themselves. Default false. Since 0.5.0.
+   *
+   * After a change of the topology, the cluster clients of ioredis, iovalkey and node-redis in the nodes'
+   * thread also reload their slot maps, for which they get up to another second (since 0.9.0).
    */
   readonly waitForClients?: boolean;
 }

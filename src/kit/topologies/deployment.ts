@@ -618,9 +618,12 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    *
    * Held commands run before the data is deleted, a blocked `node.command()` fails, and record() stays on. The port of a
    * removed node leads to a remaining master for clients that still know it.
+   *
+   * A cluster client keeps the slot map of the last test, unless `waitForClients` is true. So between tests,
+   * use the options of the example.
    * @throws RedisTestClusterError STOPPED; PORT_IN_USE when the port of a stopped node has been taken.
    * @example
-   * afterEach(() => cluster.reset({ rewind: true }));
+   * beforeEach(() => cluster.reset({ rewind: true, cancel: true, waitForClients: true }));
    */
   reset(options: ResetOptions = {}): Promise<void> {
     return this.parts.life.reset(options);

@@ -223,6 +223,9 @@ describe("a hook's reset", () => {
   );
 
   it('deletes a write that ioredis retries because an earlier reset has closed its connections', async () => {
+    // A reset does not call a spy, so this client stays without its masters, as a bundled one would.
+    const spy = vi.spyOn(Redis.Cluster.prototype, 'refreshSlotsCache');
+    onTestFinished(() => spy.mockRestore());
     const cluster = await startStill({ masters: 3, replicas: 1 });
     await cluster.inVirtualTime(async () => {
       const redis = new Redis.Cluster([cluster.url]).on('error', ignore);

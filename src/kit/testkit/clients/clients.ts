@@ -8,8 +8,6 @@ import { invalid } from '../../../base/arguments.js';
 import { limitOf } from '../../../base/limit.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { ConnectionInterceptor } from '../../../server/virtual-network/client-link.js';
-import type { NameTable } from '../../routing/name-table.js';
-import type { Core } from '../core.js';
 import { WriteLedger } from '../data/write-ledger.js';
 import type { ActiveFaults } from '../faults/active-faults.js';
 import { callPredicate } from '../faults/call-filter.js';
@@ -20,6 +18,7 @@ import { messageOf } from '../faults/message.js';
 import { framePredicate, withDefaultScope } from '../faults/message-filter.js';
 import type { HazardDetector } from '../hazards/hazard-detector.js';
 import { ReturningClients } from '../lifecycle/returning-clients.js';
+import type { AddressParts } from '../lifecycle/slot-maps.js';
 import { StreamIds } from '../lifecycle/stream-ids.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
@@ -40,10 +39,9 @@ import { GlideRecovery } from './glide-recovery.js';
 import { type CallWatcher, type Interception, Interceptor } from './interceptor.js';
 import { memoryConnector } from './ioredis-connector.js';
 
-type Parts = Core & {
+type Parts = AddressParts & {
   readonly time: Time;
   readonly faults: ActiveFaults;
-  readonly nameTable: NameTable;
   readonly clients: Clients;
 };
 

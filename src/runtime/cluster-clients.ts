@@ -1,0 +1,121 @@
+/**
+ * Finds the cluster clients of ioredis, iovalkey and node-redis in this thread, and makes them reload their
+ * slot maps. A client that lacks one of the names used here is left alone.
+ */
+import { createRequire } from 'node:module';
+import { isClientFile } from './client-files.js';
+import { CLUSTER_FILES, LIBRARIES } from './libraries.js';
+import { isNextTickFaked, isSetImmediateFaked } from './natives.js';
+import { isSpy, type Patches } from './patches.js';
+import { perRealm } from './realm-state.js';
+import type { Handler } from './registry.js';
+
+interface Address {
+  readonly host?: string;
+  readonly port?: number;
+}
+
+export type IsNode = (address: Address) => boolean;
+
+export interface ClusterClient {
+  isClosed(): boolean;
+  /**
+   * Whether the client can ask one of these nodes for the slots now. Fake timers can prevent that: the reload
+   * would never end, and the client would begin no other.
+   */
+  canReload(isNode: IsNode): boolean;
+  /** Settles when the client has its new slot map, or has failed to get one. */
+  reload(isNode: IsNode): Promise<unknown>;
+}
+
+interface IoredisCluster {
+  readonly status?: string;
+  nodes?(): readonly { readonly options?: Address }[];
+}
+
+/** The object in which a cluster client of node-redis keeps its slot map. */
+interface NodeRedisSlots {
+  readonly isOpen?: boolean;
+  readonly masters?: readonly NodeRedisMaster[];
+  nodeClient?(master: NodeRedisMaster | undefined): unknown;
+}
+
+interface NodeRedisMaster extends Address {
+  /** With the option `minimizeConnections`, a master has no connection until its first command. */
+  readonly client?: { readonly isReady?: boolean; readonly options?: { readonly socket?: Address } };
+}
+
+type Method = (argument: unknown) => unknown;
+
+/**
+ * Wraps the client classes that are loaded now, except those whose methods a test has replaced.
+ * @param onChange is called whenever the slot map of a client changes. `identity` is the same each time.
+ */
+export function watchClusterClients(
+  patches: Patches,
+  onChange: (identity: object, client: ClusterClient) => void,
+): void {
+  for (const Class of loadedClusterClasses()) {
+    const methods = Object(Class.prototype);
+    const refresh = methods[LIBRARIES.ioredis.reloadSlots];
+    const rediscover = methods[LIBRARIES['@redis/client'].reloadSlots];
+    if (areOriginal(refresh, methods.emit)) {
+      const onEvent: Handler = (emit, self, args) => {
+        const cluster = self as IoredisCluster;
+        if (args[0] === 'refresh' || args[0] === '-node') onChange(cluster, ioredisClient(cluster, refresh));
+        return emit.apply(self, args);
+      };
+      patches.intercept('Cluster.prototype.emit', onEvent, Class);
+    } else if (areOriginal(rediscover, methods.connect)) {
+      const onDiscovery: Handler = (discover, self, args) => {
+        const slots = self as NodeRedisSlots;
+        onChange(slots, nodeRedisClient(slots, rediscover));
+        return discover.apply(self, args);
+      };
+      patches.intercept('RedisClusterSlots.prototype.connect', onDiscovery, Class);
+      patches.intercept('RedisClusterSlots.prototype.rediscover', onDiscovery, Class);
+    }
+  }
+}
+
+function loadedClusterClasses(): { readonly prototype?: object }[] {
+  // In the sandbox of a test runner, loading/package-loader has stored the runner's own cache.
+  const cache = perRealm(globalThis, 'module cache', () => createRequire('/').cache) ?? {};
+  return Object.keys(cache)
+    .filter((path) => CLUSTER_FILES.test(path) && isClientFile(path))
+    .map((path) => Object(cache[path]?.exports?.default));
+}
+
+function areOriginal(...methods: unknown[]): boolean {
+  return methods.every((method) => typeof method === 'function' && !isSpy(method));
+}
+
+/** @param refresh the method of the class, so that a spy on the client does not count the call. */
+function ioredisClient(cluster: IoredisCluster, refresh: Method): ClusterClient {
+  return {
+    isClosed: () => cluster.status === 'end',
+    // A client that is not ready asks for the slots when it connects.
+    canReload: (isNode) =>
+      !isNextTickFaked() &&
+      cluster.status === 'ready' &&
+      cluster.nodes?.()?.some(({ options = {} }) => isNode(options)) === true,
+    reload: () => new Promise((resolve) => refresh.call(cluster, resolve)),
+  };
+}
+
+function nodeRedisClient(slots: NodeRedisSlots, rediscover: Method): ClusterClient {
+  // node-redis emits an error if the node that it asks does not answer.
+  const reachableMaster = (isNode: IsNode): NodeRedisMaster | undefined =>
+    slots.masters?.find?.(({ client }) => client?.isReady && isNode(client.options?.socket ?? {})) ??
+    slots.masters?.find?.((master) => master.client === undefined && isNode(master));
+  return {
+    isClosed: () => slots.isOpen !== true,
+    canReload: (isNode) =>
+      !isNextTickFaked() &&
+      !isSetImmediateFaked() &&
+      slots.isOpen === true &&
+      slots.nodeClient !== undefined &&
+      reachableMaster(isNode) !== undefined,
+    reload: async (isNode) => rediscover.call(slots, await slots.nodeClient?.(reachableMaster(isNode))),
+  };
+}

@@ -1,0 +1,124 @@
+/** The slot maps of cluster clients that outlive a reset. */
+import { Cluster as Ioredis } from 'ioredis';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { Cluster } from '../../../src/index.js';
+import { ioredis, nodeRedis } from '../../scenarios/cookbook/cookbook.js';
+import { startStill } from './testkit.js';
+
+const WAITING = { waitForClients: true };
+const portsOf = (nodes: readonly { readonly port?: number | undefined }[]) =>
+  nodes.map(({ port }) => port).sort();
+const mastersOf = (redis: Ioredis) => portsOf(redis.nodes('master').map(({ options }) => options));
+const start = () => startStill({ masters: 3, replicas: 1 });
+const failOver = (cluster: Cluster) => cluster.failover(cluster.nodeForKey('a'));
+
+async function refresh(redis: Ioredis): Promise<void> {
+  await redis.get('a');
+  await new Promise((resolve) => redis.refreshSlotsCache(resolve));
+}
+
+/** @returns an ioredis Cluster that has followed a failover. */
+async function afterFailover(cluster: Cluster): Promise<Ioredis> {
+  const redis = ioredis(cluster);
+  await redis.get('a');
+  await failOver(cluster);
+  await refresh(redis);
+  return redis;
+}
+
+describe('a reset that waits for clients', () => {
+  const CHANGES: Record<string, (cluster: Cluster, follow: () => Promise<unknown>) => Promise<unknown>> = {
+    'a failover': (cluster, follow) => failOver(cluster).then(follow),
+    'a failover that the clients have not noticed': failOver,
+    'a migration to a new node': async (cluster, follow) => {
+      await cluster.migrateSlot({ key: 'a', to: await cluster.addNode() });
+      await follow();
+    },
+    'a migration there and back, which closes no connection': async (cluster, follow) => {
+      const owner = cluster.nodeForKey('a');
+      await cluster.migrateSlot({ key: 'a', to: cluster.nodeForKey('b') });
+      await follow();
+      await cluster.migrateSlot({ key: 'a', to: owner });
+    },
+  };
+
+  it.for(Object.entries(CHANGES))('corrects the slot maps after %s', async ([, change]) => {
+    const cluster = await start();
+    await cluster.inVirtualTime(async () => {
+      const [first, second] = [ioredis(cluster), await nodeRedis(cluster)];
+      await first.get('a');
+      await change(cluster, () => Promise.all([refresh(first), second.get('a')]));
+      await cluster.reset(WAITING);
+      await cluster.advance(200);
+      expect(cluster.counters.commands()).toBe(0);
+      expect(mastersOf(first)).toEqual(portsOf(cluster.masters));
+      expect(portsOf(second.masters)).toEqual(portsOf(cluster.masters));
+      expect(await first.pipeline().incr('a').exec()).toEqual([[null, 1]]);
+      expect(await second.multi().incr('a').execAsPipeline()).toEqual([2]);
+      expect(cluster.counters.redirects.moved).toBe(0);
+    });
+  });
+
+  it('corrects node-redis that has connected after the change, and has no open connection', async () => {
+    const cluster = await start();
+    await failOver(cluster);
+    const redis = await nodeRedis(cluster, { minimizeConnections: true });
+    await cluster.reset(WAITING);
+    expect(portsOf(redis.masters)).toEqual(portsOf(cluster.masters));
+  });
+
+  it('corrects the map that a plain reset has left stale', async () => {
+    const cluster = await start();
+    const redis = await nodeRedis(cluster);
+    const { promoted } = await failOver(cluster);
+    await redis.get('a');
+    await cluster.reset();
+    expect(portsOf(redis.masters)).toContain(promoted.port);
+    await cluster.reset(WAITING);
+    expect(portsOf(redis.masters)).toEqual(portsOf(cluster.masters));
+  });
+
+  it('corrects ioredis under fake timers, and does not call a spy on it', async () => {
+    const cluster = await start();
+    const redis = await afterFailover(cluster);
+    const spy = vi.spyOn(redis, 'refreshSlotsCache');
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    await cluster.reset(WAITING);
+    expect(mastersOf(redis)).toEqual(portsOf(cluster.masters));
+    expect(spy).not.toHaveBeenCalled();
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it('leaves the client of another cluster alone', async () => {
+    const [cluster, other] = [await start(), await start()];
+    await afterFailover(cluster);
+    const onRefresh = vi.fn();
+    (await afterFailover(other)).on('refresh', onRefresh);
+    await cluster.reset(WAITING);
+    expect(onRefresh).not.toHaveBeenCalled();
+  });
+
+  it('leaves a client alone that lacks an expected name', async () => {
+    const cluster = await start();
+    const onRefresh = vi.fn();
+    Object.assign((await afterFailover(cluster)).on('refresh', onRefresh), { nodes: undefined });
+    await cluster.reset(WAITING);
+    expect(onRefresh).not.toHaveBeenCalled();
+  });
+});
+
+it("wraps a client's class only from a change of the topology until the reset or the stop", async () => {
+  const { emit } = Ioredis.prototype;
+  const cluster = await start();
+  await ioredis(cluster).set('a', 1);
+  cluster.inject({ error: 'TRYAGAIN' });
+  await cluster.reset();
+  expect(Ioredis.prototype.emit).toBe(emit);
+  for (const end of [() => cluster.reset(WAITING), () => cluster.stop()]) {
+    await failOver(cluster);
+    expect(Ioredis.prototype.emit).not.toBe(emit);
+    await end();
+    expect(Ioredis.prototype.emit).toBe(emit);
+  }
+});
