@@ -102,7 +102,7 @@ export class FileTime {
     scope?.beginTest(test.name);
     test.onEnd(() => scope?.endTest());
     this.#notes?.beginTest(test);
-    test.noteOnFailure(() => scope?.noteOnFailure() ?? '');
+    test.noteOnFailure((error) => scope?.noteOnFailure(error) ?? '');
     if (scope !== null) noteRun(test, scope.run);
   }
 

@@ -3,6 +3,7 @@
 import { isIP } from 'node:net';
 import { types } from 'node:util';
 import { checkFields } from '../../api/check-value.js';
+import { fileTimeOptions } from '../../api/file-time-options.js';
 import { lacking } from '../../api/refusals.js';
 import { MAX_NODES, startOptions, testOptions } from '../../api/start-options.js';
 import { checkOptions, isPlainObject, show } from '../../base/arguments.js';
@@ -165,6 +166,7 @@ export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>
   readonly addressBlock: number;
   readonly modules: readonly ModuleName[];
   readonly areModulesImplied: boolean;
+  readonly isVersionDefault: boolean;
   /** Null: nodes in this process. */
   readonly engine: Engine | null;
   readonly mapAddresses: ClientAddresses | null;
@@ -268,6 +270,7 @@ export function resolveClusterOptions(
     ownAddresses: ownAddressesOf(call, options),
     addressBlock: Number(Reflect.get(options, ADDRESS_BLOCK) ?? 0),
     version,
+    isVersionDefault: options.version == null,
     modules: moduleNamesOf(options, version),
     areModulesImplied: options.modules === undefined,
     zones: zonesOf(options, version),
@@ -280,14 +283,20 @@ export function resolveClusterOptions(
   };
 }
 
-/** Refuses unknown options, and points to `config` for those that belong there. */
+/** Refuses unknown options, and points to `config` or `virtualTime` for those that belong there. */
 export function checkStartOptions(call: string, options: unknown, known: readonly string[]): void {
   for (const name of isPlainObject(options) ? Object.keys(options) : []) {
     const directive = name.replace(/[A-Z]/g, '-$&').toLowerCase();
     if (!known.includes(name) && Object.hasOwn(DIRECTIVES, directive) && !OWN_DIRECTIVES.has(directive))
       fail(`unknown option ${name}; directives of redis.conf go into config: { ${show(directive)}: ... }`);
   }
-  checkOptions(call, options, known);
+  checkOptions(call, options, known, undefined, pointerToVirtualTime);
+}
+
+/** Warnings name these options without their place, which is the top level only for the setup entry. */
+function pointerToVirtualTime(name: string): string {
+  if (!Object.hasOwn(fileTimeOptions(), name)) return '';
+  return ` (in a hook such as useCluster(), it belongs in virtualTime: { ${name}: ... })`;
 }
 
 function directivesOf(options: ClusterOptions): Readonly<Record<string, ConfigValue>> {

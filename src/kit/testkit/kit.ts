@@ -85,6 +85,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
     this.pushes.reset();
     this.time.restoreFlow();
     if (rewinds) this.time.rewind();
+    this.time.twoClocks.onReset();
     this.beginRun();
   }
 

@@ -16,6 +16,7 @@ import { runOf, type SeededRun } from '../testkit/repeat/repeat-hint.js';
 import { RunDates } from '../testkit/repeat/run-dates.js';
 import { Application } from './application.js';
 import { ambients } from './context.js';
+import { isErrorReply } from './error-replies.js';
 import { FileRun } from './file-run.js';
 import { Followers } from './followers.js';
 import { describeLeftTimers } from './hang-report.js';
@@ -261,7 +262,7 @@ export class FileScope implements FileClockPolicy {
   }
 
   /** What to add to the error of the present test if it has failed; '' if there is nothing to say. */
-  noteOnFailure(): string {
+  noteOnFailure(error = ''): string {
     const { seed, isSeedGiven } = this.run;
     const { sockets } = this.application;
     const needsSeed = this.application.random.hasDrawn && isSeedGiven !== true;
@@ -269,7 +270,7 @@ export class FileScope implements FileClockPolicy {
     return [
       this.#hang,
       this.#slowTransit ?? this.#noteOnRoundTrips(),
-      sockets.noteOnFailure(),
+      isErrorReply(error) ? null : sockets.noteOnFailure(),
       sockets.remoteClients.noteOnFailure(),
       sockets.contacts.noteOnFailure(),
       repeat,

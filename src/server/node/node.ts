@@ -150,8 +150,8 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     },
   );
 
-  onUnknownCommand(name: ByteString): void {
-    this.#host.onUnknownCommand?.(name);
+  onUnknownCommand(argv: readonly ByteString[]): void {
+    this.#host.onUnknownCommand?.(argv);
   }
 
   get saysValkey(): boolean {

@@ -122,7 +122,8 @@ export interface NodeHost {
   /** Starts a placeholder process for a background save; null if that fails. */
   spawnChild?(onKilled: (signal: number) => void): ChildProcess | null;
   onErrorReply?(command: string, error: string): void;
-  onUnknownCommand?(name: ByteString): void;
+  /** A client or a script has sent an unknown command or subcommand. */
+  onUnknownCommand?(argv: readonly ByteString[]): void;
   /** SHUTDOWN has passed all checks and is about to end the process. */
   onShutdown?(): void;
   /**

@@ -186,7 +186,7 @@ export class Server {
         busPort: busPortOf(this.#values),
         version: this.#version,
         modules: this.#modules,
-        onUnknownCommand: (command) => hintAtModule(command, this.#version, this.#modules),
+        onUnknownCommand: ([command = '']) => hintAtModule(command, this.#version, this.#modules),
         config: () => this.#config.read(),
         configFile: this.#config.file,
         sentinel: this.#sentinel,

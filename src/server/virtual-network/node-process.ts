@@ -227,8 +227,8 @@ export class NodeProcess implements NodeHost {
     this.network.onLossChanged();
   }
 
-  onUnknownCommand(name: string): void {
-    this.options.onUnknownCommand?.(name);
+  onUnknownCommand(argv: readonly string[]): void {
+    this.options.onUnknownCommand?.(argv);
   }
 
   wakeCron(): void {

@@ -40,7 +40,7 @@ export interface NodeProcessOptions {
   warmUp?(request: Uint8Array, node: Node): void;
   /** Starts a process that stands for a child which saves. */
   spawnChild?(onKilled: (signal: number) => void): ChildProcess | null;
-  onUnknownCommand?(name: string): void;
+  onUnknownCommand?(argv: readonly string[]): void;
   /** SHUTDOWN is about to end the process. */
   onShutdown?(): void;
 }

@@ -123,6 +123,7 @@ describe('startCluster()', () => {
     ['config', { config: ['appendonly', 'yes'] }, 'config must be an object'],
     ['onLog', { onLog: true }, 'onLog must be a function, got true'],
     ['an option that does not exist', { nodes: 6 }, 'unknown option nodes'],
+    ['place of timeouts', { timeouts: 'both' }, 'it belongs in virtualTime: { timeouts: ... }'],
     [
       'a directive among the options',
       { appendonly: 'yes' },

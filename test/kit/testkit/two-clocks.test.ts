@@ -109,4 +109,18 @@ describe('an absolute deadline after a fast-forward', () => {
     await expireIn(5);
     expect(warnings).toEqual(DEADLINE);
   });
+
+  it.each([false, true])(
+    'names rewind only if a reset has left the clock ahead (rewind: %s)',
+    async (rewind) => {
+      const warnings = collectWarnings();
+      const cluster = await startFor({ masters: 1, replicas: 0 });
+      await cluster.advance('10m');
+      await cluster.reset({ rewind });
+      await cluster.advance('10m');
+      await ioredis(cluster).set('lock', 'mine', 'PXAT', Date.now() + 300_000);
+      expect(warnings).toEqual(DEADLINE);
+      expect(warnings[0]?.includes('reset({ rewind: true })')).toBe(!rewind);
+    },
+  );
 });

@@ -25,6 +25,13 @@ it("gives a failed test the gap to the database's clock, once the file has used 
   expect(file.noteOnFailure()).toMatch(
     new RegExp(`^The clock of PostgreSQL at 127.0.0.1:${port} is 3[56]\\d\\d s behind .*'always-real-time'`),
   );
+  for (const reply of [
+    "CROSSSLOT Keys in request don't hash to the same slot",
+    'Too many Cluster redirections. Last error: ReplyError: MOVED 7 127.0.0.1:7000',
+  ])
+    expect(file.noteOnFailure(reply)).not.toContain('PostgreSQL');
+  for (const other of ["expected 'BUSY now' to be 'idle'", 'ERROR: no such order', 'no order\nlog: ERR none'])
+    expect(file.noteOnFailure(other)).toContain('PostgreSQL');
 });
 
 it("gives a failed test the gap to a child's clock, if the child was connected in that test", async () => {

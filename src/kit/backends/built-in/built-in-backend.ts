@@ -38,6 +38,7 @@ import { nextPort } from '../next-port.js';
 import { identityFor, tlsDirectives, tlsFor } from '../tls.js';
 import { BuiltInProcess } from './built-in-process.js';
 import { NodeTls } from './node-tls.js';
+import { hintAtRelease } from './release-hint.js';
 
 /** A node that was killed comes back empty and is filled by its master, unless the options ask for more. */
 const NOTHING_SAVED = { save: '', 'rdb-del-sync-files': true };
@@ -48,6 +49,8 @@ const ANNOUNCE_IP = 'cluster-announce-ip';
 const FIRST_PORT_IN_MEMORY = 7000;
 
 export interface BuiltInOptions extends BackendOptions {
+  /** The user has not set the option `version`. */
+  readonly isVersionDefault?: boolean;
   readonly bus: 'memory' | 'tcp';
   /** False: nothing listens, and the nodes have the same addresses in every run. */
   readonly hasSockets: boolean;
@@ -246,7 +249,11 @@ export class BuiltInBackend implements Backend {
         storage,
         ...(sentinel === undefined ? {} : { sentinel }),
         modules: sentinel === undefined ? this.modulesFor(version) : [],
-        onUnknownCommand: (command) => hintAtModule(command, version, this.modules),
+        onUnknownCommand: (argv) => {
+          hintAtModule(argv[0] ?? '', version, this.modules);
+          if (this.#options.isVersionDefault && version === this.version && sentinel === undefined)
+            hintAtRelease(argv);
+        },
         preconfigured: plan.preconfigured,
         assigned: [
           ...ASSIGNED_PORTS,

@@ -35,6 +35,8 @@ export class TwoClocks {
   #hasWarnedOfOutage = false;
   #hasWarnedOfDeadline = false;
   #hasClients = false;
+  /** How far ahead of the real date the last reset has left the nodes' clock. */
+  #leadAfterResetMs = 0;
 
   constructor(kit: Core) {
     this.#kit = kit;
@@ -77,6 +79,10 @@ export class TwoClocks {
     this.#skippedMs = 0;
   }
 
+  onReset(): void {
+    this.#leadAfterResetMs = this.#kit.pump.clock.nowMs() - realNowMs();
+  }
+
   onClient(): void {
     this.#hasClients = true;
   }
@@ -99,8 +105,12 @@ export class TwoClocks {
     const [nodesMs, clientsMs] = [pump.clock.nowMs(), Math.max(realNowMs(), currentNowMs())];
     if (!(clientsMs < deadlineMs && deadlineMs <= nodesMs) || nodesMs - clientsMs < NOTABLE_MS) return;
     this.#hasWarnedOfDeadline = true;
+    const rewind =
+      this.#leadAfterResetMs < NOTABLE_MS
+        ? ''
+        : ` The last reset() has left the clock ${seconds(this.#leadAfterResetMs)} ahead. Use reset({ rewind: true }) to set it back.`;
     warn(
-      `${fullName.toUpperCase()} has set an expiry ${seconds(deadlineMs - clientsMs)} after Date.now(), and it has passed at once: fast-forwards such as waitFor() and advance() have put the nodes' clock ${seconds(nodesMs - clientsMs)} ahead of the client's. ${REMEDY} Or compute the deadline from the ${this.#kit.noun}'s now().`,
+      `${fullName.toUpperCase()} has set an expiry ${seconds(deadlineMs - clientsMs)} after Date.now(), and it has passed at once: fast-forwards such as waitFor() and advance() have put the nodes' clock ${seconds(nodesMs - clientsMs)} ahead of the client's. ${REMEDY} Or compute the deadline from the ${this.#kit.noun}'s now().${rewind}`,
     );
   }
 

@@ -51,7 +51,7 @@ export interface DispatchHost {
   halted: boolean;
   /** The dataset is being loaded. */
   readonly loading: boolean;
-  onUnknownCommand(name: ByteString): void;
+  onUnknownCommand(argv: readonly ByteString[]): void;
   readonly asyncLoading: boolean;
   authRequired(session: ClientSession): boolean;
   redirect(session: ClientSession, result: Exclude<RoutingResult, { kind: 'local' }>): ErrorReply;
@@ -280,7 +280,6 @@ export class Dispatcher {
         session.close('security');
         return;
       }
-      this.#host.onUnknownCommand(name);
       error = errors.unknownCommand(this.#host.context.version, name, argv.slice(1));
     } else if (argv.length < 2) {
       session.lastCommand = container.fullName;
@@ -289,6 +288,7 @@ export class Dispatcher {
     } else {
       error = errors.unknownSubcommand(name, argv[1] as ByteString);
     }
+    this.#host.onUnknownCommand(argv);
     session.lastCommand = 'NULL';
     abortTransaction(session);
     session.reply(error);

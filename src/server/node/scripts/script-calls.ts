@@ -49,7 +49,7 @@ export interface ScriptCallHost {
   readonly executor: Executor;
   readonly interceptor: CommandInterceptor | null;
   onErrorReply(session: ClientSession, error: ErrorReply): void;
-  onUnknownCommand(name: ByteString): void;
+  onUnknownCommand(argv: readonly ByteString[]): void;
 }
 
 /** What a script may do, decided before it begins. */
@@ -178,7 +178,7 @@ export class RunningScript implements ScriptRun {
   call(argv: readonly ByteString[]): Reply | CallRefusal {
     const { context, executor } = this.#host;
     const command = context.commands.resolve(argv);
-    if (command === undefined) this.#host.onUnknownCommand(argv[0] ?? '');
+    if (command === undefined) this.#host.onUnknownCommand(argv);
     const refusal = this.#refusalOf(command, argv);
     if (refusal !== null || command === undefined) return this.#refuse(command, refusal ?? '');
     const { session } = this;
