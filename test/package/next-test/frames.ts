@@ -19,6 +19,12 @@ export interface Frame {
   };
 }
 
+/** A frame that may leave options at their defaults. With the way `start`, the file starts and resets a cluster itself. */
+export interface PlainFrame extends Omit<Frame, 'way' | 'options'> {
+  readonly way: Frame['way'] | 'start';
+  readonly options: Partial<Frame['options']>;
+}
+
 const RUNNERS_AND_WAYS = [
   ['vitest', 'fixture'],
   ['vitest', 'hook'],
@@ -60,15 +66,24 @@ const IMPORTS = {
   ],
 };
 
-export function importOf({ runner }: Frame, name: string, path: string): string {
+export function importOf({ runner }: PlainFrame, name: string, path: string): string {
   return runner === 'vitest' ? `import ${name} from '${path}';` : `const ${name} = require('${path}');`;
 }
 
 /** The first lines of a file. They define `test`, the hooks under vitest's names, and `nodes` unless a fixture has them. */
-export function headOf({ runner, way, topology, replicas, seed, options }: Frame): string[] {
+export function headOf({ runner, way, topology, replicas, seed, options }: PlainFrame): string[] {
   const settings = JSON.stringify({ ...options, replicas, seed });
   if (way === 'fixture') return [...IMPORTS[runner], `const test = kit.${topology}Test(${settings});`];
   const main = runner === 'vitest' ? 'kit' : "require('redis-test-cluster')";
+  if (way === 'start')
+    return [
+      ...IMPORTS[runner],
+      'const test = it;',
+      'let nodes;',
+      `beforeAll(async () => void (nodes = await ${runner === 'vitest' ? "(await import('redis-test-cluster'))" : main}.startCluster(${settings})));`,
+      'beforeEach(() => nodes.reset({ rewind: true, cancel: true, waitForClients: true }));',
+      'afterAll(() => nodes.stop());',
+    ];
   const hook = `${topology === 'cluster' ? 'useCluster' : 'useServer'}(${runner === 'node:test' ? 'hooks, ' : ''}${settings})`;
   return [
     ...IMPORTS[runner],
@@ -77,7 +92,7 @@ export function headOf({ runner, way, topology, replicas, seed, options }: Frame
   ];
 }
 
-function commandOf({ runner, way, isShuffled, seed }: Frame): string[] {
+function commandOf({ runner, way, isShuffled, seed }: PlainFrame): string[] {
   const entry = (flag: string, path = 'setup') =>
     way === 'entry' ? [`${flag}=redis-test-cluster/${path}`] : [];
   return {
@@ -110,7 +125,7 @@ function commandOf({ runner, way, isShuffled, seed }: Frame): string[] {
  * @returns the JSON lines that it has appended to trace.jsonl, and the runner's output as a problem if it has failed.
  */
 export async function runFile<Line>(
-  frame: Frame,
+  frame: PlainFrame,
   folder: string,
   source: string,
   modules: Readonly<Record<string, string>>,

@@ -8,6 +8,7 @@ import { needs } from '../../support/needs.js';
 import { disturbances } from './disturbances/family.js';
 import type { Verdict } from './family.js';
 import { neighbours } from './neighbours/family.js';
+import { plain } from './plain/family.js';
 import { shapes } from './shapes/family.js';
 
 const { NEXT_TEST_SEEDS, NEXT_TEST_PACKAGE, NEXT_TEST_AGAINST } = process.env;
@@ -42,7 +43,7 @@ function folderFor(tarball: string | undefined): string {
 const failedSeeds = (verdicts: readonly Verdict[]): number[] =>
   verdicts.filter(({ problems }) => problems.length > 0).map(({ seed }) => seed);
 
-for (const family of [disturbances, shapes, neighbours])
+for (const family of [disturbances, shapes, neighbours, plain])
   describe(family.name, family.needs ? needs(family.needs) : {}, () => {
     const seeds = parseSeeds(NEXT_TEST_SEEDS ?? family.seedsOfCi);
     let verdicts: Verdict[];
