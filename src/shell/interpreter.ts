@@ -36,7 +36,7 @@ const MAX_DEPTH = 8;
  * end.
  */
 const MAX_ITERATIONS = 1000;
-/** The options of `set` that change a result, by their letters. */
+/** Maps the letters of the supported `set` options to their long names. */
 const OPTIONS: Readonly<Record<string, string>> = { a: 'allexport', e: 'errexit', u: 'nounset' };
 /** Matches the variables that Docker, the shell or the image always sets, so that `set -u` accepts them. */
 const ALWAYS_SET = /^(0|HOME|HOSTNAME|PATH|PWD|RANDOM|(REDIS|VALKEY)_VERSION)$/;

@@ -45,7 +45,7 @@ export interface PredictionEnvironment {
    * Returns the scripts that a command runs. `file` is the script file, if the command passes one to a shell.
    */
   scriptsOf(step: Step, file: Field | undefined): readonly Script[];
-  /** The output of a command substitution with these steps, if the caller knows it. */
+  /** Returns the output of a command substitution that makes these program calls, if it is known. */
   outputOf?(steps: readonly Step[]): string | undefined;
 }
 
@@ -264,7 +264,7 @@ class Prediction {
     return '';
   }
 
-  /** Reads the scripts and the commands that a step runs in turn. */
+  /** Follows the scripts and nested commands that a program call runs. */
   #enter(step: Step, outer: Context): void {
     const { state } = outer;
     const [{ name }, [, ...args], [, ...fields]] = [step, step.words, step.fields];

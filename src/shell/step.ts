@@ -35,7 +35,7 @@ export interface Assignment extends Field {
 }
 
 export interface Call {
-  /** The program and its arguments. It is empty if the step only assigns variables. */
+  /** The program and its arguments. The list is empty if the command only assigns variables. */
   readonly fields: readonly Field[];
   /** The variable assignments before the program, and those in the arguments of `env` and `export`. */
   readonly assignments: readonly Assignment[];

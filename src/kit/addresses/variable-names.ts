@@ -19,7 +19,7 @@ export interface VariableRole {
 const PRODUCT = /REDIS(?!TRI[BC])|VALKEY/;
 /** Matches the last word of a variable name whose value is not an address, as in REDIS_IMAGE. */
 const NO_ADDRESS = /^(IMAGE|VERSION|TAG|PREFIX|TOKEN|SECRET)$/;
-/** Hosted services and redis.conf give these names to a password. */
+/** Matches the endings of variable names that hosted services and redis.conf use for a password. */
 const SECRET = /(TOKEN|SECRET|KEY|PASSPHRASE|CREDENTIALS?|(REQUIRE|AUTH)PASS|MASTERAUTH)$/i;
 /** At the end of a name such as REDIS_PASSWORD_FILE, these words say that the value is not the password itself. */
 const ABOUT_PASSWORD = /(FILE|PATH|ENABLED?|DISABLED?|REQUIRED|TYPE|MODE|METHOD|TTL|TIMEOUT)$/;

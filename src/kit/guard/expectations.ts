@@ -51,7 +51,7 @@ export function expectationAt(address: Address): Expectation | null {
   }
   const files = callingClientFiles();
   if (files.length === 0) return null;
-  // node-redis has a folder for each topology.
+  // For node-redis, the topology is read from the stack, because its source has a folder for each topology.
   const isIn = (folder: string): boolean => files.some((file) => file.split(/[\\/]/).at(-2) === folder);
   return {
     topology: isIn('cluster') ? 'cluster' : isIn('sentinel') ? 'sentinel' : 'server',

@@ -1,4 +1,4 @@
-/** Warns of connections to Redis that were made before the guard was in place. */
+/** Warns of connections to Redis that were made before the redirects were installed. */
 import { hostnameOf, openSockets } from '../../runtime/internals/sockets.js';
 import { USE_RUN, warnOnce } from '../../runtime/warn-once.js';
 import type { AddressBook } from '../addresses/address-book.js';

@@ -1,6 +1,7 @@
 /**
- * Passes the redirects on to child processes, which reach the nodes over loopback. A Node.js child gets the guard, and its
- * arguments and variables as they were given. Any other program gets the real addresses in place of those of Redis.
+ * Passes the redirects on to child processes, which reach the nodes over loopback. A Node.js child gets a
+ * preload script that redirects its sockets, and keeps its arguments and variables. Any other program gets
+ * the nodes' real addresses in place of the Redis addresses.
  */
 
 import type { ChildProcess } from 'node:child_process';

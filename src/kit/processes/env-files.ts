@@ -1,4 +1,7 @@
-/** Node.js ignores the NODE_OPTIONS of an --env-file if the variable is set, and the guard sets it. So the guard passes them on itself. */
+/**
+ * Passes on the NODE_OPTIONS of an --env-file. Node.js ignores them if that variable is already set, as it is
+ * for our preload script.
+ */
 
 import { resolve } from 'node:path';
 import * as util from 'node:util';

@@ -1,6 +1,7 @@
 /**
- * The flag in NODE_OPTIONS that loads the guard into a Node.js child before the child's own code. Task runners such as Turborepo pass
- * that variable on and drop unknown ones, so the flag also says where the nodes are.
+ * Builds the flag in NODE_OPTIONS that installs the redirects in a Node.js child before its own code runs.
+ * Task runners such as Turborepo pass that variable on and drop unknown ones, so the flag also says where the
+ * nodes are.
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -14,7 +15,7 @@ export const PRELOAD = ((): string | null => {
   return file !== null && existsSync(file) ? file : null;
 })();
 
-/** What a process needs to find its nodes. */
+/** The paths through which a child process finds its parent's nodes. They are encoded in the preload flag. */
 export interface Ticket {
   /** The temporary folder of the `redis-test-cluster run` process. */
   readonly run?: string | undefined;

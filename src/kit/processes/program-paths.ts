@@ -8,7 +8,9 @@ export const NODE_NAME = /^node(js)?[\d.]*$/;
 export const REPLACING_SHEBANG =
   /^#!(?!.*\$\{NODE_OPTIONS).*(NODE_OPTIONS\b|\benv +-S *(-i?|--ignore-environment) )/;
 
-/** The script of package.json that `node --run` is asked for. Node.js starts it in native code, where the guard does not see it. */
+/**
+ * Returns the script name in a `node --run` command. Node.js spawns that script natively, past our patches.
+ */
 export function nameOfRunScript({ name, words }: Step): string | undefined {
   return name === 'node' ? /^--run[= ](\S+)/.exec(words.slice(1, 3).join(' '))?.[1] : undefined;
 }

@@ -16,7 +16,7 @@ const MAX_FILE_BYTES = 1024 * 1024;
 export function settingsOf(args: readonly string[], folder: string): Settings {
   const settings: Settings = { port: [], 'tls-port': [], unixsocket: [], dir: [], bind: [] };
   const include = (file: string, depth: number): void => {
-    // Each `dir` changes the working directory at once.
+    // An included path is resolved against the earlier `dir` directives, which Redis applies at once.
     const path = resolve(folder, ...settings.dir, file);
     for (const one of /[*?[]/.test(file) ? filesLike(path) : [path])
       read(startOf(one, MAX_FILE_BYTES, 'utf8'), depth);

@@ -21,7 +21,7 @@ export interface SpawnOptions {
 export interface SpawnPlan {
   /** All commands that the child may run, including those in script files. */
   readonly steps: readonly Step[];
-  /** The steps that the command line itself shows: the child's program, or those that its shell runs. */
+  /** The program calls on the command line itself: the child's program, or those that its shell runs. */
   readonly programs: readonly Step[];
   readonly hasShell: boolean;
   readonly runsOnlyNode: boolean;

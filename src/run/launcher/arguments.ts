@@ -25,7 +25,7 @@ export interface RunArguments {
   readonly explore: {
     readonly timeoutMs: number;
     readonly replay: string | undefined;
-    /** The flags that a replay has to repeat. */
+    /** The flags of `run` to include in the printed command that replays a finding. */
     readonly flags: readonly string[];
   } | null;
   /** The Compose files, of which each overrides those before it. */

@@ -44,7 +44,7 @@ export class Children implements MemberListener {
   readonly #journal: Journal;
   /** The reported children, keyed by spawn token. `parent` is the id of the thread that started the child. */
   readonly #known = new Map<string, Started & { readonly parent: string }>();
-  /** The command itself, and the processes whose parent has ended. */
+  /** The processes that no connected parent reports: the user's command, and those whose parent has ended. */
   readonly #orphans = new Set<Child>();
   readonly #table: ProcessTable;
   /**

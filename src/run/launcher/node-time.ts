@@ -80,7 +80,7 @@ export class NodeTime {
     }
   }
 
-  /** Grows with each read and write of a node. */
+  /** A counter that grows with each socket read and write of a node. */
   get traffic(): number {
     return this.#clocks.traffic + this.#standIns.traffic;
   }

@@ -84,7 +84,7 @@ export class TreeNodes {
       announced.push({ standard: { ...standard, REDIS_CA_FILE: writeCaFile(handle, defer) }, own: [] });
       handle.parts.log.onEvent(() => queueMicrotask(() => this.publish()));
     }
-    // The nodes accept the logins in these variables from now on.
+    // describe() also makes the nodes accept the credentials in these environment variables.
     deployments.describe(process.env);
     this.#services = {
       shared,

@@ -1,4 +1,4 @@
-/** The journal that the launcher and all members of its tree share. */
+/** The append-only file through which the launcher and all processes of a run share their state. */
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
 import { JournalFile } from '../../kit/processes/journal.js';

@@ -18,12 +18,12 @@ const SYSTEM_QUERY =
 /** The browsers of end-to-end tests, with their drivers and video recorder. */
 const BROWSER =
   /^((google[- ])?chrom(e|ium)|headless_shell|firefox|geckodriver|msedge|microsoft[- ]edge|pw_run|ffmpeg)/i;
-/** Further commands that are built into shells, and start no program. */
+/** Matches further shell built-ins, which start no program. */
 const BUILT_IN =
   /^(break|continue|declare|disown|getopts|hash|jobs|let|local|popd|pushd|read|readonly|return|shift|shopt|trap|type|ulimit|umask)$/;
 /** Matches a path in node_modules/.bin. Such a tool is assumed to run on Node.js. */
 const IN_BIN_FOLDER = /(^|[\\/])node_modules[\\/]\.bin[\\/]/;
-/** A name that the shell can only look up in the PATH. */
+/** Matches a plain program name, which the shell can only find through the PATH. */
 const PLAIN_NAME = /^(?!(source|eval|trap|builtin)$)\w[\w.-]*$/;
 const INCLUDES = /^(\.|source|eval)$/;
 

@@ -107,7 +107,7 @@ export interface Services {
   readonly hasStandIns: boolean;
 }
 
-/** The variables of `start --exec` that a child does not have yet. */
+/** Returns the variables that describe the nodes, such as REDIS_URL, and that a child's environment lacks. */
 export function missingVariables({ variables }: Services, environment: Variables): Variables {
   const isMissing = ([name, value]: [string, unknown]): boolean =>
     value !== undefined && !(name in environment);

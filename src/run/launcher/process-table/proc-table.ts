@@ -41,7 +41,7 @@ export class ProcTable implements ProcessTable {
   readonly #mark: string;
   #lastPid = lastPid();
   #seen = new Set(allPids());
-  /** The processes of the command that are alive. */
+  /** The pids of the running processes that belong to the user's command. */
   readonly #ours = new Set<number>();
   /** The total number of the command's processes that scans of /proc have discovered. */
   #found = 0;

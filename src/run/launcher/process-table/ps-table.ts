@@ -42,7 +42,7 @@ export class PsTable implements ProcessTable {
   readonly isSlow = true;
   readonly #mark: string;
   readonly #ps: Ps;
-  /** The processes of the command. */
+  /** The pids of the processes that belong to the user's command. */
   readonly #ours = new Set<number>();
   /** The pids of processes whose environment shows that they do not belong to the command. */
   readonly #others = new Set<number>();

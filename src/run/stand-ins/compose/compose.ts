@@ -325,7 +325,7 @@ function warningsOf(groups: readonly Group[]): string[] {
   return distinct(notes);
 }
 
-/** Differences from Docker that need nothing from the user. */
+/** Returns notes on the differences from Docker that need no action from the user. */
 function notesOf(groups: readonly Group[], isClusterCreated: boolean): string[] {
   const notes = groups.flatMap((group) => {
     const members = [...group.nodes, ...group.sentinels];

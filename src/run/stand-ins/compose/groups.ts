@@ -40,7 +40,10 @@ const ACL_FILE = 'users.acl';
 /** Reports a server that cannot be part of any deployment, with the reason. */
 type Skip = (server: ComposedServer, why: string) => void;
 
-/** @param added the nodes that `--cluster add-node` joins, with null for an unknown address. */
+/**
+ * Groups the servers of a Compose file into deployments.
+ * @param added the nodes that `--cluster add-node` joins, with null for an unknown address.
+ */
 export function groupsOf(
   servers: readonly ComposedServer[],
   creation: Creation | undefined,

@@ -6,7 +6,7 @@ import { type Document, isNode, isPair, visit } from 'yaml';
 import { isPlainObject } from '../../../base/arguments.js';
 
 export type Fields = Readonly<Record<string, unknown>>;
-/** The keys that lead to a value. */
+/** The sequence of keys that leads to a value in a YAML document. */
 export type Path = readonly string[];
 
 /** One definition of a service as it is written, before its variables are replaced. */

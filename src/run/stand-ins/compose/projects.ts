@@ -5,7 +5,7 @@ import { textOfFile } from '../images/mounted-files.js';
 import type { ServiceAddresses } from './compose.js';
 
 export interface ComposeProject {
-  /** The main file, and its override. */
+  /** The paths of the main Compose file and its override file. */
   readonly files: readonly string[];
   /** Suggested values for the image variables that the Compose file expects from a script or a Makefile. */
   readonly variables: Readonly<Record<string, string>>;

@@ -22,7 +22,7 @@ export interface CliArguments {
   mode: 'commands' | 'scan' | 'pipe';
   pattern: ByteString | null;
   count: ByteString | null;
-  /** The file of --eval. */
+  /** The path of the Lua script that was given with --eval. */
   script: ByteString | null;
   /** The Redis command and its arguments. If it is empty, commands are read from standard input. */
   command: readonly ByteString[];
