@@ -4,7 +4,7 @@
  */
 
 import { isPromise } from '../base/at-once.js';
-import { holdProcessFor, nextLoopTurn, realNowMs, startClientTimer } from '../runtime/natives.js';
+import { holdProcessFor, realNowMs, startClientTimer } from '../runtime/natives.js';
 import { unlessCancelled } from './calls/cancellation.js';
 
 type Answer = boolean | Promise<boolean>;
@@ -31,6 +31,8 @@ export interface WaitClock {
     eventCount(): number;
     /** Whether an answer that has been pending for that much real time may be waiting for the nodes. */
     isNeeded(pendingMs: number): Answer;
+    /** Resolves after a turn of the event loop in which sockets have read what was sent to them. */
+    nextTurn(): Promise<void>;
   } | null;
 }
 
@@ -143,7 +145,7 @@ export class UserCondition {
     if (!pending.isLate) {
       this.#leadMs = leadMs();
       await pending.wait(QUICK_MS);
-      for (let turn = 0; turn < QUICK_TURNS && !pending.isSettled; turn++) await nextLoopTurn();
+      for (let turn = 0; turn < QUICK_TURNS && !pending.isSettled; turn++) await nodes.nextTurn();
     }
     const events = nodes.eventCount();
     if (events !== this.#seenEvents) await pending.wait(AFTER_EVENT_MS - pending.ageMs);

@@ -8,7 +8,7 @@ import { invalid } from '../../base/arguments.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { limitOf } from '../../base/limit.js';
-import { realNowMs } from '../../runtime/natives.js';
+import { nextLoopTurn, realNowMs } from '../../runtime/natives.js';
 import { assertSocketsCanWork, TimersInStep } from '../../server/io/fake-timers.js';
 import type { Call } from './forward.js';
 
@@ -96,7 +96,9 @@ export class RemoteTime {
     const asked = new UserCondition(condition, limitMs, {
       elapsedMs,
       // This process does not see the events, so every step may have had one.
-      fastForward: welcome.hasVirtualTime ? { eventCount: elapsedMs, isNeeded } : null,
+      fastForward: welcome.hasVirtualTime
+        ? { eventCount: elapsedMs, isNeeded, nextTurn: nextLoopTurn }
+        : null,
     });
     for (;;) {
       const held = asked.holds();

@@ -342,6 +342,7 @@ export class Scope implements DriverHost {
       kit.calls.describeVirtualTime = null;
     }
     this.#unsent?.close();
+    this.#driver.close();
     this.application.leave();
     this.#leaveDates?.();
     this.#returnClocks();

@@ -320,7 +320,12 @@ export class ClientListener {
     watchForDrop(this.#pump, socket);
     // A client's own socket keeps the process alive while it waits. Ours must not.
     socket.unref();
-    socket.on('close', () => this.#sockets.delete(socket) || this.#cutOff.delete(socket));
+    const isReal = wireStateOf(socket) !== null;
+    if (isReal) this.#pump.socketTurns.realClients++;
+    socket.on('close', () => {
+      if (isReal) this.#pump.socketTurns.realClients--;
+      if (!this.#sockets.delete(socket)) this.#cutOff.delete(socket);
+    });
   }
 
   /** @param welcome what the faults have decided before the TLS handshake. */

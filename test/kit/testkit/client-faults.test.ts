@@ -266,6 +266,8 @@ describe('a handler', () => {
 describe('connections', () => {
   it('are refused by a closed port, while open ones stay', async () => {
     const socket = await connect();
+    // Outside Linux, a client can be connected before the node has accepted it.
+    await cluster.advance(0);
     const fault = node.refuseConnections();
     await expect(connect()).rejects.toMatchObject({ code: 'ECONNREFUSED' });
     expect(await ask(socket, 'PING\r\n', 7)).toBe('+PONG\r\n');

@@ -87,6 +87,7 @@ export class BuiltInBackend implements Backend {
     this.modules = options.modules ?? [];
     const { time } = options;
     this.pump = new RealTimePump(typeof time === 'number' ? new VirtualClock(time) : time, 'manual');
+    if (!options.hasSockets) this.pump.socketTurns.disable();
     this.network = new Network(this.pump.clock);
     this.random = new Random(options.seed);
     this.identity = identityFor(options);

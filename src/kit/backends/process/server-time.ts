@@ -3,13 +3,7 @@
 import { assertNotCancelled, unlessCancelled } from '../../../api/calls/cancellation.js';
 import type { Abilities } from '../../../api/capabilities.js';
 import { assertAble, unsupported } from '../../../api/refusals.js';
-import {
-  holdProcessFor,
-  nextLoopTurn,
-  type RealTimer,
-  realNowMs,
-  startRealTimer,
-} from '../../../runtime/natives.js';
+import { holdProcessFor, type RealTimer, realNowMs, startRealTimer } from '../../../runtime/natives.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { BackendTime, SteppedTimers, UnderWay } from '../backend.js';
 import { ageData, agingObstacle } from './aging.js';
@@ -137,7 +131,7 @@ export class ServerTime implements BackendTime {
 
   /** Waits for pending starts and stops, then polls every server. */
   async settle(): Promise<void> {
-    await nextLoopTurn();
+    await this.#owner.pump.socketTurns.next();
     await Promise.all([...this.#owner.servers].map((server) => server.settled()));
     await holdProcessFor(this.#poll());
   }

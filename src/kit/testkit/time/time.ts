@@ -189,7 +189,9 @@ export class Time {
     return new UserCondition(condition, limitOf(call, options) ?? DEFAULT_WAIT_MS, {
       elapsedMs: () => read() - startMs,
       fastForward:
-        isVirtual && !clockOwners.has(kit.pump) ? { eventCount: () => kit.log.total, isNeeded } : null,
+        isVirtual && !clockOwners.has(kit.pump)
+          ? { eventCount: () => kit.log.total, isNeeded, nextTurn: kit.pump.socketTurns.next }
+          : null,
     });
   }
 

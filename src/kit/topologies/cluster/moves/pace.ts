@@ -4,7 +4,7 @@
  */
 
 import { assertNotCancelled } from '../../../../api/calls/cancellation.js';
-import { holdProcessFor, nextLoopTurn, startRealTimer } from '../../../../runtime/natives.js';
+import { holdProcessFor, startRealTimer } from '../../../../runtime/natives.js';
 import type { Kit } from '../../../testkit/kit.js';
 
 /** The keys that one MIGRATE takes, as in redis-cli. */
@@ -50,7 +50,7 @@ export class Pace {
     this.#silentSteps = hasTraffic ? 0 : this.#silentSteps + 1;
     const pauses = this.#silentSteps <= IDLE_STEPS;
     if (pauses) await holdProcessFor(new Promise<void>((resolve) => startRealTimer(STEP_MS, resolve)));
-    await nextLoopTurn();
+    await this.#kit.pump.socketTurns.next();
     return pauses;
   }
 

@@ -1,0 +1,86 @@
+/**
+ * Makes the driver of virtual time wait for a loopback interface that delivers late. The byte counts of
+ * RealSockets show neither handshakes and closes, nor bytes for a socket that was opened in real time.
+ */
+import type { Socket } from 'node:net';
+import { wireStateOf } from '../../runtime/internals/sockets.js';
+import { markerSockets, outsideVirtualTime } from '../../runtime/natives.js';
+import { Patches } from '../../runtime/patches.js';
+import { LoopbackMarker } from '../../server/io/loopback-marker.js';
+import { joinRouter } from '../routing/router.js';
+import { type ApplicationParts, inside } from './context.js';
+import type { NodeClocks } from './node-clocks.js';
+
+/** The driver goes on after this many markers in a row, because some socket may never stop sending. */
+const MAX_MARKERS = 8;
+
+export class LoopbackWait {
+  readonly #marker: LoopbackMarker;
+  readonly #nodes: NodeClocks;
+  readonly #application: ApplicationParts;
+  readonly #patches = new Patches();
+  /** Whether a real socket has written or begun to connect since the last marker. */
+  #hasSent: boolean;
+  /**
+   * Whether a real socket has opened or closed since the last marker. Until the other end knows of that, the
+   * driver would see only one end, take it for a connection to another program, and run at real speed.
+   */
+  #hasOpenedOrClosed = false;
+  #markersInRow = 0;
+
+  /** Watches the sockets of this thread until stop(). @returns null if the loopback delivers at once. */
+  static start(nodes: NodeClocks, application: ApplicationParts): LoopbackWait | null {
+    const marker = LoopbackMarker.acquire();
+    return marker && new LoopbackWait(marker, nodes, application);
+  }
+
+  private constructor(marker: LoopbackMarker, nodes: NodeClocks, application: ApplicationParts) {
+    this.#marker = marker;
+    this.#nodes = nodes;
+    this.#application = application;
+    this.#hasSent = nodes.kits.some(({ pump }) => pump.socketTurns.realClients > 0);
+    this.#patches.intercept('net.Socket.prototype._writeGeneric', (real, self, args) => {
+      this.#hasSent ||= isWatched(self as Socket);
+      return real.apply(self, args);
+    });
+    this.#patches.intercept('net.Socket.prototype.destroy', (real, self, args) => {
+      this.#hasOpenedOrClosed ||= isWatched(self as Socket);
+      return real.apply(self, args);
+    });
+    const onRealConnection = (socket: Socket): void => {
+      this.#hasSent = true;
+      socket.once('connect', () => {
+        this.#hasOpenedOrClosed ||= isWatched(socket);
+      });
+    };
+    this.#patches.onUndo(joinRouter({ rulesFor: () => [], onRealConnection }));
+  }
+
+  /**
+   * Postpones a turn of the driver while packets that it has to see may be on their way.
+   * @param needsAllBytes the turn may make the clock jump, or end a wait of the test.
+   * @returns true if the turn is postponed. `retry` is then called after the packets have arrived.
+   */
+  postpones(needsAllBytes: boolean, retry: () => void): boolean {
+    const hasPackets = this.#hasOpenedOrClosed || (needsAllBytes && this.#hasSent);
+    const areNodesWaiting = this.#nodes.kits.some(({ pump }) => pump.socketTurns.isWaiting);
+    if (!(hasPackets || areNodesWaiting) || this.#markersInRow === MAX_MARKERS) {
+      this.#markersInRow = 0;
+      return false;
+    }
+    this.#markersInRow++;
+    this.#hasSent = false;
+    this.#hasOpenedOrClosed = false;
+    outsideVirtualTime(() => this.#marker.afterDelivery(() => inside(this.#application, retry)));
+    return true;
+  }
+
+  stop(): void {
+    this.#patches.undo();
+    this.#marker.release();
+  }
+}
+
+function isWatched(socket: Socket): boolean {
+  return wireStateOf(socket) !== null && !markerSockets.has(socket);
+}

@@ -1,0 +1,98 @@
+/** When the private connection for a late loopback is used, and what happens if it cannot work. */
+import { Server, Socket } from 'node:net';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
+import { LoopbackMarker } from '../../../src/server/io/loopback-marker.js';
+import { watchOpenResources } from '../../clients/open-resources.js';
+import { SLOW } from '../../support/slow.js';
+
+const SWITCH = 'REDIS_TEST_CLUSTER_LATE_LOOPBACK';
+
+afterEach(() => void vi.unstubAllEnvs());
+
+function acquire(): LoopbackMarker {
+  vi.stubEnv(SWITCH, '1');
+  return LoopbackMarker.acquire()!;
+}
+
+/** Waits for a marker, and returns the number of turns of the event loop that this took. */
+function turnsOf(marker: LoopbackMarker): Promise<number> {
+  let turns = 1;
+  return new Promise((resolve) =>
+    marker.afterDelivery(
+      () => resolve(turns),
+      () => turns++,
+    ),
+  );
+}
+
+it.each([
+  ['linux', undefined, false],
+  ['linux', '1', true],
+  ['darwin', undefined, true],
+  ['darwin', '', true],
+  ['darwin', '0', false],
+  ['win32', undefined, true],
+] as const)('on %s, with the variable set to %j, its use is %s', (platform, value, isUsed) => {
+  vi.stubEnv(SWITCH, value);
+  using _ = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
+  const marker = LoopbackMarker.acquire();
+  marker?.release();
+  expect(marker !== null).toBe(isUsed);
+});
+
+it('opens on first use, keeps no process alive, and closes with its last user', async () => {
+  using open = watchOpenResources();
+  const [first, second] = [acquire(), acquire()];
+  expect(open.count()).toEqual({});
+  await Promise.all([turnsOf(first), turnsOf(second)]);
+  expect(open.count()['TCPWRAP']).toBe(2);
+  expect(process.getActiveResourcesInfo().filter((kind) => kind.startsWith('TCP'))).toEqual([]);
+  first.release();
+  const write = vi.spyOn(Socket.prototype, 'write');
+  await turnsOf(second);
+  expect(write).toHaveBeenCalledTimes(3);
+  second.release();
+  expect(await open.countAtEnd()).toEqual({});
+});
+
+it('ends a pending wait and leaves nothing open if it is released while it opens', async () => {
+  using open = watchOpenResources();
+  const marker = acquire();
+  const turns = turnsOf(marker);
+  marker.release();
+  expect(await turns).toBe(1);
+  expect(await open.countAtEnd()).toEqual({});
+});
+
+function forbid(): never {
+  throw new Error('This test forbids the network.');
+}
+
+function refuse(this: Socket): Socket {
+  return this.destroy(new Error('This test refuses connections.'));
+}
+
+it.each([
+  ['listen() throws', () => vi.spyOn(Server.prototype, 'listen').mockImplementation(forbid)],
+  ['connect() throws', () => vi.spyOn(Socket.prototype, 'connect').mockImplementation(forbid)],
+  ['the connection fails', () => vi.spyOn(Socket.prototype, 'connect').mockImplementation(refuse)],
+])('falls back to plain turns if %s', async (_, mock) => {
+  const marker = acquire();
+  onTestFinished(() => marker.release());
+  const attempt = mock();
+  await turnsOf(marker);
+  expect(await turnsOf(marker)).toBe(1);
+  expect(attempt).toHaveBeenCalledOnce();
+});
+
+it('warns and falls back to plain turns if a marker is lost', SLOW, async () => {
+  const marker = acquire();
+  onTestFinished(() => marker.release());
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  vi.spyOn(Socket.prototype, 'write').mockReturnValue(true);
+  await turnsOf(marker);
+  expect(await turnsOf(marker)).toBe(1);
+  expect(warn.mock.calls.map(([message]) => String(message))).toEqual([
+    expect.stringContaining(`${SWITCH}=0`),
+  ]);
+});
