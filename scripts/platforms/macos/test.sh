@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
-# Runs the quick tests on Linux with three traits of macOS, in mount and network namespaces of its own. The arguments go to vitest.
-# Needs unshare, ip and Linux 5.11 or later.
+# Runs the quick tests on Linux with four traits of macOS, in mount and network namespaces of its own. The arguments go to vitest.
+# Needs Linux 5.11 or later, and what late-loopback.sh needs. LATE_US=off leaves out the delay.
 set -euo pipefail
 if [ -z "${IMITATION_FOLDER:-}" ]; then
   IMITATION_FOLDER=$(mktemp -d /tmp/macos.XXXXXX)
   export IMITATION_FOLDER
   trap 'rm -rf "$IMITATION_FOLDER"' EXIT
-  unshare --map-root-user --mount --net bash "$0" "$@"
+  # The loopback delivers late.
+  unshare --map-root-user --mount "$(dirname "$0")/late-loopback.sh" bash "$0" "$@"
   exit
 fi
 work=$IMITATION_FOLDER
 
 # 127.0.0.1 is the only IPv4 loopback address.
-ip link set lo up
 ip address delete 127.0.0.1/8 dev lo
 ip address add 127.0.0.1/32 dev lo
 
