@@ -14,11 +14,14 @@ import type { Call } from './forward.js';
 
 const DEFAULT_LIMIT_MS = 120_000;
 const DEFAULT_TIMEOUT_MS = 5000;
-/** A condition may depend on this process, whose changes the other one does not see. */
+/**
+ * How often when() checks its condition again. It may depend on this process, whose changes the cluster's
+ * process does not see.
+ */
 const RECHECK_MS = 20;
 /** The longest delay that Node.js timers accept. */
 const LONGEST_DELAY_MS = 2 ** 31 - 1;
-/** The number of events in an error. */
+/** How many recent events a timeout error lists. */
 const SHOWN_EVENTS = 25;
 
 interface RemoteTimeOwner {
@@ -84,7 +87,8 @@ export class RemoteTime {
   async #stepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
     await this.refresh();
     if (this.#owner.welcome.hasCommonClock) {
-      // Time is also skipped between the steps, while the condition waits for a client.
+      // Suspend the test runner's timeouts for the whole wait, because time also skips while the condition
+      // waits for a client.
       const release = this.#owner.holdTimeouts();
       return await this.#sleepUntil(condition, limitMs).finally(release);
     }
@@ -95,7 +99,7 @@ export class RemoteTime {
     const isNeeded = async (): Promise<boolean> => (await call('problem', { condition: 'ok' })) !== null;
     const asked = new UserCondition(condition, limitMs, {
       elapsedMs,
-      // This process does not see the events, so every step may have had one.
+      // This process does not see the nodes' events, so assume that there was one whenever time has advanced.
       fastForward: welcome.hasVirtualTime
         ? { eventCount: elapsedMs, isNeeded, nextTurn: nextLoopTurn }
         : null,
@@ -111,7 +115,10 @@ export class RemoteTime {
     }
   }
 
-  /** On a common clock, time also passes between the steps, and this process changes without any news from the nodes. */
+  /**
+   * Waits for a condition when both processes share one virtual clock. It checks at every instant, because
+   * time also passes between steps, and this process can change while the nodes do not.
+   */
   async #sleepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
     const startMs = await this.#owner.call<number>('now');
     const localStartMs = realNowMs();
@@ -121,7 +128,8 @@ export class RemoteTime {
     });
     for (;;) {
       const answer = unlessCancelled(Promise.resolve(asked.holds()));
-      // The launcher skips time only towards a timer that keeps its process alive, which our own timers do not.
+      // Set an ordinary timer for the deadline. `redis-test-cluster run` skips time only towards a timer that
+      // keeps its process alive, which our own timers do not.
       const timer = setTimeout(() => undefined, Math.min(limitMs, LONGEST_DELAY_MS));
       const isMet = await answer.finally(() => clearTimeout(timer));
       const tookMs = (await this.#owner.call<number>('now')) - startMs;
