@@ -27,7 +27,7 @@ import type { NodeProcess, ProcessState } from '../../server/virtual-network/nod
 import type { NodeProcessOptions } from '../../server/virtual-network/process-options.js';
 
 export interface Backend extends Abilities {
-  /** The default release of its nodes. */
+  /** The default release of the backend's nodes. */
   readonly version: RedisVersion;
   /** The optional modules of built-in nodes. */
   readonly modules?: readonly ModuleName[];
@@ -36,11 +36,13 @@ export interface Backend extends Abilities {
   readonly pump: RealTimePump;
   readonly network: Network;
   readonly random: Random;
-  /** Null without TLS. */
+  /** The generated certificate and its key; null without TLS. */
   readonly identity: Identity | null;
   /**
-   * Opens ports for `count` nodes and creates them, stopped. `plan` gets the addresses at which they reach each other.
-   * @param firstPort default: they follow the earlier nodes, or have free ports.
+   * Opens ports for `count` nodes and creates them, stopped. `plan` gets the addresses at which they reach
+   * each other.
+   * @param firstPort the port of the first new node. By default, the ports follow those of earlier nodes, or
+   * are any free ones.
    */
   createNodes(
     count: number,
@@ -56,13 +58,16 @@ export interface Backend extends Abilities {
    * @param chosen nodes whose certificates list only the hosts given here.
    */
   certify?(hosts: readonly string[], chosen: ReadonlyMap<Instance, readonly string[]>): void;
-  /** Absent when the nodes run on the virtual clock of `pump`. */
+  /** Creates the time control for real servers. Absent when the nodes run on the virtual clock of `pump`. */
   createTime?(underWay: () => UnderWay | null): BackendTime;
-  /** Absent when the nodes are built in, so that the test kit can reset them directly. */
+  /**
+   * Records the state to which reset() returns. Absent for built-in nodes, which the test kit resets
+   * directly.
+   */
   captureBaseline?(host: BaselineHost): Promise<Baseline>;
   /** Frees the ports and memory of all other instances, which are stopped and will not be used again. */
   retainOnly?(instances: readonly Instance[]): Promise<void>;
-  /** Stops the nodes that it started and releases all ports, processes and files. */
+  /** Stops the nodes that the backend started and releases all ports, processes and files. */
   close(): Promise<void>;
 }
 
@@ -70,7 +75,7 @@ export interface Backend extends Abilities {
 export interface BackendOptions {
   readonly topology: TopologyKind;
   readonly host: string;
-  /** Of the first node; null: free ports. */
+  /** The port of the first node; null to use free ports. */
   readonly port: number | null;
   readonly seed: number;
   readonly strict?: Strict;
@@ -81,16 +86,16 @@ export interface BackendOptions {
   readonly areModulesImplied?: boolean;
   readonly config: Readonly<Record<string, ConfigValue>>;
   readonly files: Readonly<Record<string, Uint8Array>>;
-  /** False: the nodes do not know each other at first. */
+  /** Whether the nodes know each other from the start. */
   readonly formed: boolean;
 }
 
-/** The value that the user gave a directive, in any case. Empty if it is not set. */
+/** The value that the user gave a directive, ignoring the case of its name. Empty if it is not set. */
 export function directive(config: BackendOptions['config'], wanted: string): string {
   return String(Object.entries(config).find(([name]) => name.toLowerCase() === wanted)?.[1] ?? '');
 }
 
-/** The directives of the user that apply to Sentinels too. */
+/** Picks the user's TLS directives, the only ones that apply to Sentinels too. */
 export function onlyTls(config: BackendOptions['config']): BackendOptions['config'] {
   return Object.fromEntries(Object.entries(config).filter(([name]) => /^tls-/i.test(name)));
 }
@@ -104,7 +109,7 @@ export interface NodeObserver {
 export interface NodeAddress {
   readonly ip: string;
   readonly port: number;
-  /** 0 without cluster mode. */
+  /** The cluster bus port; 0 without cluster mode. */
   readonly busPort: number;
 }
 
@@ -115,18 +120,23 @@ export interface NodePlan {
   readonly config?: Readonly<Record<string, ConfigValue>>;
   /** The master to replicate, without cluster mode. It is asked at every start, because failovers change it. */
   readonly replicaOf?: () => NodeAddress | null;
-  /** The master to replicate until CONFIG REWRITE has saved its role. */
+  /** The master to replicate until CONFIG REWRITE has saved the node's role. */
   readonly firstMaster?: NodeAddress | undefined;
-  /** Makes it a Sentinel, which gets only the TLS directives of the user. */
+  /** Makes the node a Sentinel, which gets only the TLS directives of the user. */
   readonly sentinel?: NodeProcessOptions['sentinel'];
   readonly monitoring?: {
-    /** Its id, and the name of the primary that it monitors. A real Sentinel is recognised and polled with them. */
+    /**
+     * The Sentinel's id. A real Sentinel is recognised by it, and is polled for the primary called `name`.
+     */
     readonly id: string;
     readonly name: string;
-    /** The arguments of its `sentinel` directives, for a start without a rewritten configuration file. */
+    /**
+     * The arguments of the Sentinel's `sentinel` directives, for a start without a rewritten configuration
+     * file.
+     */
     directives(): string[];
   };
-  /** Renders its nodes.conf. */
+  /** Renders the node's nodes.conf. */
   readonly nodesConf?: () => string;
   /** The content of `nodesConf` as state, which saves a built-in node the parsing. */
   readonly preconfigured?: PreconfiguredState | undefined;
@@ -145,7 +155,7 @@ export interface Instance extends ClientHost {
   readonly state: ProcessState;
   readonly ports: NodePorts;
   readonly disk: Disk;
-  /** Throws while it is stopped. */
+  /** The state of the running node. Reading it throws while the node is stopped. */
   readonly node: NodeView;
   /** Full access to a node in this process; null for a real server. */
   readonly builtIn: NodeProcess | null;
@@ -155,23 +165,31 @@ export interface Instance extends ClientHost {
   advertisedAddresses: AdvertisedAddresses | null;
   /** Changes or drops bus messages before the node receives them. */
   busFilter: ((message: BusMessage) => BusMessage | null) | null;
-  /** Its cluster identity when it last stopped. */
+  /** The node's cluster id and role when it last stopped. */
   lastIdentity: { readonly id: string; readonly isReplica: boolean } | null;
-  /** Where other nodes reach it. */
+  /** The address at which other nodes reach this node. */
   readonly addressForNodes: NodeAddress;
   /** The arguments of AUTH for the test kit and other nodes; empty without a password. */
   readonly login: readonly ByteString[];
-  /** Every command received has been answered, except blocked ones. */
+  /** Whether the node has answered every command that it received, except blocked ones. */
   readonly hasAnswered: boolean;
-  /** @param loadingMs the minimum time for which it answers LOADING. */
+  /**
+   * Starts the node.
+   * @param loadingMs the minimum time for which it answers LOADING.
+   */
   start(loadingMs?: number): void;
   /** Resolves when a real server has started, and rejects if it could not. */
   settled?(): Promise<void>;
-  /** A real server closes its sockets before its exit is reported, as after SHUTDOWN. From then on, this marks it as stopped. */
+  /**
+   * Marks a real server as stopped if it has closed its sockets, as after SHUTDOWN. That happens before the
+   * exit of its process is reported.
+   */
   noticeExit?(): Promise<void>;
   /** Aborts a SHUTDOWN that waits for replicas, on a real server that this process has started. */
   abortShutdown?(): Promise<void>;
-  /** Set while a real server loads slowly because of `loadingMs`. It loads the rest at full speed. */
+  /**
+   * Loads the remaining data at full speed. Set only while a real server loads slowly because of `loadingMs`.
+   */
   readonly finishLoading?: (() => Promise<void>) | undefined;
   kill(): void;
   /** Asks a server that this process did not start to exit. @returns null when kill() is enough. */
@@ -181,11 +199,11 @@ export interface Instance extends ClientHost {
   beginResume?(): void;
   resume(): void;
   /**
-   * Makes the next start load the data that it has now, or had when it stopped.
-   * @param isForOneStart without save points, its RDB file is as before once that start has loaded the data.
+   * Makes the next start load the data that the node has now, or had when it stopped.
+   * @param isForOneStart restores the former RDB file after that start, unless the node has save points.
    */
   saveData(isForOneStart?: boolean): void;
-  /** Deletes its nodes.conf, or the state of a Sentinel. It must be stopped. */
+  /** Deletes the node's nodes.conf, or the state of a Sentinel. The node must be stopped. */
   loseIdentity(): void;
   /** What a real Sentinel knew at the last poll; undefined if it does not monitor its primary. */
   readonly sentinelView?: SentinelView | undefined;
@@ -195,7 +213,7 @@ export interface Instance extends ClientHost {
   readonly filledDatabases?: readonly number[];
   /** Runs `work` while a real server holds back writes. Does nothing if the server does not allow CLIENT PAUSE. */
   whileWritesPaused?(work: () => Promise<void>): Promise<void>;
-  /** Those of the slots in which it has keys. */
+  /** The subset of `slots` in which the node has keys. */
   filledSlots(slots: readonly number[]): Promise<ReadonlySet<number>>;
   /** Up to `most` keys of a slot that is being migrated. */
   keysInSlot(slot: number, most: number): ByteString[];
@@ -208,7 +226,7 @@ export interface Instance extends ClientHost {
 /** What can be read synchronously from a running node. For a real server it is the state at the last poll. */
 export interface NodeView {
   readonly isReplica: boolean;
-  /** Null without cluster mode. */
+  /** The node's view of the cluster; null without cluster mode. */
   readonly cluster: { readonly state: ClusterState } | null;
   readonly replication: {
     offset(): number;
@@ -218,10 +236,12 @@ export interface NodeView {
     masterAddress(): { readonly host: string; readonly port: number } | null;
     /** The `replica-priority` of a real replica, which `config` lacks. */
     priority?(): number;
-    /** Of a real master: the bytes of pings and hellos that its relay still holds for that replica. */
+    /**
+     * The bytes of pings and Sentinel hellos that the relay of a real master still holds for that replica.
+     */
     heartbeatBytesInFlightTo?(replica: string): number;
   };
-  /** Null if its release has no atomic slot migration. */
+  /** The node's atomic slot migrations; null if its release does not support them. */
   readonly slotMigrations: Pick<SlotMigrations, 'family' | 'latestOf'> | null;
   readonly config: Pick<Config, 'values'>;
   readonly commands: Pick<CommandTable, 'get' | 'resolve'>;
@@ -237,25 +257,31 @@ export interface NodeView {
 
 /** What a Sentinel knows about one primary. Nodes are identified by the port of their `addressForNodes`. */
 export interface SentinelView {
-  /** The port that it gives to clients. */
+  /** The port of the primary, as the Sentinel reports it to clients. */
   readonly primaryPort: number;
   readonly configEpoch: number;
   readonly quorum: number;
   readonly downAfterMs: number;
   readonly isFailingOver: boolean;
-  /** As SENTINEL MASTER names it, such as `wait_promotion`; null without a failover. */
+  /** The failover state as SENTINEL MASTER names it, such as `wait_promotion`; null without a failover. */
   readonly failoverState: string | null;
   readonly isOdown: boolean;
   readonly isTilted: boolean;
-  /** Only for built-in Sentinels. */
+  /** The `failover-timeout` setting. It is known only for built-in Sentinels. */
   readonly failoverTimeoutMs?: number;
-  /** A built-in Sentinel has attempted a failover, or voted in one, too recently to start another. */
+  /** Whether a built-in Sentinel has attempted a failover, or voted in one, too recently to start another. */
   readonly postponesFailover?: boolean;
   /** The port of the replica that a built-in Sentinel would promote now. */
   preferredPort?(): number | undefined;
-  /** A built-in Sentinel lists a replica by this hostname, whichever address it has resolved it to so far. */
+  /**
+   * Whether a built-in Sentinel lists a replica by this hostname, whichever address it has resolved it to so
+   * far.
+   */
   hasReplicaNamed?(hostname: string): boolean;
-  /** A data node or another Sentinel. A data node counts as connected once it has replied to INFO. */
+  /**
+   * The Sentinel's view of a data node or another Sentinel. A data node counts as connected once it has
+   * replied to INFO.
+   */
   peerAt(port: number): PeerView | undefined;
 }
 
@@ -264,10 +290,10 @@ interface PeerView {
   /** The Sentinel has not resolved the peer's hostname to its new address since reschedule(). Only for built-in Sentinels. */
   readonly isAtOldAddress?: boolean;
   readonly isConnected: boolean;
-  /** The time since its last valid reply to PING. */
+  /** The time since the peer's last valid reply to PING. */
   readonly silentMs: number;
   readonly priority: number;
-  /** The error with which it refuses the login of a built-in Sentinel. */
+  /** The error with which the peer refuses the login of a built-in Sentinel. */
   readonly refusal?: string | null;
 }
 
@@ -277,7 +303,10 @@ export interface BackendTime {
   /** The default timeout of waits for clients, in real time. */
   readonly patienceMs: number;
   advanceBy(durationMs: number, timers: SteppedTimers | null, skipsIdle: boolean): Promise<void>;
-  /** @returns whether the condition held within the limit. */
+  /**
+   * Lets time pass until the condition holds.
+   * @returns whether the condition held within the limit.
+   */
   advanceUntil(
     condition: () => boolean | Promise<boolean>,
     limitMs: number,
@@ -292,24 +321,27 @@ export interface BackendTime {
 /** The test's fake timers, which advance together with the nodes. */
 export interface SteppedTimers {
   advance(ms: number): Promise<void>;
-  /** The same without a turn of the event loop, for a stretch in which none of them is due. */
+  /** Advances the timers synchronously, over a period in which none of them is due. */
   skip(ms: number): void;
-  /** Null: none is pending. Undefined: unknown. */
+  /** The time until the next timer is due: null if none is pending, undefined if unknown. */
   msToNext(): number | null | undefined;
 }
 
-/** Something in progress that depends on time, other than TTLs. */
+/** A time-dependent activity in progress, such as a failover. TTLs do not count. */
 export interface UnderWay {
   readonly words: string;
-  /** It ends soon without help. */
+  /** Whether the activity soon ends by itself. */
   readonly isPassing: boolean;
-  /** How long that can take, if it is more than ten seconds. */
+  /** How long the activity can take to end, if that is more than ten seconds. */
   readonly withinMs?: number;
 }
 
 /** The state of the nodes after the start, to which reset() returns. */
 export interface Baseline {
-  /** Called after all faults have ended and the original members are back. */
+  /**
+   * Returns the nodes to their initial state. Called after all faults have ended and the original members are
+   * back.
+   */
   restore(): Promise<void>;
 }
 

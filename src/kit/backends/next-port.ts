@@ -1,6 +1,8 @@
 /** Which port a new node gets if the option `port` is set. */
 
-/** The nodes are numbered from the first port on. Ports that members have, such as those from `sentinelPort` on, are skipped. */
+/**
+ * Numbers the nodes from the port `first` on. Ports in use by other nodes, such as Sentinels, are skipped.
+ */
 export function nextPort(first: number, index: number, taken: readonly { readonly port: number }[]): number {
   let port = first + index;
   while (taken.some((ports) => ports.port === port)) port++;

@@ -36,7 +36,7 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
   readonly #cluster: AttachSettings & Listing;
   readonly #connector = new TcpConnector(this.pump, this.version, false, this.tls);
   readonly #byId = new Map<string, AttachedServer>();
-  /** Null before discover() has succeeded, and after close(). */
+  /** The listener for nodes that join or leave. Null before discover() has succeeded, and after close(). */
   #listener: MemberListener | null = null;
   /** When to retry the nodes that do not reply. */
   #nextTryMs = 0;

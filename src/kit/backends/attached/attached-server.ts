@@ -45,7 +45,7 @@ export class AttachedServer extends ServerProcess implements Instance {
     return reply !== undefined;
   }
 
-  /** On success the server closes the connection instead of replying. */
+  /** Sends SHUTDOWN. On success the server closes the connection instead of replying. */
   async shutDown(): Promise<void> {
     if (!this.isConnected) return;
     const reply = await holdProcessFor(this.control.run('SHUTDOWN', 'NOSAVE', 'NOW')).catch(() => null);
@@ -58,7 +58,7 @@ export class AttachedServer extends ServerProcess implements Instance {
     this.log('notice', 'disconnected');
   }
 
-  /** The handle refuses the calls that lead to these four. */
+  /** Does nothing, like the next three methods: the handle refuses these operations on an attached node. */
   pause(): void {}
   resume(): void {}
   saveData(): void {}

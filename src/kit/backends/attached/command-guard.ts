@@ -8,13 +8,13 @@ import { ErrorReply } from '../../../server/resp/reply.js';
 import { type ServerReply, stringsOf } from '../process/server-commands.js';
 
 interface CommandFacts {
-  /** Its flags, and its ACL categories with their `@`. */
+  /** The command's flags, and its ACL categories with their `@`. */
   readonly traits: ReadonlySet<string>;
   readonly hasKeys: boolean;
   readonly hasSubcommands: boolean;
 }
 
-/** By full name in lower case: `get`, `cluster|meet`. */
+/** The facts about each command, by its full name in lower case: `get`, `cluster|meet`. */
 export type CommandCatalog = ReadonlyMap<string, CommandFacts>;
 
 /** The commands that each permission unlocks. `a|b,c` stands for the subcommands `a|b` and `a|c`. */
@@ -53,7 +53,7 @@ function namesOf(list: string): string[] {
   });
 }
 
-/** @param reply to COMMAND. */
+/** Builds the catalog from a server's reply to COMMAND. */
 export function catalogOfReply(reply: readonly ServerReply[]): CommandCatalog {
   const catalog = new Map<string, CommandFacts>();
   const listOf = (item: ServerReply | undefined): ServerReply[] => (Array.isArray(item) ? item : []);
@@ -70,7 +70,7 @@ export function catalogOfReply(reply: readonly ServerReply[]): CommandCatalog {
   return catalog;
 }
 
-/** For a server that does not allow COMMAND: the commands of the built-in release that is nearest to it. */
+/** Builds the catalog from the nearest built-in release, for a server that does not allow COMMAND. */
 export function catalogOfTable({ commands }: KnownCommands): CommandCatalog {
   return new Map(
     [...commands.values()]
@@ -128,7 +128,7 @@ function isHarmless(name: string, facts: CommandFacts | undefined): boolean {
   );
 }
 
-/** Two subcommands read or change, depending on their first argument. */
+/** Whether this call of ACL LOG or CLUSTER MIGRATION is read-only, which depends on its first argument. */
 function onlyReads(name: string, [, , argument = '']: readonly ByteString[]): boolean {
   return name === 'acl|log'
     ? /^\d*$/.test(argument)

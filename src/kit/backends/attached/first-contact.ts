@@ -36,7 +36,7 @@ export interface Listing {
   readonly catalog: CommandCatalog;
   readonly seed: Address;
   readonly prefersHostnames: boolean;
-  /** Masters by their slots, then their replicas. */
+  /** All nodes: the masters in the order of their slots, then their replicas. */
   readonly nodes: readonly ListedNode[];
 }
 
@@ -44,7 +44,10 @@ const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 /** Real time that a seed has to answer. */
 const PATIENCE_MS = 3000;
 
-/** Asks one seed after the other. @throws RedisTestClusterError START_FAILED with the error of each. */
+/**
+ * Reads the cluster's description from the first seed that replies.
+ * @throws RedisTestClusterError START_FAILED with the error of each seed.
+ */
 export async function firstContact(options: AttachSettings): Promise<Listing> {
   const problems: string[] = [];
   for (const seed of options.seeds) {
@@ -96,7 +99,10 @@ async function ask(commands: ServerCommands, seed: Address): Promise<Listing> {
   };
 }
 
-/** @throws Error with a remedy, if the reply suggests one. */
+/**
+ * Returns a string reply.
+ * @throws Error for any other reply, with a remedy if the reply suggests one.
+ */
 function textOf(reply: ServerReply | undefined): string {
   if (typeof reply === 'string') return reply;
   const text = reply instanceof Error ? reply.message : 'the reply is not that of a Redis server';
@@ -129,7 +135,9 @@ function listedNodes(text: string, seed: Address): ListedNode[] {
   }));
 }
 
-/** `id ip:port@busPort,hostname flags master ping pong epoch link slots...` */
+/**
+ * Parses a line of CLUSTER NODES: `id ip:port@busPort,hostname flags master ping pong epoch link slots...`
+ */
 function lineOf(line: string, seed: Address): Line {
   const [id = '', where = '', flags = '', master = '-', , , , , ...slots] = line.split(' ');
   const [, ip = '', port = '', name = ''] = /^(.*):(\d+)@\d+(?:,([^,]*))?/.exec(where) ?? [];
@@ -151,7 +159,7 @@ function nodesConfFor(id: string, text: string): string {
   const own = memberLines(text).map((line) => {
     const [first = '', where = '', flags = '', ...rest] = line.split(' ');
     const plain = flags.replace('myself,', '');
-    // Migrating slots are those of the seed.
+    // Migrating and importing slots are dropped, because they apply only to the seed node.
     const known = rest.filter((word) => !word.startsWith('['));
     return [first, where, first === id ? `myself,${plain}` : plain, ...known].join(' ');
   });

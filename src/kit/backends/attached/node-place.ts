@@ -10,7 +10,7 @@ export interface Address {
 }
 
 export interface Announced extends Address {
-  /** Empty if it announces none. */
+  /** The hostname that the node announces; empty if it announces none. */
   readonly hostname: string;
 }
 
@@ -45,7 +45,10 @@ function resolves(hostname: string): Promise<boolean> {
   );
 }
 
-/** Managed services have certificates for names only, also where nodes announce IP addresses. One of `hosts` has to match. */
+/**
+ * TLS options that accept a certificate for any of `hosts`. Managed services have certificates for names
+ * only, even where nodes announce IP addresses.
+ */
 export function tlsForNames(
   tls: ConnectionOptions | null,
   hosts: readonly string[],

@@ -40,9 +40,12 @@ import { BuiltInProcess } from './built-in-process.js';
 import { NodeTls } from './node-tls.js';
 import { hintAtRelease } from './release-hint.js';
 
-/** A node that was killed comes back empty and is filled by its master, unless the options ask for more. */
+/** Default directives that turn persistence off: a killed node comes back empty and syncs from its master. */
 const NOTHING_SAVED = { save: '', 'rdb-del-sync-files': true };
-/** The disk of a node outlives its ports in changeAddress(). */
+/**
+ * The port directives that the test kit sets at every start, because changeAddress() keeps a node's disk but
+ * changes its ports.
+ */
 const ASSIGNED_PORTS = ['port', 'tls-port', 'cluster-port'];
 const ANNOUNCE_IP = 'cluster-announce-ip';
 /** Client port of the first node of a cluster without sockets. */
@@ -52,7 +55,7 @@ export interface BuiltInOptions extends BackendOptions {
   /** The user has not set the option `version`. */
   readonly isVersionDefault?: boolean;
   readonly bus: 'memory' | 'tcp';
-  /** False: nothing listens, and the nodes have the same addresses in every run. */
+  /** Whether the nodes listen on real sockets. If not, they have the same addresses in every run. */
   readonly hasSockets: boolean;
   /** The initial virtual time, or a clock that is running already. */
   readonly time: number | VirtualClock;
@@ -77,7 +80,10 @@ export class BuiltInBackend implements Backend {
   #isClosed = false;
   #nextIp: (() => string) | null = null;
   readonly #tlsOfPorts = new WeakMap<NodePorts, NodeTls>();
-  /** All nodes share one `config`, so its `unixsocket` goes to the first node. The disk identifies it after changeAddress(). */
+  /**
+   * The Unix socket, and the disk that identifies its node even after changeAddress(). All nodes share one
+   * `config`, so only the first node gets its `unixsocket`.
+   */
   #unix: { readonly socket: UnixSocket; readonly disk: MemoryStorage } | null = null;
 
   constructor(options: BuiltInOptions, observer: NodeObserver) {
@@ -314,7 +320,9 @@ export class BuiltInBackend implements Backend {
 
 const PORT_DIRECTIVES = ['port', 'tls-port', 'bind'] as const;
 
-/** CONFIG SET port of a node of a test cluster is answered as where the port is not to be had. */
+/**
+ * Makes CONFIG SET refuse a new port or bind address, with the error that Redis gives if it cannot listen.
+ */
 function keepPorts({ node, ownIp }: NodeProcess): void {
   node.config.onChange((names) => {
     const name = PORT_DIRECTIVES.find((each) => names.has(each));

@@ -39,7 +39,7 @@ export class NodeTls implements TlsSettings {
     if (!this.#hasFile && cert !== this.server.cert) this.server = { ...this.server, cert };
   }
 
-  /** The process has started or ended. */
+  /** Loads the TLS settings when the node starts, and cancels their automatic reload when it stops. */
   onStateChanged(process: NodeProcess): void {
     this.#reload?.cancel();
     if (!process.isRunning) return;
@@ -47,7 +47,10 @@ export class NodeTls implements TlsSettings {
     followTlsDirectives(process.node.config, () => this.#load(process));
   }
 
-  /** @returns false if the directives are unusable. The log says why, and the former settings stay. */
+  /**
+   * Loads the TLS settings from the node's directives.
+   * @returns false if the directives are unusable. The log says why, and the former settings stay.
+   */
   #load(process: NodeProcess): boolean {
     const { node, network } = process;
     const { values } = node.config;

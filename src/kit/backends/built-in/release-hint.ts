@@ -4,8 +4,9 @@ import { commandTableOf } from '../../../server/modules/command-table.js';
 import { DEFAULT_VERSION, REDIS_VERSIONS, titleOf } from '../../../server/releases/releases.js';
 
 /**
- * Warns once for each release that it names. Probes get no warning: clients try new subcommands of CLIENT in
- * their handshakes, and libraries send a command without its arguments to learn whether it exists.
+ * Warns that a command needs a newer release, once per release. Probes get no warning: clients try new
+ * subcommands of CLIENT in their handshakes, and libraries send a command without its arguments to learn
+ * whether it exists.
  * @param argv a command that a node of the default release did not know.
  */
 export function hintAtRelease(argv: readonly string[]): void {

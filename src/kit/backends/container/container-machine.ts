@@ -47,7 +47,7 @@ export class ContainerMachine extends Machine {
   readonly #freePorts: InnerPorts[] = [];
   #container: StartedContainer | null = null;
 
-  /** @param servers how many there are at the start. */
+  /** @param servers the number of servers at the start. */
   constructor(image: string, servers: number) {
     super();
     this.#image = image;
@@ -86,7 +86,10 @@ export class ContainerMachine extends Machine {
     return new ContainerServer(disk, (script) => this.#run(script));
   }
 
-  /** @returns what it printed. @throws RedisTestClusterError when it failed. */
+  /**
+   * Runs a shell script in the container, and returns its output.
+   * @throws RedisTestClusterError if the script fails.
+   */
   async #run(script: string): Promise<string> {
     const container = this.#container;
     if (container === null) throw failed('the container is not running');
@@ -99,7 +102,8 @@ export class ContainerMachine extends Machine {
     const container = this.#container;
     this.#container = null;
     try {
-      // The servers are gone, so there is nothing to wait for, and 0 means the same in either unit.
+      // The servers are gone, so no grace period is needed. 0 works whether the unit is seconds or
+      // milliseconds.
       await container?.stop({ timeout: 0 });
     } finally {
       await super.end();
@@ -107,7 +111,10 @@ export class ContainerMachine extends Machine {
   }
 }
 
-/** The servers have no password and allow DEBUG, so they must not be reachable from the network. */
+/**
+ * Publishes the container's ports on loopback only. The servers have no password and allow DEBUG, so they
+ * must not be reachable from the network.
+ */
 function bindToLoopback({ hostConfig }: Container): void {
   const bindings = Object.values(hostConfig?.PortBindings ?? {}).flat();
   if (bindings.length === 0)

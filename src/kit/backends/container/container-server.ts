@@ -38,7 +38,7 @@ export class ContainerServer implements ServerRunner {
   }
 
   async end(): Promise<void> {
-    // It may have exited already. Its port has to be free when it is started again.
+    // The server may have exited already. Its port has to be free when it is started again.
     await this.#run(killScript(`${this.#folder}/${PID_FILE}`)).catch(() => undefined);
     this.#log.stop();
   }

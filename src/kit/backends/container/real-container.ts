@@ -1,4 +1,7 @@
-/** Marks the container of an `engine`, so that `run` gives it no stand-in. The mark is read by another copy of this file. */
+/**
+ * Marks the container of an `engine`, so that `run` does not replace it with built-in nodes. The mark is read
+ * by another copy of this file.
+ */
 const REAL = Symbol.for('redis-test-cluster.real-container');
 
 export function askForRealContainer(builder: object): void {

@@ -5,7 +5,10 @@ import { pause, within } from './real-time.js';
 import type { ServerCommands } from './server-commands.js';
 import type { ServerProcess } from './server-process.js';
 
-/** What has no time left gets this TTL, so that the server expires it itself, with the usual events. */
+/**
+ * The TTL for keys and fields whose time has run out, so that the server expires it itself, with the usual
+ * events.
+ */
 const LAST_TTL_MS = 2;
 /** Keys per script call, which keeps each call short on a server that others use too. */
 const BATCH = 500;
@@ -13,8 +16,9 @@ const BATCH = 500;
 const CATCH_UP_MS = 1000;
 
 /**
- * ARGV: milliseconds, '1' if hash fields can have TTLs, then keys. Keys that the user may not write are skipped.
- * Returns { key, deadline, fields that remain or -1 for the whole key } for everything that is about to expire.
+ * A Lua script that shortens TTLs and ages pending stream entries. ARGV: milliseconds, '1' if hash fields can
+ * have TTLs, then keys. Keys that the user may not write are skipped. Returns { key, deadline, fields that
+ * remain or -1 for the whole key } for everything that is about to expire.
  */
 const AGE = `
 local by, hasFieldTtls, due = tonumber(ARGV[1]), ARGV[2] == '1', {}
@@ -60,13 +64,17 @@ for index = 3, #ARGV do
 end
 return due
 `;
-/** The flags make a server that accepts no writes reject the call. */
+/** A Lua script that tests for hash field TTLs. Its flags make a server that accepts no writes reject it. */
 const PROBE =
   "#!lua flags=allow-oom\nreturn pcall(redis.acl_check_cmd, 'HPTTL', 'key', 'FIELDS', '1', 'field') and 1 or 0";
 
 type Due = [key: ByteString, deadlineMs: number, remainingFields: number];
 
-/** @throws RedisTestClusterError COMMAND_FAILED, before any change, if a master does not allow scripts, writes or SCAN. */
+/**
+ * Ages the data of all masters by `byMs`.
+ * @throws RedisTestClusterError COMMAND_FAILED, before any change, if a master does not allow scripts, writes
+ * or SCAN.
+ */
 export async function ageData(servers: readonly ServerProcess[], byMs: number): Promise<void> {
   const nodes = servers.map(({ node }) => node);
   const masters = servers.filter(({ node }) => !node.isReplica);
@@ -101,7 +109,10 @@ async function prepare(
     await untilExpired(control, database, ((await control.runAll(calls, database)) as Due[][]).flat());
 }
 
-/** Reading a key expires it. Hash fields go with the server's next expiry cycle. */
+/**
+ * Waits until the due keys and hash fields are gone. Reading a key expires it, while fields wait for the
+ * server's next expiry cycle.
+ */
 async function untilExpired(control: ServerCommands, database: number, all: Due[]): Promise<void> {
   const endMs = realNowMs() + CATCH_UP_MS;
   let due = all.sort((one, other) => one[1] - other[1]);

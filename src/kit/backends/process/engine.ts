@@ -38,9 +38,9 @@ export interface Program {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Runs a whole suite on a real server, without changing its tests. */
+/** The environment variable that runs a whole suite on a real server, without changing its tests. */
 const ENGINE_VARIABLE = 'REDIS_TEST_CLUSTER_ENGINE';
-/** The prefix of an image where only a string can be given. */
+/** The prefix that marks an `engine` string as a container image. */
 const IN_CONTAINER = 'docker:';
 
 /** @param option checked by the schema of the start options. @returns null for built-in nodes. */
@@ -56,13 +56,13 @@ export function engineOf(option: EngineOption | undefined): Engine | null {
   return command === undefined ? { image } : { command: command.map(absolute) as [string, ...string[]], env };
 }
 
-/** Servers run in directories of their own, where a relative path would not resolve. */
+/** Makes a word of the command absolute if it is a path, because servers run in directories of their own. */
 function absolute(word: string, position = 0): string {
   const canBePath = /[\\/]/.test(word) || (position > 0 && word.includes('.'));
   return canBePath && existsSync(word) ? resolvePath(word) : word;
 }
 
-/** A cache, because `--version` takes as long as a start. */
+/** The release of each engine, cached because `--version` takes as long as a start. */
 const releases = new Map<string, RedisVersion>();
 
 /** The built-in release that is nearest to the engine's. @throws RedisTestClusterError START_FAILED */

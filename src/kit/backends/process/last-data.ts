@@ -5,10 +5,13 @@ import { DATA_FILE, type ServerDisk } from './server-disk.js';
 
 const BACKUP_FILE = 'at-its-end.rdb';
 const PATIENCE_MS = 2000;
-/** SAVE fails while a child process saves for a replica. */
+/** The delay between attempts to SAVE, which fails while a child process saves for a replica. */
 const RETRY_MS = 10;
 
-/** Call it when clients no longer reach the server. What the server had saved itself stays as it is. */
+/**
+ * Saves the server's data to the backup file, and leaves its own RDB file as it was. Call it when clients no
+ * longer reach the server.
+ */
 export async function saveLastData(disk: ServerDisk, control: ServerCommands): Promise<void> {
   const saved = disk.find(DATA_FILE);
   disk.erase(BACKUP_FILE);
@@ -19,7 +22,10 @@ export async function saveLastData(disk: ServerDisk, control: ServerCommands): P
   else if (data !== null) disk.erase(DATA_FILE);
 }
 
-/** Makes the next start load the backup. @returns what puts the former file back. */
+/**
+ * Makes the next start load the backup.
+ * @returns a function that puts the former RDB file back.
+ */
 export function restoreLastData(disk: ServerDisk): () => void {
   const [data, former] = [disk.find(BACKUP_FILE), disk.find(DATA_FILE)];
   if (data !== null) disk.save(DATA_FILE, data);

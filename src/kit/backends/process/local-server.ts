@@ -10,7 +10,7 @@ import type { ServerDisk } from './server-disk.js';
 import type { ServerGuard } from './server-guard.js';
 import { CONFIG_FILE, PID_FILE, type RunnerEvents, type ServerRunner } from './server-runner.js';
 
-/** How long a server that has left its wrapper may take to write its pid file, or to exit. */
+/** How long a server that has detached from its wrapper may take to write its pid file, or to exit. */
 const DAEMON_MS = 3000;
 
 export class LocalServer implements ServerRunner {
@@ -22,7 +22,7 @@ export class LocalServer implements ServerRunner {
   #child: ChildProcess | null = null;
   #exited: Promise<unknown> = Promise.resolve();
   #problem: string | null = null;
-  /** When a wrapper exited successfully before its server was up. */
+  /** The real time at which a wrapper exited successfully before its server was up. */
   #detachedAtMs = Number.POSITIVE_INFINITY;
   #isServing = false;
   #unguard: () => void = () => undefined;
@@ -45,7 +45,7 @@ export class LocalServer implements ServerRunner {
       cwd: disk.path,
       env: { ...process.env, ...this.#engine.env },
       stdio: ['ignore', 'pipe', 'pipe'],
-      // In a process group of its own, so that signals reach whatever a wrapper forks.
+      // The server gets a process group of its own, so that signals reach whatever a wrapper forks.
       detached: process.platform !== 'win32',
     });
     this.#guard.watch(child);
@@ -100,12 +100,15 @@ export class LocalServer implements ServerRunner {
       try {
         if (pid != null) process.kill(pid, signal);
       } catch {
-        // It has exited, or the system has no process groups.
+        // The process has exited, or the system has no process groups.
         this.#child?.kill(signal);
       }
   }
 
-  /** The pid file may be stale or from another pid namespace, so it counts only if that process works in our directory (Linux). */
+  /**
+   * The server's pid from its pid file, or null. The file may be stale or from another pid namespace, so it
+   * counts only if that process works in our directory (Linux).
+   */
   #serverPid(): number | null {
     const { disk } = this;
     try {

@@ -3,7 +3,7 @@ import type { ClusterEvent } from '../../../server/cluster/events.js';
 import type { NodeEvent } from '../../../server/node/ports.js';
 
 const ID = '([0-9a-f]{40})(?: \\([^)]*\\))?';
-/** The patterns match both Redis 7 and Valkey. */
+/** Patterns of log lines, each with the event that it stands for. They match both Redis 7 and Valkey. */
 const LINES: readonly (readonly [RegExp, (groups: readonly string[]) => ClusterEvent])[] = [
   [
     new RegExp(`^Marking node ${ID} as failing \\(quorum reached\\)`),
@@ -28,7 +28,7 @@ const LINES: readonly (readonly [RegExp, (groups: readonly string[]) => ClusterE
   ],
 ];
 
-/** @param text a log line without its timestamp. @returns null if it is not such an event. */
+/** Parses a log line without its timestamp. Returns null if the line reports no cluster event. */
 export function eventOfLog(text: string): ClusterEvent | null {
   for (const [pattern, eventOf] of LINES) {
     const match = pattern.exec(text);
@@ -37,7 +37,7 @@ export function eventOfLog(text: string): ClusterEvent | null {
   return null;
 }
 
-/** A Sentinel logs what it publishes: `+sdown master mymaster 127.0.0.1 7000`. */
+/** Parses an event from a Sentinel's log, such as `+sdown master mymaster 127.0.0.1 7000`. */
 export function eventOfSentinelLog(line: string): NodeEvent | null {
   const [, event, text = ''] = /^([+-][a-z-]+) (.*)$/.exec(line) ?? [];
   return event === undefined ? null : { kind: 'sentinel', event, text };

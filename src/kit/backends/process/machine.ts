@@ -18,7 +18,7 @@ export abstract class Machine {
   readonly guard = new ServerGuard();
   readonly #ports: number[] = [];
 
-  /** @returns the release of its servers. */
+  /** Prepares the machine, and returns the release of its servers. */
   abstract begin(): Promise<RedisVersion>;
   abstract runnerOf(disk: ServerDisk): ServerRunner;
 
@@ -30,7 +30,7 @@ export abstract class Machine {
     return { port, busPort };
   }
 
-  /** Releases all its processes, files and ports. */
+  /** Releases all of the machine's processes, files and ports. */
   async end(): Promise<void> {
     await this.guard.end();
     await Promise.all(this.#ports.splice(0).map((port) => giveBackPort(port)));

@@ -26,11 +26,11 @@ interface ServerPlan extends Pick<NodePlan, 'sentinel' | 'monitoring'> {
   readonly runner: ServerRunner;
   readonly ports: NodePorts;
   readonly place: Place;
-  /** Where its bus port listens. */
+  /** The address of the server's own cluster bus port. */
   readonly bus: Place;
   readonly addressForNodes: NodeAddress;
   readonly config: BackendOptions['config'];
-  /** Renders its configuration file for the next start. */
+  /** Renders the server's configuration file for the next start. */
   configuration(): string;
 }
 
@@ -46,10 +46,16 @@ export class ManagedServer extends ServerProcess implements Instance {
   protected readonly patienceMs: number;
   readonly #runner: ServerRunner;
   readonly #configuration: () => string;
-  /** It stays set after a kill, because a paused server cannot save its data without running what clients had sent. */
+  /**
+   * Whether the server is suspended. The flag stays set after a kill, because a paused server cannot save its
+   * data without running what clients had sent.
+   */
   #isPaused = false;
   #isResuming = false;
-  /** What happens to its data when it is killed. A `backup` is loaded only if saveData() is called later. */
+  /**
+   * What happens to the server's data when it is killed. A `backup` is loaded only if saveData() is called
+   * later.
+   */
   #dataAtKill: 'backup' | 'keep' | 'discard' = 'backup';
   #isKeptForOneStart = false;
   #lines: string[] = [];
@@ -105,7 +111,10 @@ export class ManagedServer extends ServerProcess implements Instance {
     this.enqueue(() => this.#runner.end());
   }
 
-  /** A running server saves when it is killed, because more data may arrive until then. */
+  /**
+   * Makes the next start load the current data. A running server saves only when it is killed, because more
+   * data may arrive until then.
+   */
   saveData(isForOneStart = false): void {
     if (this.#isSentinel) return;
     if (this.#isPaused)
@@ -123,7 +132,10 @@ export class ManagedServer extends ServerProcess implements Instance {
     if (this.isRunning) this.#dataAtKill = 'discard';
   }
 
-  /** The first view is read from nodes.conf before the server has written one, so this writes the file that it would. */
+  /**
+   * Gives the node a new identity. A cluster node gets a fresh nodes.conf, because the handle reads that file
+   * before the server would have written one.
+   */
   loseIdentity(): void {
     if (this.#isSentinel) this.disk.erase(CONFIG_FILE);
     else this.disk.save('nodes.conf', this.#newNodesConf());
@@ -169,7 +181,7 @@ export class ManagedServer extends ServerProcess implements Instance {
     );
     if (problem !== null) {
       onExit();
-      // Its last log lines arrive until it is gone.
+      // Wait for the exit, so that the error includes the server's last log lines.
       await runner.end();
       const message = [`${this.name} did not start: ${problem}`, ...this.#lines].join('\n');
       throw new RedisTestClusterError('START_FAILED', message);
@@ -221,7 +233,7 @@ export class ManagedServer extends ServerProcess implements Instance {
   #onLine(logged: string): void {
     const line = escaped(redactText(logged));
     this.#lines = [...this.#lines.slice(1 - SHOWN_LINES), line];
-    // `12:M 17 Dec 2026 22:16:26.123 * Ready to accept connections`
+    // A log line looks like `12:M 17 Dec 2026 22:16:26.123 * Ready to accept connections`
     const [, mark = '*', text = line] = /^\d+:\w .*?\.\d{3} ([.*#-]) (.*)$/.exec(line) ?? [];
     this.log(({ '.': 'debug', '-': 'verbose', '#': 'warning' } as const)[mark] ?? 'notice', text);
     if (this.isRunning) this.node.onLogged(text);

@@ -9,7 +9,8 @@ export class OwnUser {
   readonly login = [this.name, randomBytes(16).toString('hex')] as const;
 
   /**
-   * A server takes its users either from its configuration or from an ACL file. It gets a copy of that file.
+   * Declares the user on a server. A server takes its users either from its configuration or from an ACL
+   * file. In the second case, it gets a copy of that file with the user added.
    * @returns the line to add to its configuration.
    */
   declareOn(disk: ServerDisk, aclFile: string): string {

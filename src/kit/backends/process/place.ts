@@ -6,11 +6,11 @@ import { portsOfHandles } from '../../../runtime/natives.js';
 export interface Place {
   readonly host: string;
   readonly port: number;
-  /** Null: plain TCP. */
+  /** The TLS options; null for plain TCP. */
   readonly tls: ConnectionOptions | null;
 }
 
-/** The socket does not keep the process alive. The caller closes it. */
+/** Connects to a server. The socket does not keep the process alive. The caller closes it. */
 export function dial({ host, port, tls }: Place): Socket {
   portsOfHandles.add(port);
   const socket = tls === null ? connect({ host, port }) : connectTls({ ...tls, host, port });

@@ -47,15 +47,15 @@ export class PolledNode implements NodeView {
   view: ServerView;
   /** The server's error if it refused the last poll. */
   refusal: Error | null = null;
-  /** A poll is overdue. */
+  /** Whether the server has not answered the current poll in time. */
   isFrozen = false;
-  /** Set while the server accepts commands. */
+  /** The connection and settings for polls; null unless the server accepts commands. */
   polling: Polling | null = null;
   readonly #host: RelayHost;
   readonly #clusterHost: ClusterHost | null;
   #current: Promise<void> | null = null;
   #next: Promise<void> | null = null;
-  /** In real time: until when a CLUSTER FAILOVER may promote this replica. */
+  /** The real time until which a CLUSTER FAILOVER may promote this replica. */
   #promotionEndMs = 0;
   #giveUp: () => void = () => undefined;
 
@@ -107,7 +107,7 @@ export class PolledNode implements NodeView {
     this.#giveUp();
   }
 
-  /** A server reports a CLUSTER FAILOVER in progress only in its log. */
+  /** Detects a CLUSTER FAILOVER in progress, which a server reports only in its log. */
   onLogged(text: string): void {
     if (/^(Manual|Forced) failover user request accepted/.test(text))
       this.#promotionEndMs = realNowMs() + MANUAL_FAILOVER_MS;

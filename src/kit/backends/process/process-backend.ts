@@ -35,7 +35,7 @@ import type { ServerOwner } from './server-process.js';
 import { CONFIG_FILE } from './server-runner.js';
 import { withoutSlowLoading } from './slow-loading.js';
 
-/** Real servers cannot fast-forward, so by default they detect failures quickly. */
+/** The default cluster-node-timeout. It is short, because real servers cannot fast-forward. */
 const NODE_TIMEOUT_MS = 2000;
 /** Real time between background polls. */
 const POLL_MS = 250;
@@ -85,7 +85,7 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
   readonly #user: OwnUser | null;
   readonly #proxy = new BusProxy(this);
   #folders = 0;
-  /** The disk identifies the first node after changeAddress() too. */
+  /** The disk of the first node, which identifies that node even after changeAddress(). */
   #firstDisk: ServerDisk | undefined;
 
   constructor(options: BackendOptions, machine: Machine, user: OwnUser | null, observer: NodeObserver) {
@@ -171,7 +171,10 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     return [...this.servers].find(({ addressForNodes }) => addressForNodes.port === port);
   }
 
-  /** What the server has made of its configuration file, where that holds its role. Null: it gets a new one. */
+  /**
+   * The configuration file as a server of a Sentinel group has rewritten it, with its role. Null if the
+   * server needs a newly generated file.
+   */
   #rewrittenConfiguration(disk: ServerDisk): string | null {
     const file = TOPOLOGIES[this.topology].hasSentinels ? disk.find(CONFIG_FILE) : null;
     return file?.includes(REWRITTEN) === true ? withoutSlowLoading(file.toString()) : null;
@@ -202,7 +205,10 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     return disk;
   }
 
-  /** A server takes a Unix socket away from the one that has it, so only the first node gets a path that all would share. */
+  /**
+   * The user's directives for one node. Only the first node gets an absolute `unixsocket` path, because each
+   * further server would take the socket over.
+   */
   #userDirectives(disk: ServerDisk): BackendOptions['config'] {
     const { config } = this.#options;
     this.#firstDisk ??= disk;

@@ -1,4 +1,4 @@
-/** Waits in real time. They do not keep the process alive; holdProcessFor() does. */
+/** Functions that wait in real time. They do not keep the process alive; holdProcessFor() does. */
 import { nextLoopTurn, startRealTimer } from '../../../runtime/natives.js';
 
 export function pause(durationMs: number): Promise<void> {

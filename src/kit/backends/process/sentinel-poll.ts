@@ -2,7 +2,10 @@
 import type { SentinelView } from '../backend.js';
 import { infoField, mapOf, type ServerCommands, stringsOf } from './server-commands.js';
 
-/** @returns undefined if it does not monitor a primary of that name. Rejects if the connection fails. */
+/**
+ * @returns undefined if the Sentinel does not monitor a primary of that name. Rejects if the connection
+ * fails.
+ */
 export async function pollSentinel(control: ServerCommands, name: string): Promise<SentinelView | undefined> {
   const [info, address, described, ...lists] = await Promise.all([
     control.run('INFO', 'sentinel'),
@@ -36,7 +39,10 @@ export async function pollSentinel(control: ServerCommands, name: string): Promi
   };
 }
 
-/** A failover clears the run id of the primary, but not the age of its INFO. That age is 0 both before INFO and just after it. */
+/**
+ * Whether the Sentinel has received INFO from this node. A failover clears the run id of the primary, but not
+ * the age of its INFO. That age is 0 both before INFO and just after it.
+ */
 function hasInfo(fields: ReadonlyMap<string, string>): boolean {
   return fields.get('runid') !== '' || fields.get('info-refresh') !== '0';
 }

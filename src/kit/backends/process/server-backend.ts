@@ -49,7 +49,10 @@ export abstract class ServerBackend<Server extends ServerProcess> implements Abi
     return this.time;
   }
 
-  /** @param port null for a free one. */
+  /**
+   * Opens the ports of a relay.
+   * @param port the client port; null for a free one.
+   */
   protected async openPorts(bus: BusPorts | null, port: number | null): Promise<NodePorts> {
     const ports = await NodePorts.open(this.pump, bus, this.#host, port, this.tls);
     this.ports.push(ports);

@@ -11,7 +11,10 @@ interface Settings {
   readonly directives: ReadonlyMap<string, string>;
   /** The lines of ACL LIST. */
   readonly users: readonly string[];
-  /** What a Sentinel keeps outside its configuration file: its periods, and whether it is in TILT. */
+  /**
+   * What a Sentinel keeps outside its configuration file: its SENTINEL DEBUG timings, and whether it is in
+   * TILT.
+   */
   readonly sentinelState: string;
 }
 
@@ -24,7 +27,9 @@ interface InitialState extends Settings {
 }
 
 const DATA_FILES = /\.(?:rdb|aof)$|^appendonlydir$/;
-/** Errors are ignored, because no release has all of these commands. */
+/**
+ * Commands that reset statistics and logs. Errors are ignored, because no release has all of these commands.
+ */
 const CLEAR_STATISTICS = [
   'DEBUG SET-ACTIVE-EXPIRE 1',
   'HOTKEYS STOP',
@@ -67,7 +72,11 @@ async function capture(node: BaselineNode): Promise<InitialState> {
   };
 }
 
-/** @returns false if commands are not enough: the topology has changed, or a server refuses them, as while it loads. */
+/**
+ * Resets all servers with commands.
+ * @returns false if commands are not enough: the topology has changed, or a server refuses them, as while it
+ * loads.
+ */
 async function clearAll(states: readonly InitialState[]): Promise<boolean> {
   if (
     !states.every(
@@ -120,7 +129,7 @@ async function settingsOf({ control, monitoring }: ManagedServer): Promise<Setti
 async function clear(initial: InitialState): Promise<void> {
   const { server, files } = initial;
   const { control, node, disk } = server;
-  // Not in the pipeline below: the server would run the commands that it has held back only after all of it.
+  // CLIENT UNPAUSE is sent alone. In the pipeline below, the paused commands would run only after the flush.
   await control.runAll([['CLIENT', 'UNPAUSE']]);
   const current = await settingsOf(server);
   const changed = [...initial.directives].filter(([name, value]) => current.directives.get(name) !== value);
@@ -146,12 +155,15 @@ async function clear(initial: InitialState): Promise<void> {
   for (const [name, content] of files) if (name !== 'nodes.conf') disk.save(name, content);
 }
 
-/** A Sentinel saves every change of its state. Only a restart takes one back, so this rejects if there was any. */
+/**
+ * Restores a Sentinel's ACL users. Rejects if anything else has changed, because a Sentinel saves every
+ * change of its state, and only a restart undoes one.
+ */
 async function clearSentinel({ server, files, users, sentinelState }: InitialState): Promise<void> {
   const current = await settingsOf(server);
   const isSame = server.disk.load(CONFIG_FILE).equals(files.get(CONFIG_FILE) as Uint8Array);
   const view = server.sentinelView;
-  // It could still start a failover.
+  // A Sentinel that sees the primary as down could still start a failover.
   const suspects = view?.peerAt(view.primaryPort)?.isDown === true;
   if (!isSame || suspects || current.sentinelState !== sentinelState)
     throw new Error('the Sentinel has changed');

@@ -30,7 +30,7 @@ export class ServerCommands {
     return this.#link?.localAddress;
   }
 
-  /** An error reply is returned as a value. Rejects if the connection fails. */
+  /** Sends a command. An error reply is returned as a value. Rejects if the connection fails. */
   run(...argv: readonly ByteString[]): Promise<ServerReply> {
     if (this.#isClosed) return Promise.reject(new Error('the node was stopped'));
     const link = this.#link ?? this.#connect();

@@ -15,7 +15,9 @@ interface ConfigurationOptions extends BackendOptions {
   readonly bind: string;
   readonly inner: InnerPorts;
   readonly directory: string;
-  /** The source address of its connections to other servers, which distinguishes them from clients. */
+  /**
+   * The source address of the server's connections to other servers, which distinguishes them from clients.
+   */
   readonly peerSource: string | null;
 }
 
@@ -57,12 +59,13 @@ export function configurationOf(options: ConfigurationOptions): string {
     daemonize: 'no',
     'cluster-enabled': TOPOLOGIES[options.topology].hasClusterMode ? 'yes' : 'no',
     'cluster-port': inner.busPort,
-    // Otherwise it learns its address from the first MEET.
+    // Without cluster-announce-ip, a node learns its address from the first MEET.
     ...(options.formed ? { 'cluster-announce-ip': announced.ip } : {}),
     'cluster-announce-bus-port': announced.busPort,
     ...(peerSource === null ? {} : { 'bind-source-addr': peerSource }),
   });
-  // Sentinels pass these addresses on to clients, who must reach the relays. They come first, so that those of the user apply.
+  // Sentinels pass these addresses on to clients, who must reach the relays. The lines come first, so that
+  // the user's directives override them.
   lines.unshift(...linesOf({ 'replica-announce-port': announced.port }));
   if (options.isSentinel)
     lines.unshift(

@@ -8,7 +8,7 @@ export const DATA_FILE = 'dump.rdb';
 
 export class ServerDisk implements Disk {
   readonly path: string;
-  /** Puts back the RDB file that the kept data have replaced for one start. */
+  /** Restores the original RDB file, which a restart with kept data has replaced for one start. */
   restoreRdb: (() => void) | null = null;
 
   constructor(path: string) {

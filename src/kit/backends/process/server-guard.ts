@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /**
- * Reads `+pid` and `-pid` until its input closes, which happens however the parent exits, and then kills the remaining
- * processes. It runs in its own session, so that Ctrl-C does not stop it first.
+ * The script of the watchdog process. It reads `+pid` and `-pid` until its input closes, which happens
+ * however the parent exits, and then kills the remaining processes. It runs in its own session, so that
+ * Ctrl-C does not stop it first.
  */
 const GUARD = `
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
@@ -23,7 +24,7 @@ require('node:readline').createInterface({ input: process.stdin })
 `;
 
 export class ServerGuard {
-  /** Each server has a folder of its own below it. */
+  /** The cluster's temporary directory, with one folder for each server. */
   readonly directory: string;
   readonly #guard: ChildProcess;
   readonly #gone: Promise<void>;
@@ -34,10 +35,10 @@ export class ServerGuard {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
       windowsHide: true,
-      // The test runner's loaders and debugger options are not for this process.
+      // The test runner's loaders and debugger options are not for the watchdog process.
       env: { ...process.env, NODE_OPTIONS: '' },
     });
-    // 'close' follows.
+    // An error needs no handling, because a 'close' event follows it.
     this.#guard.on('error', () => undefined);
     this.#guard.unref();
     this.#guard.stdin?.on('error', () => undefined);
@@ -52,7 +53,10 @@ export class ServerGuard {
     if (pid !== undefined) server.once('close', this.watchPid(pid));
   }
 
-  /** Covers the process group that it leads too. @returns a function to call when the process has exited. */
+  /**
+   * Registers a process, and the process group that it leads, to be killed at the end.
+   * @returns a function to call when the process has exited.
+   */
   watchPid(pid: number): () => void {
     this.#guard.stdin?.write(`+${pid}\n`);
     return () => void this.#guard.stdin?.write(`-${pid}\n`);

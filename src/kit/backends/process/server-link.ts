@@ -52,7 +52,7 @@ export class ServerLink {
     if (this.#state === 'ended') socket.end();
   }
 
-  /** Requests that are sent in the same tick leave in one write. */
+  /** Sends a request. Requests that are sent in the same tick leave in one write. */
   send(request: ByteString): void {
     const socket = this.#socket;
     if (socket === null) {
@@ -67,7 +67,10 @@ export class ServerLink {
     socket.write(request, 'latin1');
   }
 
-  /** While the link does not read, output piles up in the server, whose limits then apply. */
+  /**
+   * Pauses or resumes reading. While the link does not read, output piles up in the server, whose limits then
+   * apply.
+   */
   setReading(isReading: boolean): void {
     if (isReading) this.#socket?.resume();
     else this.#socket?.pause();

@@ -10,10 +10,10 @@ export interface ListedMigration extends LatestMigration {
 
 const LIST = { valkey: ['GETSLOTMIGRATIONS'], redis: ['MIGRATION', 'STATUS', 'ALL'] };
 const SUCCEEDED = ['success', 'completed'];
-/** Redis retries a migration that has failed. */
+/** The final states of an unsuccessful migration. For Redis, `failed` is not final, because it retries. */
 const ABANDONED = { valkey: ['failed', 'cancelled'], redis: ['canceled'] };
 
-/** The latest first. */
+/** Lists the server's atomic slot migrations, the latest first. */
 export async function listMigrations(
   server: ServerCommands,
   version: RedisVersion,

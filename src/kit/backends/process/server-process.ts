@@ -29,9 +29,12 @@ export interface ServerOwner extends RelayBackend, Pick<Backend, 'version' | 'pu
   readonly login: readonly ByteString[];
 }
 
-/** The pause ends after this long even if this process dies. */
+/** The timeout of CLIENT PAUSE WRITE, which ends the pause even if this process dies. */
 const WRITE_PAUSE_MS = 10_000;
-/** A server that takes longer to answer or to refuse a command is busy or paused, and has not exited. */
+/**
+ * The timeout of the check whether a server has exited. A server that takes longer to answer or to refuse a
+ * command is busy or paused, and has not exited.
+ */
 export const EXIT_PROBE_MS = 250;
 /** The directives that the test kit reads. */
 const MIRRORED = [
@@ -54,7 +57,7 @@ export abstract class ServerProcess implements RelayHost {
   readonly version: RedisVersion;
   readonly network: Network;
   readonly login: readonly ByteString[];
-  /** Those of its relay. */
+  /** The ports of the server's relay, to which clients connect. */
   readonly ports: NodePorts;
   /** Where the server itself listens. */
   place: Place;
@@ -72,7 +75,7 @@ export abstract class ServerProcess implements RelayHost {
   #control: ServerCommands | null = null;
   /** The queue of starts and stops. It never rejects. */
   #work: Promise<void> = Promise.resolve();
-  /** The first error in that queue, until it has been reported. */
+  /** The first error in the queue of starts and stops, until it has been reported. */
   #failure: unknown = null;
 
   constructor(
@@ -103,11 +106,17 @@ export abstract class ServerProcess implements RelayHost {
   abstract kill(): void;
   /** Real time after which a server that does not reply counts as frozen. */
   protected abstract readonly patienceMs: number;
-  /** Whether its process is known to exist. Otherwise a server that cannot be reached counts as stopped. */
+  /**
+   * Whether the server's process is known to exist. Otherwise a server that cannot be reached counts as
+   * stopped.
+   */
   protected abstract readonly isAlive: boolean;
-  /** Its view of the cluster before the first poll. */
+  /** The server's view of the cluster before the first poll, in the format of nodes.conf. */
   protected abstract nodesConf(): string;
-  /** Resolves when it accepts commands. @throws RedisTestClusterError START_FAILED */
+  /**
+   * Starts the server or connects to it, and resolves when it accepts commands.
+   * @throws RedisTestClusterError START_FAILED
+   */
   protected abstract launch(control: ServerCommands, loadingMs: number, onExit: () => void): Promise<void>;
 
   get isRunning(): boolean {

@@ -5,9 +5,9 @@ export const CONFIG_FILE = 'server.conf';
 export const PID_FILE = 'server.pid';
 
 export interface RunnerEvents {
-  /** A line of its log. */
+  /** Called for each line of the server's log. */
   onLine(line: string): void;
-  /** It exited without a call of end(). */
+  /** Called when the server exits without a call of end(). */
   onExit(): void;
 }
 
@@ -15,20 +15,20 @@ export interface ServerRunner {
   readonly disk: ServerDisk;
   /** Real time after which a server that does not reply counts as frozen. */
   readonly patienceMs: number;
-  /** Real time in which it has to reply for the first time. */
+  /** Real time within which a started server has to reply for the first time. */
   readonly startLimitMs: number;
-  /** Whether its process exists, if that is known. */
+  /** Whether the server's process exists, if that is known. */
   readonly isAlive?: boolean;
   /**
    * Starts the process, which accepts commands some time later. Rejects if it cannot.
    * @param flags plain words that follow the configuration file on its command line.
    */
   start(configuration: string, events: RunnerEvents, flags: readonly string[]): Promise<void>;
-  /** Called when it has replied for the first time. */
+  /** Called when the server has replied for the first time. */
   onServing?(): void;
-  /** Why it will never reply; null if it still may. */
+  /** Why the server will never reply; null if it still may. */
   problem?(): string | null;
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void | Promise<void>;
-  /** Kills it, and resolves when it is gone. */
+  /** Kills the server, and resolves when it is gone. */
   end(): Promise<void>;
 }

@@ -7,7 +7,7 @@ import type { ServerRunner } from './server-runner.js';
 const RETRY_MS = 10;
 /** How often the process is checked while a reply is awaited: another program on its port may never send one. */
 const CHECK_MS = 100;
-/** A server writes its pid file next to binding its port, so one that lost the port has exited within this time. */
+/** How long after writing its pid file a server has either bound its port or exited. */
 const BIND_MS = 1000;
 
 interface Answer {
@@ -17,12 +17,13 @@ interface Answer {
 
 /** How to recognise a server that we started. */
 interface ServerProof {
-  /** Whether the server that replies is that one. */
+  /** Whether the server that replies is the one that we started. */
   isOwn(): Promise<boolean>;
   hasPidFile(): boolean;
 }
 
 /**
+ * Waits until the server accepts commands.
  * @param acceptsLoading whether a server that is still loading its data counts as started.
  * @param proof without it, any server that replies counts.
  * @returns why it did not start; null if it did.
@@ -67,7 +68,10 @@ function accessProblem(reply: ServerReply, { loginError }: ServerCommands): stri
     : null;
 }
 
-/** Once the slow load is over, later loads from the master run at full speed. */
+/**
+ * Waits for the slow load to end and removes the delay, so that later loads from the master run at full
+ * speed.
+ */
 export async function endSlowLoading(control: ServerCommands): Promise<void> {
   while (isLoading(await control.run('PING'))) await pause(2 * RETRY_MS);
   await control.run('CONFIG', 'SET', 'key-load-delay', '0');

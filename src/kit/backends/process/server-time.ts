@@ -26,9 +26,9 @@ const GROWTH = 1.1;
 const LONGEST_WAIT_MS = 10_000;
 
 export class ServerTime implements BackendTime {
-  /** Long enough for clients that wait for a failover. */
+  /** The default timeout of waits for clients. It is long enough for a failover. */
   readonly patienceMs = 20_000;
-  /** What is in progress and depends on time, other than TTLs. */
+  /** Returns the time-dependent activity in progress, such as a failover. TTLs do not count. */
   underWay: () => UnderWay | null = () => null;
   /** The time that advance() has skipped. The cluster's clock is that far ahead of the servers'. */
   aheadMs = 0;

@@ -13,22 +13,26 @@ import { infoField, type ServerCommands, type ServerReply, stringsOf } from './s
 import { type ListedMigration, listMigrations } from './server-migrations.js';
 
 export interface ServerView {
-  /** Null without cluster mode. */
+  /** The server's view of the cluster; null without cluster mode. */
   readonly state: ClusterState | null;
-  /** What `state` was read from, without what changes with every heartbeat. */
+  /** The replies from which `state` was parsed, without the fields that change with every heartbeat. */
   readonly source: string;
-  /** INFO replication and INFO keyspace. */
+  /** The reply to INFO replication and INFO keyspace. */
   readonly info: string;
   /** The keys of the slots that are migrating from or to this node. */
   readonly keys: ReadonlyMap<number, readonly ByteString[]>;
   readonly migrations: readonly ListedMigration[];
-  /** Only for a Sentinel, which has nothing else. */
+  /** The state of a Sentinel, whose other fields stay empty. */
   readonly sentinel?: SentinelView | undefined;
 }
 
 const MAX_KEYS = '1000000';
 
-/** @param host null without cluster mode. @returns the server's error if it refuses. Rejects if the connection fails. */
+/**
+ * Reads the server's current state.
+ * @param host null without cluster mode.
+ * @returns the server's error if it refuses. Rejects if the connection fails.
+ */
 export async function pollServer(
   server: ServerCommands,
   host: ClusterHost | null,
@@ -114,7 +118,7 @@ export function nodesConfOfNew({
   return `${id} ${ip}:${port}@${busPort} myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n`;
 }
 
-/** The host of a cluster state that is only read. It lacks what the state machine would act through. */
+/** A partial ClusterHost for a read-only cluster state. It lacks the methods that the state machine calls. */
 export function readOnlyHost(version: RedisVersion, config: ClusterConfig): ClusterHost {
   const host: Partial<ClusterHost> = {
     version,
@@ -126,7 +130,7 @@ export function readOnlyHost(version: RedisVersion, config: ClusterConfig): Clus
   return host as ClusterHost;
 }
 
-/** Only marks the node as connected. */
+/** A dummy bus link, which only marks the node as connected. */
 function linkTo(node: ClusterNode): BusLink {
   return {
     node,

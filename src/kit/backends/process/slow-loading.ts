@@ -9,10 +9,10 @@ const DELAY_MS = 10;
 /** Directives for a delay after each key, and for replying to clients during the load. */
 const SLOW_LOADING = `key-load-delay ${1000 * DELAY_MS}\nloading-process-events-interval-bytes 1024\n`;
 
-/** Selects database 0. */
+/** The RDB opcode that selects database 0. */
 const FIRST_DATABASE = Buffer.from([0xfe, 0]);
 const END = 0xff;
-/** Zeros turn the verification off. */
+/** An RDB checksum of zeros, which turns the verification off. */
 const NO_CHECKSUM = Buffer.alloc(8);
 const EMPTY_FILE = Buffer.concat([Buffer.from('REDIS0009'), Buffer.from([END]), NO_CHECKSUM]);
 
@@ -21,7 +21,11 @@ export function withoutSlowLoading(configuration: string): string {
   return configuration.replace(/^(?:key-load-delay|loading-process-events-interval-bytes) .*\n/gm, '');
 }
 
-/** @param loadingMs 0 for no delay. @returns the configuration with the directives that it needs. */
+/**
+ * Pads the RDB file so that loading it takes `loadingMs`.
+ * @param loadingMs 0 for no delay.
+ * @returns the configuration with the directives that it needs.
+ */
 export function prepareLoading(disk: ServerDisk, configuration: string, loadingMs: number): string {
   if (loadingMs === 0) return configuration;
   disk.save(DATA_FILE, withExpiredKeys(disk.find(DATA_FILE), loadingMs));
@@ -43,7 +47,7 @@ function expiredKey(index: number): Buffer {
   const name = Buffer.from(`loading:${index}`);
   const value = Buffer.alloc(255, '.');
   const expiry = Buffer.from([0xfc, 1, 0, 0, 0, 0, 0, 0, 0]);
-  // A length in 14 bits.
+  // The value's length, in the 14-bit encoding of RDB.
   const length = Buffer.from([0x40, value.length]);
   return Buffer.concat([expiry, Buffer.from([0, name.length]), name, length, value]);
 }

@@ -10,7 +10,7 @@ import {
 } from '../../../server/resp/reply-decoder.js';
 
 export interface NodeAddresses {
-  /** Called with an empty id for an address that belongs to no known node. */
+  /** Maps a node id to the address for clients. The id is empty for an address of no known node. */
   readonly announced: AdvertisedAddresses;
   /** Whether host names are replaced as well as IP addresses. */
   readonly replacesNames: boolean;
@@ -18,7 +18,10 @@ export interface NodeAddresses {
 }
 
 const REDIRECTION = /^-(MOVED|ASK) (\d+) (.*):(\d+)\r\n$/;
-/** `id ip:port@busPort,hostname`, after `txt:` on the first line in RESP3. */
+/**
+ * Matches the start of a CLUSTER NODES line: `id ip:port@busPort,hostname`. RESP3 puts `txt:` before the
+ * first.
+ */
 const NODE_LINE = /(?<=^|^txt:)([0-9a-f]{40}) \S*?(@\d+)(,[^, ]+)?/gm;
 
 export function withAdvertisedRedirection(error: ByteString, addresses: NodeAddresses): ByteString {
@@ -36,7 +39,7 @@ export function withAdvertisedRedirection(error: ByteString, addresses: NodeAddr
   return `-${word} ${slot} ${endpointOf(host, target?.ip, address, addresses)}:${address.port}\r\n`;
 }
 
-/** @param subcommand of CLUSTER, in lower case. */
+/** Replaces the node addresses in the reply to a CLUSTER subcommand, whose name is given in lower case. */
 export function withAdvertisedAddresses(
   subcommand: string,
   frame: ReplyFrame,

@@ -81,7 +81,10 @@ export class BusProxy implements BusPorts {
   }
 }
 
-/** One link. Its first message shows which server opened it, so the rules apply to the TCP handshake only then. */
+/**
+ * Proxies one bus link. Its first message shows which server opened it, so fault rules apply to the TCP
+ * handshake only then.
+ */
 class BusLinkProxy {
   readonly #receiver: Instance;
   readonly #owner: ProxyOwner;
@@ -141,7 +144,7 @@ class BusLinkProxy {
     else this.#early.push(send);
   }
 
-  /** It needs both directions, so a one-way partition prevents new links too. */
+  /** Simulates the TCP handshake. It needs both directions, so a one-way partition prevents new links too. */
   #shakeHands(): void {
     this.#send(true, 'connect', () =>
       this.#send(false, 'accept', () => {

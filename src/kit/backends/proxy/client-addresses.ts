@@ -14,7 +14,7 @@ interface SocketAddresses {
 }
 
 const ADDRESS_FIELDS = / addr=(\S+) laddr=(\S+)/g;
-/** Logs name clients that have disconnected, so this many are remembered. */
+/** How many client addresses are remembered. SLOWLOG and ACL LOG also name clients that have disconnected. */
 const REMEMBERED = 20_000;
 
 export class ClientAddresses {
@@ -43,7 +43,10 @@ export class ClientAddresses {
     );
   }
 
-  /** @param command its name and subcommand in lower case. */
+  /**
+   * Replaces the relay's addresses in a reply with the clients'.
+   * @param command the command's name and subcommand in lower case.
+   */
   inReply(command: string, frame: ReplyFrame, caller: SocketAddresses): ReplyFrame {
     if (!/^(?:client (?:info|list)|acl log|(?:slow|command)log get)$/.test(command)) return frame;
     const reply = decodeItem(frame);

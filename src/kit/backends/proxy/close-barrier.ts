@@ -1,6 +1,7 @@
 /**
- * Keeps a close ahead of later commands of other clients. The relay forwards both within microseconds, and a server that reads
- * them together still gives a job or a message to the closed connection. So the commands wait until the server has closed it.
+ * Makes a server see a client's disconnect ahead of later commands of other clients. The relay forwards both
+ * within microseconds, and a server that reads them together still gives a job or a message to the closed
+ * connection. So the commands wait until the server has closed it.
  */
 import { startRealTimer } from '../../../runtime/natives.js';
 

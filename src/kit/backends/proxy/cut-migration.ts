@@ -1,4 +1,7 @@
-/** The connection of MIGRATE looks like a client's. Its target recognizes it by the MIGRATE that another server is running. */
+/**
+ * Applies partitions to MIGRATE between real servers. Its connection looks like a client's, so the target's
+ * relay recognizes it by the MIGRATE that another server is running.
+ */
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import type { CommandAction } from '../../../server/node/clients/command-interceptor.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
@@ -6,7 +9,11 @@ import type { FrameInfo } from '../../../server/virtual-network/network.js';
 import type { RelayHost } from './relay-host.js';
 import { RuledPipe } from './ruled-pipe.js';
 
-/** Holds a key that arrives through a partition. It is lost if its source gives up before the heal. @returns null for other commands. */
+/**
+ * Holds a RESTORE that MIGRATE sends across a partition. It is dropped if the source gives up before the
+ * partition heals.
+ * @returns null for other commands.
+ */
 export function holdCutMigration(
   host: RelayHost,
   session: ClientSession,

@@ -2,7 +2,7 @@
 import { decodeItem, encodeItem, type ReplyFrame } from '../../../server/resp/reply-decoder.js';
 import type { RelayHost } from './relay-host.js';
 
-/** @param command its name and subcommand in lower case. */
+/** @param command the command's name and subcommand in lower case. */
 export function withoutOwnTraces(
   command: string,
   frame: ReplyFrame,

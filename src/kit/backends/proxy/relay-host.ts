@@ -7,7 +7,7 @@ import type { ErrorReply } from '../../../server/resp/reply.js';
 import type { Instance, NodePlan, NodeView } from '../backend.js';
 import type { ServerLink, ServerLinkHandlers } from '../process/server-link.js';
 
-/** What is the same for all servers of a backend. */
+/** The part of a backend that all of its relays share. */
 export interface RelayBackend {
   /** `aheadMs` is how far advance() has moved the cluster's clock ahead of the servers'. */
   readonly time: { readonly nowMs: number; readonly aheadMs: number };
@@ -49,17 +49,20 @@ export interface RelayHost
   readonly backend: RelayBackend;
   readonly config: Config;
   readonly commands: NodeView['commands'];
-  /** Set for a Sentinel. */
+  /** The id of a Sentinel and the primary that it monitors; undefined for a data node. */
   readonly monitoring?: NodePlan['monitoring'];
   /** The address of the connection on which the handle polls the server. */
   readonly ownAddress: string | undefined;
-  /** Where servers have no source address of their own (macOS, Windows), a replica is recognised by its port and a Sentinel by its name. */
+  /**
+   * The addresses of connections from replicas and Sentinels. Where servers have no source address of their
+   * own (macOS, Windows), a replica is recognised by its port and a Sentinel by its name.
+   */
   readonly replicaAddresses: Set<string>;
   /** Whether a connection comes from another server of the cluster. */
   isPeer(address: string): boolean;
   emit(event: NodeEvent): void;
   connect(handlers: ServerLinkHandlers): ServerLink;
-  /** Runs something that produces output for clients. */
+  /** Runs a callback as an input of the relay, and then writes the output that it produced for clients. */
   input(run: () => void): void;
   onPolled(): void;
   /** Polls the server. */

@@ -113,7 +113,7 @@ export class Relay {
     const session = new ClientSession(this.#owner, ++this.#lastId, 'normal', connection);
     session.setRequestLimits(requestLimitsOf(this.#host));
     this.sessions.set(session.id, session);
-    // At once, because the server counts its clients and may have no room.
+    // Connect to the server at once, because the server counts its clients and may have no room.
     if (!this.#isTestKit(session)) this.#connectionOf(session);
     return session;
   }
@@ -169,7 +169,10 @@ export class Relay {
     }
   }
 
-  /** A Sentinel names each of its connections first, after its login. */
+  /**
+   * The Sentinel that identifies itself with this CLIENT SETNAME, if any. That is the first command of a
+   * Sentinel after its login.
+   */
   #sentinelThatSends([name, subcommand, value = '']: readonly ByteString[]): string | undefined {
     const isNaming = name?.toLowerCase() === 'client' && subcommand?.toLowerCase() === 'setname';
     return isNaming ? this.#host.backend.nameOfSentinel?.(value) : undefined;
@@ -196,7 +199,10 @@ export class Relay {
     return !session.isIntercepted && !this.#host.isPeer(session.address);
   }
 
-  /** After CLIENT PAUSE, a refresh would not return before the pause is over. */
+  /**
+   * Whether the server must be polled after this command. CLIENT PAUSE is excluded, because the poll would
+   * not return before the pause is over.
+   */
   #mayChangeView(argv: readonly ByteString[]): boolean {
     const command = this.#host.commands.resolve(argv);
     return command?.flags.has('readonly') !== true && command?.fullName !== 'client|pause';

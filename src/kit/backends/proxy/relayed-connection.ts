@@ -14,14 +14,17 @@ import { ReplyMatcher } from './reply-matcher.js';
 import { ReplicationPipe } from './ruled-pipe.js';
 import { withServerTimestamps } from './timestamps.js';
 
-/** No server has this command. Like any rejected command, it aborts a transaction and uses up ASKING. */
+/**
+ * An unknown command, sent to the server in place of one that the relay answers with an error. Like any
+ * rejected command, it aborts a transaction and uses up ASKING.
+ */
 const PLACEHOLDER = 'refused-by-redis-test-cluster';
 /** The errors that EXEC returns as they are, without EXECABORT. */
 const ROUTING_ERRORS = new Set(['MOVED', 'ASK', 'TRYAGAIN', 'CROSSSLOT', 'CLUSTERDOWN']);
-/** Their first two arguments are a host and a port to which the server connects. */
+/** Commands whose first two arguments are a host and a port to which the server connects. */
 const CONNECTING = new Set(['migrate', 'replicaof', 'slaveof']);
 const SCRIPTING = new Set(['eval', 'evalsha', 'fcall', 'script', 'function']);
-/** The command's name as a string in Lua, or as an argument that a script may pass on. */
+/** Matches the name MIGRATE as a string in Lua, or as an argument that a script may pass on. */
 const MIGRATE = /(^|["'[])migrate($|["'\]])/i;
 /** The relay stops reading from the server while a client has this much unread output. */
 const UNREAD_BYTES = 4 * 1024 * 1024;
@@ -30,7 +33,7 @@ const UNREAD_POLL_MS = 5;
 export class RelayedConnection {
   /** The port that a replica has announced. */
   listeningPort = 0;
-  /** Set when the connection has become a link between two nodes. */
+  /** The pipe to the other node, once the connection has become a link between two nodes. */
   toPeer: ReplicationPipe | null = null;
   #fromPeer: ReplicationPipe | null = null;
   readonly #context: RelayContext;
@@ -120,7 +123,7 @@ export class RelayedConnection {
     }
   }
 
-  /** @returns false if the command was refused. */
+  /** Sends a command to the server. Returns false if the backend refuses the command. */
   forward(
     argv: readonly ByteString[],
     options: { action?: ReplyAction; needsRefresh?: boolean } = {},
@@ -153,7 +156,7 @@ export class RelayedConnection {
     else this.#afterReplies(() => this.#startStream(sentinel, argv));
   }
 
-  /** A replica sends empty lines while it loads, to show that it is alive. */
+  /** Forwards an empty line, which a replica sends as a keepalive while it loads. */
   forwardEmptyLine(): void {
     this.#toServer('\n');
   }
@@ -183,12 +186,15 @@ export class RelayedConnection {
     if (this.#isEnding) return;
     this.#isEnding = true;
     const { barrier, host } = this.#context;
-    // A paused server confirms nothing.
+    // A paused server cannot confirm the close, so later commands do not wait for it.
     if (host.state === 'paused') barrier.send(() => this.#link.end());
     else barrier.close(() => this.#link.end(), this.#linkClosed);
   }
 
-  /** The server keeps replying after CLIENT REPLY OFF or SKIP, so that replies can be matched; the relay drops them. */
+  /**
+   * Rewrites a CLIENT command for the server. REPLY OFF and SKIP become ON, so that replies can be matched
+   * with commands; the relay then drops them.
+   */
   #clientCommand(argv: readonly ByteString[]): readonly ByteString[] {
     const silences = argv.length === 3 && /^reply (?:off|skip)$/i.test(`${argv[1]} ${argv[2]}`);
     return silences ? [...argv.slice(0, 2), 'on'] : this.#context.clientAddresses.inRequest(argv);
@@ -220,7 +226,10 @@ export class RelayedConnection {
     return this.#context.host.backend.nameOfPeer?.(this.listeningPort) ?? 'outside';
   }
 
-  /** @param peer the node at the other end; null if faults between nodes do not apply. */
+  /**
+   * Switches to passing raw bytes, as for replication.
+   * @param peer the node at the other end; null if faults between nodes do not apply.
+   */
   #startStream(peer: string | null, argv: readonly ByteString[]): void {
     this.#isStream = true;
     this.#session.resume();

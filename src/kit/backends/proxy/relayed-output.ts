@@ -38,14 +38,14 @@ export interface RelayContext {
 
 type Part = ReplyPart<RelayedCommand>;
 
-/** Enough of a reply for the summary in a report. */
+/** How many bytes of a reply the interceptor gets, which is enough for the summary in a report. */
 const OBSERVED_BYTES = 512;
 const REPORTS_ADDRESSES = new Set(['acl', 'client', 'cluster', 'commandlog', 'slowlog']);
 
 export class RelayedOutput {
   readonly #context: RelayContext;
   readonly #session: ClientSession;
-  /** Output that is held behind an update of the handle's view; null if there is no such update. */
+  /** Output that waits for a poll of the server to finish; null if no such poll is running. */
   #held: (Part | (() => void))[] | null = null;
   /** The parts so far of a reply that a fault applies to as a whole. */
   readonly #collected: ByteString[] = [];
@@ -56,7 +56,10 @@ export class RelayedOutput {
     this.#session = session;
   }
 
-  /** The handle's own work, such as snapshot(), uses the server's clock, because DUMP payloads contain its timestamps. */
+  /**
+   * The offset for timestamps on this connection. It is 0 for other nodes, and for the handle's own work such
+   * as snapshot(), because DUMP payloads contain the server's timestamps.
+   */
   get aheadMs(): number {
     const { host } = this.#context;
     return this.#session.usesOriginalNames || host.isPeer(this.#session.address)
@@ -68,7 +71,7 @@ export class RelayedOutput {
     return this.#held === null;
   }
 
-  /** @param item a function runs when all output before it has been written. */
+  /** Queues a part of a reply, or a callback that runs when all output before it has been written. */
   add(item: Part | (() => void), isViewCurrent = false): void {
     if (this.#session.closed) return;
     if (this.#held !== null) this.#held.push(item);

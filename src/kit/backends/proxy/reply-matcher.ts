@@ -4,9 +4,12 @@ import { decodeItem, ReplyDecoder, type ReplyFrame, startOf } from '../../../ser
 import { Deque } from '../../../server/structures/deque.js';
 
 export interface SentCommand {
-  /** In lower case. */
+  /** The command's name in lower case. */
   readonly name: string;
-  /** Empty if the server was sent nothing: the entry only keeps its place among the replies. */
+  /**
+   * The command and its arguments. Empty if the server was sent nothing: the entry only keeps its place among
+   * the replies.
+   */
   readonly argv: readonly ByteString[];
 }
 
@@ -15,7 +18,7 @@ export interface ReplyPart<Command> {
   readonly frame: ReplyFrame;
   /** The command whose reply this is a part of. */
   readonly command: Command | null;
-  /** The command that produced it. Within the reply to EXEC, that is a queued command. */
+  /** The command that produced this part. Within the reply to EXEC, that is a queued command. */
   readonly source: Command | null;
   /** A pub/sub message or confirmation, which CLIENT REPLY OFF does not suppress. */
   readonly isPush: boolean;
@@ -25,7 +28,7 @@ export interface ReplyPart<Command> {
 const PUB_SUB = /^[*>][34]\r\n\$\d+\r\n([ps]?(?:message|subscribe|unsubscribe))\r\n/;
 const SUBSCRIPTION_COMMAND = /^[ps]?(?:un)?subscribe$/;
 export const MONITOR_LINE = /^\+\d+\.\d{6} \[/;
-/** Enough of a reply for the patterns above. */
+/** How many leading bytes of a reply are needed to recognise pub/sub messages and MONITOR lines. */
 const START_BYTES = 32;
 
 export class ReplyMatcher<Command extends SentCommand> {
@@ -37,7 +40,10 @@ export class ReplyMatcher<Command extends SentCommand> {
   #executing: Command[] = [];
   readonly #subscriptions = new Map<string, Set<ByteString | null>>();
   #confirmations = 0;
-  /** Messages that a transaction publishes to its own client follow EXEC, even if it has unsubscribed since. */
+  /**
+   * Whether pub/sub messages may arrive without a subscription. Messages that a transaction publishes to its
+   * own client follow EXEC, even if it has unsubscribed since.
+   */
   #mayGetLateMessages = false;
   #isResp3 = false;
   #isMonitor = false;
@@ -79,7 +85,10 @@ export class ReplyMatcher<Command extends SentCommand> {
     return start[0] === '>' || (this.#isMonitor && MONITOR_LINE.test(start));
   }
 
-  /** In RESP2 a message looks like a list, but a subscribed client cannot ask for lists. */
+  /**
+   * The kind of a pub/sub frame; undefined for other replies. In RESP2 a message looks like a list, but a
+   * subscribed client cannot ask for lists.
+   */
   #pubSubKind(start: ByteString, source: Command | null): string | undefined {
     const kind = PUB_SUB.exec(start)?.[1];
     if (kind === undefined || start[0] === '>') return kind;
@@ -110,7 +119,10 @@ export class ReplyMatcher<Command extends SentCommand> {
     else this.#emit({ frame, command: this.oldest, source, isPush: true, isLast: false });
   }
 
-  /** A queued SUBSCRIBE puts more replies into EXEC's array than its header counts, so each is matched separately. */
+  /**
+   * Splits the reply to EXEC. A queued SUBSCRIBE puts more replies into EXEC's array than its header counts,
+   * so each is matched separately.
+   */
   #unpack(frame: ReplyFrame, header: ByteString, queued: Command[]): void {
     this.#queued = null;
     this.#executing = queued.reverse();

@@ -31,7 +31,7 @@ export class RuledPipe {
   }
 }
 
-/** Pings, and the hellos of Sentinels. */
+/** Matches replication data that consists only of pings and Sentinel hellos. */
 const HEARTBEATS =
   /^(?:\*1\r\n\$4\r\nping\r\n|\*3\r\n\$7\r\npublish\r\n\$18\r\n__sentinel__:hello\r\n\$\d+\r\n.*\r\n)+$/i;
 
@@ -53,7 +53,11 @@ export class ReplicationPipe {
     this.#deliver = deliver;
   }
 
-  /** The sender has closed. Behind a partition, its held data are lost and `close` runs at the heal. @returns false without a partition. */
+  /**
+   * Handles the sender's close during a partition: drops its held data, and runs `close` when the partition
+   * heals.
+   * @returns false without a partition.
+   */
   holdsClose(close: () => void): boolean {
     const frame: FrameInfo = {
       from: this.#from,

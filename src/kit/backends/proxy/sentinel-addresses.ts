@@ -7,10 +7,10 @@ import {
   type ReplyItem,
 } from '../../../server/resp/reply-decoder.js';
 
-/** The address for clients of the server that announces this one. */
+/** Maps the address that a server announces to the address that clients should use. */
 type RelayAt = (host: string, port: number) => AdvertisedAddress | undefined;
 
-/** As names, events and INFO write an address. */
+/** Matches `ip:port` or `ip port`, as in a Sentinel's instance names, events and INFO. */
 const ADDRESS = /\b(\d+(?:\.\d+){3})([ :])(\d+)\b/g;
 const FIELD_PAIRS = [
   ['ip', 'port'],

@@ -60,7 +60,7 @@ export class TimeObservers {
     }
   }
 
-  /** EXEC ends WATCH even when it fails. */
+  /** Notes the end of a WATCH. It is called for errors too, because EXEC ends WATCH even when it fails. */
   onAnswered(session: ClientSession, { name }: SentCommand): void {
     if (name === 'exec' || name === 'discard' || name === 'unwatch') this.#watching.delete(session);
   }
@@ -76,7 +76,7 @@ export class TimeObservers {
     for (const sessions of [this.listeners, this.#watching, this.#tracking]) sessions.delete(session);
   }
 
-  /** reset() has removed scripts and functions, and ended a pause. */
+  /** Forgets scripts, functions and CLIENT PAUSE, after a reset of the cluster has removed them. */
   reset(): void {
     this.#scriptReadsClock = false;
     this.#pausedUntilMs = 0;

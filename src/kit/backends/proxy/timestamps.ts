@@ -3,9 +3,12 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 import { argvOf, bulksOf } from '../../../server/resp/long-bytes.js';
 import { decodeItem, encodeItem, type ReplyFrame } from '../../../server/resp/reply-decoder.js';
 
-/** Larger numbers are not exact, and are left for the server to accept or reject. */
+/**
+ * Matches a timestamp of up to 15 digits. Larger numbers are not exact, and are left for the server to accept
+ * or reject.
+ */
 const TIMESTAMP = /^[1-9]\d{0,14}$/;
-/** Where the options begin, among which EXAT and PXAT can be. */
+/** The index of the first option of each command that accepts EXAT and PXAT. */
 const FIRST_OPTION = new Map([
   ['set', 3],
   ['getex', 2],
@@ -16,7 +19,9 @@ const FIRST_OPTION = new Map([
 
 type Timestamp = readonly [position: number, unitMs: number];
 
-/** @param name of the command, in lower case. */
+/**
+ * Converts a Unix timestamp in a command to the server's clock. `name` is the command's name in lower case.
+ */
 export function withServerTimestamps(
   name: string,
   argv: readonly ByteString[],

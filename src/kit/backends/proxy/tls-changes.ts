@@ -1,4 +1,7 @@
-/** Clients make their TLS handshake with the relay, so a change of the server's TLS settings would not reach them. */
+/**
+ * Refuses CONFIG SET of TLS directives on real servers. Clients make their TLS handshake with the relay, so a
+ * change of the server's TLS settings would not reach them.
+ */
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { ErrorReply } from '../../../server/resp/reply.js';
 
