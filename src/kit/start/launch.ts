@@ -19,6 +19,7 @@ import { hintInFailedTests } from '../testkit/repeat/repeat-hint.js';
 import type { Deployment, Services } from '../topologies/deployment.js';
 import type { ResolvedClusterOptions } from './cluster-options.js';
 import { setUpFile } from './current-deployment.js';
+import { warnOfMisusedDumps } from './misused-dumps.js';
 import { repeatLine } from './repeat-line.js';
 
 interface Launch<Handle extends Deployment> {
@@ -71,6 +72,7 @@ async function launchOnce<Handle extends Deployment>(
     handle = await how.form(foundationOf(options, how.topology, log, backend), readyAtMs);
     if (how.hasSockets && hasFixedPortAtLocalhost(options.given))
       (await import('./shared-localhost.js')).assertLocalhostIsFree(handle.parts);
+    warnOfMisusedDumps(options, handle.parts);
     const { time, life, clients } = handle.parts;
     const earlyMs = readyAtMs - time.now();
     if (backend.kind === 'built-in' && earlyMs > 0) await time.advance(earlyMs);

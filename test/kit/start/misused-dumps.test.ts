@@ -1,0 +1,84 @@
+/** The warnings about a dump in the option `files`. */
+import { beforeEach, expect, it, vi } from 'vitest';
+import { type ServerOptions, startCluster, startSentinel, startServer } from '../../../src/index.js';
+import { perThread } from '../../../src/runtime/thread.js';
+import { needs, redisServer } from '../../support/needs.js';
+
+/** An RDB file whose keys a, b and c each belong to another of three masters. */
+const DUMP = Buffer.from(
+  `REDIS0009\xfe\0\0\x01a\x01x\0\x01b\x01x\0\x01c\x01x\xff${'\0'.repeat(8)}`,
+  'latin1',
+);
+const files = { 'dump.rdb': DUMP };
+const AOF = {
+  'appendonlydir/base.rdb': DUMP,
+  'appendonlydir/appendonly.aof.manifest': 'file base.rdb seq 1 type b\n',
+};
+const FOREIGN_KEYS = expect.stringMatching(/keys of other masters' slots.*readSnapshot\(/);
+
+let warnings: unknown[];
+
+beforeEach(() => {
+  warnings = [];
+  // Each warning is given only once in a thread.
+  perThread('warnings', (realm) => new realm.Set<string>()).clear();
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(message));
+  return () => spy.mockRestore();
+});
+
+it.each([{ files }, { files: { 'appendonly.aof': DUMP }, config: { appendonly: true } }])(
+  'warns once if every master has all keys (%#)',
+  async (options) => {
+    await using cluster = await startCluster(3, 1, options);
+    for (const master of cluster.masters) expect(await master.command('DBSIZE')).toBe(3);
+    await cluster.reset();
+    expect(warnings).toEqual([FOREIGN_KEYS]);
+  },
+);
+
+it('warns if real masters have kept all keys', needs(redisServer()), async () => {
+  await using cluster = await startCluster(3, 0, { files, engine: redisServer().path });
+  const hasAllKeys = (await cluster.masters[0]!.command('DBSIZE')) === 3;
+  expect(warnings).toEqual(hasAllKeys ? [FOREIGN_KEYS] : []);
+});
+
+it.each([
+  ['7.2', 1],
+  ['8.6', 3],
+  ['valkey-8.0', 3],
+] as const)(
+  'does not warn on %s with %i masters, where each has only its own keys',
+  async (version, masters) => {
+    await using cluster = await startCluster(masters, 1, { files, version });
+    for (const node of cluster.nodes) expect(await node.command('DBSIZE')).toBe(3 / masters);
+    expect(warnings).toEqual([]);
+  },
+);
+
+it.each<[string, ServerOptions]>([
+  ["'prod.rdb' .* dbfilename is 'dump.rdb'", { files: { 'prod.rdb': DUMP } }],
+  ["'dump.rdb' .* dbfilename is 'other'", { files, config: { dbfilename: 'other' } }],
+  ["'dump.rdb' .* with appendonly", { files, config: { appendonly: 'yes' } }],
+  ["'appendonlydir/base.rdb' .* appendonly is off", { files: AOF }],
+  ["'appendonlydir/base.rdb' .* with appendonly", { files: AOF, config: { appendonly: true } }],
+])('warns that no node loads %s', async (reason, options) => {
+  await using server = await startServer(options);
+  expect(await server.nodes[0]!.command('DBSIZE')).toBe(0);
+  expect(warnings).toEqual([expect.stringMatching(`No node loads ${reason}.*readSnapshot`)]);
+});
+
+it.each<ServerOptions>([
+  { files: { ...files, '.env': 'REDIS_URL=redis://cache', empty: '' } },
+  { files: { '/data/dump.rdb': DUMP } },
+  { files: { './prod.rdb': DUMP }, config: { dbfilename: 'prod.rdb', dir: '/db' } },
+  { files: { 'appendonly.aof': DUMP }, config: { appendonly: true } },
+])('does not warn of a dump that the server loads (%#)', async (options) => {
+  await using server = await startServer(options);
+  expect(await server.nodes[0]!.command('DBSIZE')).toBe(3);
+  expect(warnings).toEqual([]);
+});
+
+it('warns of an unread dump in a Sentinel group', async () => {
+  await using _ = await startSentinel({ files: { ...files, 'old.rdb': DUMP } });
+  expect(warnings).toEqual([expect.stringContaining("No node loads 'old.rdb'")]);
+});
