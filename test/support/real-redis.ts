@@ -60,6 +60,8 @@ export interface RealRedisOptions {
   readonly args?: readonly string[];
   /** Another program than `findRedisServer` finds. */
   readonly path?: string;
+  /** The path of a configuration file, which CONFIG REWRITE needs. */
+  readonly file?: string | undefined;
 }
 
 /** One connection to a redis-server. Commands may be sent without waiting for earlier ones: they are pipelined. */
@@ -221,12 +223,14 @@ export function describeParity(name: string, suite: () => void): void {
 export async function startRealRedis({
   args = [],
   path = findRedisServer(),
+  file,
 }: RealRedisOptions = {}): Promise<RealRedis> {
   if (path === undefined) throw new Error('redis-server is neither on the PATH nor named by REDIS_SERVER');
   for (let attempt = 1; ; attempt++) {
     const port = await freePort();
     const directory = mkdtempSync(join(tmpdir(), 'redis-test-cluster-real-'));
     const fixed = ['--port', String(port), '--bind', '127.0.0.1', '--dir', directory, '--save', ''];
+    if (file !== undefined) fixed.unshift(file);
     const server = spawn('sh', ['-c', GUARD, 'sh', directory, path, ...fixed, ...args]);
     const release = (): Promise<void> => end(server);
     try {
@@ -236,7 +240,11 @@ export async function startRealRedis({
       await release();
       // Redis 6.2 has no such directive, and always allows DEBUG.
       if (String(error).includes(">>> 'enable-debug-command"))
-        return startRealRedis({ path, args: args.toSpliced(args.indexOf('--enable-debug-command'), 2) });
+        return startRealRedis({
+          path,
+          file,
+          args: args.toSpliced(args.indexOf('--enable-debug-command'), 2),
+        });
       // Another process may have taken the port (or the bus port) since it was found free.
       if (attempt === START_ATTEMPTS || !String(error).includes('Address already in use')) throw error;
     }

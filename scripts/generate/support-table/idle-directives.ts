@@ -28,7 +28,7 @@ export const IDLE_DIRECTIVES: readonly (readonly [why: string, names: string])[]
   ],
   [
     'Not implemented',
-    'cluster-compatibility-sample-ratio key-memory-histograms propagation-error-behavior gopher-enabled lua-replicate-commands',
+    'cluster-compatibility-sample-ratio key-memory-histograms propagation-error-behavior gopher-enabled lua-replicate-commands lazyexpire-nested-arbitrary-keys cluster-slot-migration-sync-buffer-drain-timeout',
   ],
 ];
 

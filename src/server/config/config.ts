@@ -1,7 +1,7 @@
 // The configuration of a node: the value of every directive, and CONFIG GET, SET and REWRITE on them (config.c).
 // https://redis.io/docs/latest/commands/config-get/ https://redis.io/docs/latest/commands/config-set/
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
-import { allOf, since, until } from '../releases/since.js';
+import { allOf, type ReleaseTrait, since, until } from '../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../resp/byte-string.js';
 import { LOADING } from '../resp/errors/index.js';
 import { ErrorReply } from '../resp/reply.js';
@@ -60,8 +60,18 @@ export interface FileOnlyLines {
 
 type MutableValues = Record<string, unknown>;
 
-/** Directives of old releases that a file may still have. */
-const IGNORED = ['list-max-ziplist-entries', 'list-max-ziplist-value', 'lua-replicate-commands'];
+/** Retired directives, and the releases that ignore them in a file. CONFIG GET and SET do not know them there. */
+const IGNORED = new Map<string, ReleaseTrait>([
+  ['list-max-ziplist-entries', since('3.2')],
+  ['list-max-ziplist-value', since('3.2')],
+  ['lua-replicate-commands', since('7.0')],
+  ['io-threads-do-reads', since({ redis: '8.0', valkey: '8.1' })],
+  ['dynamic-hz', since({ valkey: '8.1' })],
+  ['events-per-io-thread', since({ valkey: '9.1' })],
+  ['sanitize-dump-payload', since({ valkey: '9.1' })],
+  // This one is not retired: a security patch has added it to Debian's Redis 7.0.
+  ['lua-enable-deprecated-api', allOf(since('7.0'), until('7.2'))],
+]);
 
 /** What every node of a release begins with: the prototype of its values, so that a node holds only what differs. */
 interface Defaults {
@@ -418,7 +428,7 @@ function keepFileOnly(
   version: RedisVersion,
 ): string | null {
   const { name, args } = line;
-  if (IGNORED.includes(name) && args.length === 1) return null;
+  if (IGNORED.get(name)?.(version) && args.length === 1) return null;
   if (name === 'rename-command' && args.length === 2) {
     fileOnly.renamedCommands.push(line);
   } else if (name === 'user' && args.length >= 1) {

@@ -9,7 +9,6 @@ import { quoteArgument } from './quote-argument.js';
 export function yesNo(
   defaultValue: boolean,
   options: DirectiveOptions & {
-    validate?: (value: boolean, version: RedisVersion) => string | null;
     refusesLater?: NonNullable<Directive<boolean>['refusesLater']>;
   } = {},
 ): Directive<boolean> {
@@ -17,12 +16,10 @@ export function yesNo(
   return {
     ...options,
     defaultValue,
-    parse(args, { version }) {
+    parse(args) {
       const word = asCString(args[0] ?? '').toLowerCase();
       if (word !== 'yes' && word !== 'no') return { refused: "argument must be 'yes' or 'no'" };
-      const value = word === 'yes';
-      const refused = options.validate?.(value, version) ?? null;
-      return refused === null ? { value, text: word } : { refused };
+      return { value: word === 'yes', text: word };
     },
     print,
     rewrite: (name, value) => [{ line: `${name} ${print(value)}`, force: value !== defaultValue }],

@@ -2,7 +2,7 @@
 
 import { fitsIntoField } from '../releases/field-text.js';
 import type { RedisVersion } from '../releases/releases.js';
-import { inValkey, since } from '../releases/since.js';
+import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 import { parseIpv4, parseIpv6 } from '../structures/ip-address.js';
 
@@ -57,16 +57,6 @@ export function validateAofFile(name: ByteString): string | null {
 export function validateAofDirectory(name: ByteString): string | null {
   if (name === '') return "appenddirname can't be empty";
   return isBaseName(name) ? null : "appenddirname can't be a path, just a dirname";
-}
-
-/** It depends on the build of the compared server: Debian's packages lack Redis's own jemalloc, those of conda-forge have it. */
-const CAN_DEFRAGMENT: readonly RedisVersion[] = ['7.2', '7.4', '8.8', 'valkey-9.0'];
-
-export function validateActiveDefrag(enabled: boolean, version: RedisVersion): string | null {
-  const name = inValkey(version) ? '' : 'Redis ';
-  return enabled && !CAN_DEFRAGMENT.includes(version)
-    ? `Active defragmentation cannot be enabled: it requires a ${name}server compiled with a modified Jemalloc like the one shipped by default with the ${name}source distribution`
-    : null;
 }
 
 const KNOWN_LOCALES = ['', 'C', 'POSIX', 'C.UTF-8', 'C.utf8'];

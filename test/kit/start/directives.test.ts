@@ -23,6 +23,38 @@ it.each([[null], [{ app: 'secret' }], [[null]], [[['secret']]], [() => 'secret']
   },
 );
 
+it.each([
+  ['8.0', 'io-threads-do-reads', 'yes'],
+  ['valkey-8.1', 'io-threads-do-reads', 'yes'],
+  ['valkey-8.1', 'dynamic-hz', 'yes'],
+  ['valkey-9.1', 'events-per-io-thread', '2'],
+  ['valkey-9.1', 'sanitize-dump-payload', 'no'],
+] as const)(
+  'starts %s with the retired directive %s, which CONFIG does not know',
+  async (version, name, value) => {
+    await using server = await startServer({ version, config: { [name]: value } });
+    expect(await server.nodes[0]!.command('CONFIG', 'GET', name)).toEqual([]);
+    await expect(server.nodes[0]!.command('CONFIG', 'SET', name, value)).rejects.toThrow('Unknown option');
+  },
+);
+
+it.each(['6.2', '8.0', 'valkey-9.1'] as const)('starts %s with activedefrag', async (version) => {
+  await using server = await startServer({ version, config: { activedefrag: 'yes' } });
+  expect(await server.nodes[0]!.command('CONFIG', 'GET', 'activedefrag')).toEqual(['activedefrag', 'yes']);
+});
+
+it('drops the finished migrations beyond cluster-slot-migration-max-archived-tasks', async () => {
+  const config = { 'cluster-slot-migration-max-archived-tasks': 1 };
+  await using cluster = await startCluster(2, 0, { version: '8.6', clock: 'manual', config });
+  const target = cluster.masters[1]!;
+  for (const slot of [0, 1, 2, 3]) {
+    await cluster.advance('5s');
+    await target.command('CLUSTER', 'MIGRATION', 'IMPORT', slot, slot);
+  }
+  // The newest task is listed beside one archived task.
+  expect(await target.command('CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).toHaveLength(2);
+});
+
 describe.skipIf(process.platform === 'win32')('unixsocket', () => {
   function newPath(): string {
     const folder = mkdtempSync(join(tmpdir(), 'unix-'));

@@ -51,6 +51,7 @@ export interface MigrationConfig {
   readonly 'slot-migration-max-failover-repl-bytes'?: number;
   readonly 'cluster-slot-migration-handoff-max-lag-bytes'?: number;
   readonly 'cluster-slot-migration-write-pause-timeout'?: number;
+  readonly 'cluster-slot-migration-max-archived-tasks'?: number;
 }
 
 export interface MigrationHost {

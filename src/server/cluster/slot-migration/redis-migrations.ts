@@ -9,8 +9,8 @@ import type { MigrationTask } from './redis-task.js';
 import { hasSlot, type SlotRange } from './slot-ranges.js';
 
 const ID_LENGTH = 40;
-/** How many finished tasks STATUS reports. */
-const MAX_FINISHED = 32;
+/** How many finished tasks STATUS reports by default. */
+const DEFAULT_MAX_FINISHED = 32;
 
 export class RedisMigrations implements SlotMigrationsPort {
   readonly family = 'redis';
@@ -151,7 +151,8 @@ export class RedisMigrations implements SlotMigrationsPort {
   #add(task: MigrationTask): void {
     this.#tasks.unshift(task);
     const finished = this.#tasks.filter((each) => each.isFinished);
-    for (const old of finished.slice(MAX_FINISHED)) this.#tasks.splice(this.#tasks.indexOf(old), 1);
+    const kept = this.#host.config['cluster-slot-migration-max-archived-tasks'] ?? DEFAULT_MAX_FINISHED;
+    for (const old of finished.slice(kept)) this.#tasks.splice(this.#tasks.indexOf(old), 1);
   }
 
   #endPause(): void {

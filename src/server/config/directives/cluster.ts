@@ -80,6 +80,14 @@ export const CLUSTER_DIRECTIVES = directiveTable({
     since: { redis: '8.4' },
   }),
   'cluster-slot-migration-write-pause-timeout': integer(10_000, 0, LONG_MAX, { since: { redis: '8.4' } }),
+  'cluster-slot-migration-sync-buffer-drain-timeout': integer(60_000, 0, LONG_MAX, {
+    hidden: true,
+    since: { redis: '8.4' },
+  }),
+  'cluster-slot-migration-max-archived-tasks': integer(32, 1, INT_MAX, {
+    hidden: true,
+    since: { redis: '8.4' },
+  }),
   'cluster-compatibility-sample-ratio': integer(0, 0, 100, { since: { redis: '8.0' } }),
   'cluster-link-sendbuf-limit': memory(0, 0, ULONG_MAX, { unsigned: true, since: '7.0' }),
 });

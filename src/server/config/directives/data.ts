@@ -38,6 +38,7 @@ export const DATA_DIRECTIVES = directiveTable({
   'lfu-log-factor': integer(10, 0, INT_MAX),
   'lfu-decay-time': integer(1, 0, INT_MAX),
   'active-expire-effort': integer(1, 1, 10),
+  'lazyexpire-nested-arbitrary-keys': yesNo(true, { hidden: true, since: { redis: '8.4' } }),
   'active-defrag-ignore-bytes': memory(100 * MB, 1, LONG_MAX, { unsigned: true }),
   'lazyfree-lazy-eviction': LAZY,
   'lazyfree-lazy-expire': LAZY,

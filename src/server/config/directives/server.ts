@@ -1,10 +1,11 @@
 // Directives of the process, its log, security, latency tracking and shutdown.
+import type { RedisVersion } from '../../releases/releases.js';
 import { inRedis, inValkey, type Since, since, until } from '../../releases/since.js';
 import { directiveTable, varying } from '../directive.js';
 import { keyspaceEvents, oomScoreValues, percentiles } from '../list-directives.js';
 import { INT_MAX, integer, LONG_MAX } from '../number-directives.js';
 import { choice, choices, text, yesNo } from '../scalar-directives.js';
-import { validateActiveDefrag, validateLocale, validateProcTitleTemplate } from '../validators.js';
+import { validateLocale, validateProcTitleTemplate } from '../validators.js';
 
 const PROTECTED_ACTION = ['no', 'yes', 'local'] as const;
 const SHUTDOWN_OPTIONS = ['default', 'save', 'nosave', 'now', 'force'] as const;
@@ -33,6 +34,18 @@ const shutdownOptions = varying(choices(SHUTDOWN_OPTIONS, { conflict: SHUTDOWN_C
   since({ valkey: '9.0' }),
   choices(SHUTDOWN_OPTIONS_OF_VALKEY_9, { conflict: SHUTDOWN_CONFLICT }),
 ]);
+
+/** The releases whose compared server has Redis's own jemalloc. Those of conda-forge do, and Debian's do not. */
+const CAN_DEFRAGMENT: readonly RedisVersion[] = ['7.2', '7.4', '8.8', 'valkey-9.0'];
+
+/** `activedefrag` where CONFIG SET cannot turn it on. A file can, because the official builds start with it. */
+const defragWithoutJemalloc = (product: string) =>
+  yesNo(false, {
+    refusesLater: (enabled, atStart) =>
+      enabled && !atStart
+        ? `Active defragmentation cannot be enabled: it requires a ${product}server compiled with a modified Jemalloc like the one shipped by default with the ${product}source distribution`
+        : null,
+  });
 
 export const SERVER_DIRECTIVES = directiveTable({
   daemonize: yesNo(false, { immutable: true }),
@@ -137,7 +150,11 @@ export const SERVER_DIRECTIVES = directiveTable({
   'shutdown-on-sigint': shutdownOptions,
   'shutdown-on-sigterm': shutdownOptions,
 
-  activedefrag: yesNo(false, { validate: validateActiveDefrag }),
+  activedefrag: varying(
+    defragWithoutJemalloc('Redis '),
+    [(version) => CAN_DEFRAGMENT.includes(version), yesNo(false)],
+    [inValkey, defragWithoutJemalloc('')],
+  ),
   'active-defrag-cycle-min': integer(1, 1, 99),
   'active-defrag-cycle-us': integer(500, 0, 100_000, { since: { valkey: '8.1' } }),
   'active-defrag-cycle-max': integer(25, 1, 99),
