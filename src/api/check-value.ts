@@ -25,12 +25,13 @@ export function checkValue(call: string, schema: Schema, value: unknown, path = 
       checkValue(call, entry, (value as Record<string, unknown>)[name], pathTo(path, name));
   }
   if (form === undefined && isPlainObject(value)) refuseVariant(call, schema, value, path);
-  const { kind, code = 'INVALID_ARGUMENT', isSecret } = notesOf(form ?? schema);
+  const { kind, code = 'INVALID_ARGUMENT', isSecret, textHint } = notesOf(form ?? schema);
   if (kind === 'version') invalid(call, `${path} ${versionProblem(value)}`);
   const meant = typeof value === 'string' ? didYouMean(value, wordsOf(schema)) : '';
+  const hint = typeof value === 'string' && textHint !== undefined ? `. ${textHint}` : '';
   throw new RedisTestClusterError(
     code,
-    `${call}: ${path} must be ${expectationOf(schema)}, got ${isSecret && ['string', 'number'].includes(typeof value) ? `a ${typeof value}` : show(value)}${meant}`,
+    `${call}: ${path} must be ${expectationOf(schema)}, got ${isSecret && ['string', 'number'].includes(typeof value) ? `a ${typeof value}` : show(value)}${meant}${hint}`,
   );
 }
 

@@ -5,6 +5,7 @@ import * as v from 'valibot';
 import { SLOT_COUNT } from '../../fixtures/key-slot.js';
 import { DURATION_FORMS, type Duration, parseDuration } from '../base/duration.js';
 import type { ErrorCode } from '../base/error.js';
+import { parseIsoTime } from '../base/iso-time.js';
 import { servingVersion } from '../server/releases/read-version.js';
 import { REDIS_VERSIONS } from '../server/releases/releases.js';
 
@@ -21,6 +22,8 @@ export type Notes = {
   readonly kind?: Kind;
   /** Completes "... must be". */
   readonly expects?: string;
+  /** A sentence that ends the error for a wrong string. */
+  readonly textHint?: string;
   /** Of the error for a wrong value. Default INVALID_ARGUMENT. */
   readonly code?: ErrorCode;
   /** The type's name in OpenAPI and Python. */
@@ -96,6 +99,16 @@ export const time = () =>
     Number.isFinite(
       types.isDate(value) || (typeof value === 'string' && value !== '') ? Number(value) : value,
     ),
+  );
+
+/** A time that may also be ISO 8601 text. The text needs a zone, or its value would depend on the machine. */
+export const timeOrIsoText = () =>
+  noted(
+    v.custom<number | Date | string>((value) => parseIsoTime(value) !== null || v.is(time(), value)),
+    {
+      ...notesOf(time()),
+      textHint: "A string must be an ISO 8601 time with a zone, such as '2030-01-01T12:00:00Z'",
+    },
   );
 
 export const key = () =>

@@ -19,7 +19,7 @@ import {
   oneOf,
   optional,
   text,
-  time,
+  timeOrIsoText,
   version,
 } from './schema.js';
 
@@ -68,7 +68,7 @@ export const startOptions = () => ({
     oneOf('flowing', 'manual', 'follow', 'skipping'),
     'How virtual time moves. Default flowing.',
   ),
-  startTime: optional(time(), 'Virtual time at the start: Unix milliseconds or an ISO date.'),
+  startTime: optional(timeOrIsoText(), 'Virtual time at the start: Unix milliseconds or an ISO date.'),
   seed: nullish(integer(0), 'Seed of all randomness.'),
   strict: nullish(
     flagOrLatest(),

@@ -81,6 +81,6 @@ function checkRewind(source: string, options: Record<string, unknown>): void {
     if ([options[name]].flat().some((one) => Object(one).startTime === undefined))
       invalid(
         source,
-        `rewind sets the date back to startTime, which is missing in ${name}. Give each deployment a startTime in Unix milliseconds, as in {"startTime":1893499200000}`,
+        `rewind sets the date back to startTime, which is missing in ${name}. Give each deployment a startTime in Unix milliseconds, as in {"startTime":1893499200000}, or as an ISO 8601 time such as "2030-01-01T12:00:00Z"`,
       );
 }

@@ -9,6 +9,7 @@ import { MAX_NODES, startOptions, testOptions } from '../../api/start-options.js
 import { checkOptions, isPlainObject, show } from '../../base/arguments.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../base/duration.js';
 import { RedisTestClusterError } from '../../base/error.js';
+import { parseIsoTime } from '../../base/iso-time.js';
 import { configOf } from '../../base/password-option.js';
 import { resolveStrict, type Strict } from '../../base/strict.js';
 import type { ConfigValue } from '../../server/config/config.js';
@@ -53,8 +54,11 @@ export interface ClusterOptions {
    * one by one.
    */
   readonly clock?: ClockMode | 'skipping';
-  /** Virtual time at which the cluster is ready, Unix milliseconds. Default: the real time. */
-  readonly startTime?: number | Date;
+  /**
+   * The virtual time at which the nodes are ready: Unix milliseconds, a Date, or an ISO 8601 time with a zone,
+   * such as `'2030-01-01T12:00:00Z'`. Default: the real time.
+   */
+  readonly startTime?: number | Date | string;
   /** The seed of all randomness, an integer. With `clock: 'manual'` it repeats a run exactly. Default: derived from REDIS_TEST_CLUSTER_SEED, or else random; see `cluster.seed`. */
   readonly seed?: number;
   /**
@@ -115,6 +119,7 @@ export interface ClusterOptions {
   readonly config?: Readonly<Record<string, ConfigValue>>;
   /**
    * Files to put on each node's disk before it starts, by name. Strings are written as UTF-8.
+   * Every node gets the same files, so seed a cluster from an RDB file with `readSnapshot()` instead.
    * @example
    * await startCluster({ config: { aclfile: 'users.acl' }, files: { 'users.acl': 'user default on nopass ~* &* +@all\n' } });
    */
@@ -373,7 +378,8 @@ function checkPasswords(config: Readonly<Record<string, ConfigValue>>): void {
     );
 }
 
-function startTimeOf(call: string, startTime: number | Date): number {
+function startTimeOf(call: string, given: number | Date | string): number {
+  const startTime = parseIsoTime(given) ?? given;
   if (typeof startTime !== 'number' && !types.isDate(startTime))
     fail(`startTime must be Unix milliseconds or a Date, got ${show(startTime)}`);
   toUnixMs(call, 'startTime', Number.isFinite(Number(startTime)) ? startTime : 0);

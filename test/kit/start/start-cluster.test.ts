@@ -186,6 +186,29 @@ describe('startCluster()', () => {
     expect(await cluster.masters[0]!.command('PTTL', 'key')).toBeLessThanOrEqual(10_000);
   });
 
+  it.each([
+    '2030-01-31T12:00:00Z',
+    '2030-01-31T12:00Z',
+    '2030-01-31T12:00:00.000400Z',
+    '2030-02-01T01:00:00+13:00',
+    '2030-01-31T08:30:00-0330',
+    '2030-01-31T13:00:00+01',
+  ])('can begin at the ISO time %s, and rewinds to it', async (startTime) => {
+    const cluster = await started({ masters: 1, replicas: 0, clock: 'manual', startTime });
+    expect(cluster.now()).toBe(Date.UTC(2030, 0, 31, 12));
+    await cluster.advance('1h');
+    await cluster.reset({ rewind: true });
+    expect(cluster.now()).toBe(Date.UTC(2030, 0, 31, 12));
+  });
+
+  it.each(['2030-01-01T12:00:00', '2030-01-01', '2030-02-29T12:00Z', '2030-01-01T25:00Z', '1 Jan 2030 GMT'])(
+    'refuses to begin at %s, and shows an ISO time',
+    (startTime) =>
+      expect(started({ startTime })).rejects.toThrow(
+        `startTime must be Unix milliseconds or a Date, got '${startTime}'. A string must be an ISO 8601 time with a zone`,
+      ),
+  );
+
   it.each([86_400_000, new Date(86_400_001), Date.UTC(9999, 0)])(
     'can begin at the time %s',
     async (startTime) => {
