@@ -279,7 +279,7 @@ function hasEquivalent(
     !target.mayWrite &&
     !target.isPipelined &&
     !target.isPassive &&
-    target.isAnsweredInside
+    target.isAnsweredDuringFaults
   );
 }
 
@@ -320,25 +320,25 @@ function variantsOf(
     case 'lost-reply':
     case 'cut-reply':
     case 'late-reply':
-      return when(target.isAnsweredInside);
+      return when(target.isAnsweredDuringFaults);
     case 'silent-connection': {
       const atReply: Variant[] = silencesWaits ? [{ stage: 'after' }] : [];
       if (target.role === 'push') return atReply;
-      const hasData = target.isAnsweredInside && target.reply !== 'nil';
+      const hasData = target.isAnsweredDuringFaults && target.reply !== 'nil';
       return BLOCKS.test(target.name) && hasData && !target.isPassive ? [{}, ...atReply] : [{}];
     }
     case 'crash':
-      return when(target.isAnsweredInside && !target.isOnReplica);
+      return when(target.isAnsweredDuringFaults && !target.isOnReplica);
     case 'empty-restart':
       if (target.isOnReplica) return [];
       return traffic.isLastOnNode(target) ? [{}, { stage: 'after' }] : [{}];
     case 'app-crash':
       // A crash after a read leaves the same state as one before it.
-      return target.isAnsweredInside && (target.wrote || target.calls.some(hasEffect))
+      return target.isAnsweredDuringFaults && (target.wrote || target.calls.some(hasEffect))
         ? [{}, { stage: 'after' }]
         : [{}];
     case 'lost-write':
-      if (!(target.wrote && target.isAnsweredInside && target.hasReplica)) return [];
+      if (!(target.wrote && target.isAnsweredDuringFaults && target.hasReplica)) return [];
       return crashesLater && traffic.isMasterUsedAfter(target) ? [{}, { stage: 'later' }] : [{}];
     case 'script-flush':
       return when(target.usesScriptCache && target.errorCode !== 'NOSCRIPT');
@@ -367,7 +367,7 @@ function variantsOf(
       return when((target.script === '' ? writes : writes.slice(0, 1)).some(({ mayGrow }) => mayGrow));
     }
     case 'slow-task': {
-      if (!target.isAnsweredInside || !traffic.overlapsAnother(target)) return [];
+      if (!target.isAnsweredDuringFaults || !traffic.overlapsAnother(target)) return [];
       const ms = waitMs(traffic.endMs - target.arrivedAtMs);
       return [{ wait: { commands: ALL_COMMANDS, ms } }];
     }

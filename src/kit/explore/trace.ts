@@ -117,7 +117,7 @@ export interface Exchange extends CommandFacts {
   /** The whole reply to a command that may write. */
   frame: ReplyFrame | null;
   /** The node answered before withFaults() settled. */
-  isAnsweredInside: boolean;
+  isAnsweredDuringFaults: boolean;
   /** Whether a fault delayed the reply. */
   isLate: boolean;
   /** Whether the function given to withFaults() threw before the delayed reply arrived. */

@@ -40,7 +40,7 @@ export class Traffic {
       const { connection } = command;
       this.#positions.set(command, position);
       if (command.role !== 'housekeeping') this.#usedConnections.add(connection);
-      if (command.role !== 'housekeeping' && command.isAnsweredInside)
+      if (command.role !== 'housekeeping' && command.isAnsweredDuringFaults)
         this.#lastAnswered.set(command.node, command);
       const sent = this.#sent.get(connection) ?? { all: [], unnamed: [] };
       this.#sent.set(connection, sent);

@@ -15,7 +15,7 @@ const THROTTLE_MS = 100;
 
 export class BusyPolls {
   /** The throttled connections, whose next command has to wait. */
-  readonly resting = new Set<InterceptedConnection>();
+  readonly throttled = new Set<InterceptedConnection>();
   readonly #clock: RunClock;
   readonly #wake: () => void;
   /** How often each command has run at this virtual instant since the last write, by fingerprint. */
@@ -38,9 +38,9 @@ export class BusyPolls {
     this.#counts.set(fingerprint, count);
     if (count > UNTHROTTLED_POLLS) this.#polls.add(fingerprint);
     if (!this.#polls.has(fingerprint)) return;
-    this.resting.add(connection);
+    this.throttled.add(connection);
     this.#clock.after(THROTTLE_MS, () => {
-      this.resting.delete(connection);
+      this.throttled.delete(connection);
       this.#wake();
     });
   }

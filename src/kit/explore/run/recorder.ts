@@ -139,7 +139,7 @@ export class Recorder {
     Object.assign(exchange, waitingFacts(exchange), {
       phase: 'during',
       isPassive: true,
-      isAnsweredInside: false,
+      isAnsweredDuringFaults: false,
       follows: null,
     });
     this.#add(exchange);
@@ -179,7 +179,7 @@ export class Recorder {
   }
 
   #addEnded(exchange: Exchange, reply: string): Exchange {
-    Object.assign(exchange, { reply, isAnsweredInside: true, endStep: ++this.step });
+    Object.assign(exchange, { reply, isAnsweredDuringFaults: true, endStep: ++this.step });
     this.#add(exchange);
     return this.#identify(exchange);
   }
@@ -219,7 +219,7 @@ export class Recorder {
           ? this.#stage.withLabels(replyText(frame, this.#secrets), connection.node)
           : '';
       if (isRecorded && exchange.mayWrite) exchange.frame = frame;
-      exchange.isAnsweredInside = this.phase === 'during';
+      exchange.isAnsweredDuringFaults = this.phase === 'during';
       exchange.errorCode = /^-(\w+)/.exec(startOf(frame, 20))?.[1] ?? null;
       exchange.hasMissedScript = exchange.name === 'EXEC' && exchange.usesScriptCache && hasNoScript(frame);
       exchange.wrote = exchange.mayWrite && this.#stage.changesOn(connection.node) > changes;
@@ -290,7 +290,7 @@ export class Recorder {
       place: null,
       reply: null,
       frame: null,
-      isAnsweredInside: false,
+      isAnsweredDuringFaults: false,
       isLate: false,
       isAbandoned: false,
       source: null,
