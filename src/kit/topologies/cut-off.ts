@@ -7,7 +7,7 @@ import type { Kit } from '../testkit/kit.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 
 /**
- * The members that have a say in `'ok'`, where one primary has all keys.
+ * The members of a standalone server or Sentinel group that count for the condition `'ok'`.
  * @param isCutOff whether a former primary cannot learn that it has been replaced.
  */
 export function withoutReplacedSide(

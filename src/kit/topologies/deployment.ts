@@ -1,4 +1,4 @@
-/** The methods that all topologies share. Each is one line that hands over to a part. */
+/** The methods that all topologies share. Each is one line that delegates to a part of the test kit. */
 
 import type { Duplex } from 'node:stream';
 import type { BetweenTestsPlan } from '../../api/between-tests-plan.js';
@@ -629,7 +629,11 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     return this.parts.life.reset(options);
   }
 
-  /** For hooks and fixtures. It is checked and named like the public call that it stands for. @internal */
+  /**
+   * Resets or flushes the nodes between tests, for hooks and fixtures. It is checked and named like the
+   * public call that it stands for.
+   * @internal
+   */
   betweenTests(plan: BetweenTestsPlan): Promise<void> {
     const { parts } = this;
     const resets = plan.nodes === 'reset';

@@ -45,7 +45,7 @@ export abstract class PrimaryDeployment extends Deployment {
     await super.stop();
   }
 
-  /** @internal Overlapping changes of roles or members run one after the other. */
+  /** @internal Queues a change of roles or members, so that overlapping changes run one after the other. */
   protected inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
     const result = this.#lastChange.then(change);
     this.#lastChange = result.catch(() => undefined);

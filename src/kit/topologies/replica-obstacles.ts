@@ -1,9 +1,12 @@
-/** What is wrong with the replicas, for the timeout of a failover. */
+/** Explains, in the timeout error of a failover, why replicas could not be promoted. */
 import type { LinkFaults } from '../testkit/faults/link-faults.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import { isStarting } from './replication.js';
 
-/** A line for each replica that a fault keeps from being promoted; undefined if there is none. @param links those of a cluster. */
+/**
+ * A line for each replica that a fault keeps from being promoted; undefined if there is none.
+ * @param links the link faults, given only for a cluster.
+ */
 export function replicaObstacles(replicas: readonly TestNode[], links?: LinkFaults): string | undefined {
   const lines = replicas.flatMap((node) => {
     if (node.isDark || links?.isolates('bus', node))

@@ -26,7 +26,7 @@ function oldAddressHint({ instance: { builtIn, node } }: TestNode): string {
   return isOld ? `, because it still tries the old address ${host}` : '';
 }
 
-/** The replica has every write of the master. Pings may still be in flight. */
+/** Whether the replica has every write of the master. Pings may still be in flight. */
 export function isOnline(master: TestNode, replica: TestNode): boolean {
   const sender = master.instance.builtIn?.node.replication;
   const receiver = replica.instance.builtIn?.node.replication;
@@ -39,7 +39,10 @@ export function isOnline(master: TestNode, replica: TestNode): boolean {
   return receiver.replicationId === sender.replicationId && receiver.offset() >= sender.lastWriteOffset;
 }
 
-/** A fault of the test keeps the replica behind its master. Waiting until it is in sync would wait that fault away. */
+/**
+ * Whether a fault of the test keeps the replica behind its master. Waiting until such a replica is in sync
+ * would defeat the fault.
+ */
 export function isHeldBack(links: LinkFaults, replica: TestNode): boolean {
   const { master } = replica;
   if (master === null) return false;
@@ -47,7 +50,10 @@ export function isHeldBack(links: LinkFaults, replica: TestNode): boolean {
   return hasStreamFault(links, replica);
 }
 
-/** Its master has been rescheduled, and the replica still dials the old address, or has not noticed that its link is dead. */
+/**
+ * Whether the replica's master has been rescheduled, and the replica still dials the old address, or has not
+ * noticed that its link is dead.
+ */
 export function followsOldAddress({ hostnames, links }: Kit, replica: TestNode): boolean {
   const { master } = replica;
   if (!hostnames.addresses.areOwn || !replica.isRunning || master?.isRunning !== true) return false;
@@ -60,29 +66,32 @@ export function followsOldAddress({ hostnames, links }: Kit, replica: TestNode):
   return isServed === false && replication.isMasterLinkUp() && !hasStreamFault(links, replica);
 }
 
-/** A lag, a hold or a partition applies to the link between the replica and its master. */
+/** Whether a lag, a hold or a partition applies to the link between the replica and its master. */
 export function hasStreamFault(links: LinkFaults, replica: TestNode): boolean {
   const { master } = replica;
   return master !== null && links.disturbs('replication', master, replica);
 }
 
 /**
- * A node of a cluster that learns nothing over the bus for now. It is an isolated master, or a replica that is loading, has a stale
- * view, or is cut off from its master.
+ * Whether a cluster node learns nothing over the bus for now. That applies to an isolated master, or a
+ * replica that is loading, has a stale view, or is cut off from its master.
  */
 export function isOutOfTouch(links: LinkFaults, node: TestNode): boolean {
   if (node.state !== 'running') return false;
   if (node.role !== 'replica') return node.busPort !== 0 && links.isCutting && links.isolates('bus', node);
   if (isStarting(node) || node.instance.busFilter !== null) return true;
   if (!links.isDisturbing || node.busPort === 0) return false;
-  // It may still reach its own master, but not the majority.
+  // The replica may still reach its own master, but not the majority.
   if (node.instance.node.cluster?.state.ok === false && [...links.separatedFrom('bus', node)].length > 0)
     return true;
   const { master } = node;
   return master === null ? links.isolates('bus', node) : links.silences('bus', master, node);
 }
 
-/** A graceful failover waits for its replica to catch up, so it takes one that no fault keeps behind if there is one. No failover prefers one that is loading. */
+/**
+ * Narrows down the candidates of a failover. Replicas that are not loading are preferred. A graceful failover
+ * waits for its replica to catch up, so it also prefers those that no fault keeps behind.
+ */
 export function preferUndisturbed(
   links: LinkFaults,
   replicas: readonly TestNode[],
@@ -96,7 +105,10 @@ export function preferUndisturbed(
   return prefer(undisturbed, (replica) => !isOutOfTouch(links, replica));
 }
 
-/** Redis gives up the graceful failover of a master that stays cut off, and the automatic failover that follows can lose writes. */
+/**
+ * Warns if a graceful failover has lost writes. Redis gives up the graceful failover of a master that stays
+ * cut off, and the automatic failover that follows can lose writes.
+ */
 export function warnUnlessHandedOver(links: LinkFaults, demoted: TestNode, promoted: TestNode): void {
   if (!demoted.isRunning || demoted.role !== 'master' || !links.silences('replication', demoted, promoted))
     return;
@@ -113,7 +125,7 @@ export function priorityOf({ instance: { node } }: TestNode): number {
   return node.replication.priority?.() ?? node.config.values['replica-priority'];
 }
 
-/** The node is loading its data after a restart. */
+/** Whether the node is loading its data after a restart. */
 export function isStarting({ isRunning, instance }: TestNode): boolean {
   return isRunning && instance.builtIn?.node.isStarting === true;
 }
@@ -129,7 +141,7 @@ export function syncReplicasNow(pump: RealTimePump, processes: readonly NodeProc
   const attached = (): number =>
     masters.reduce((count, { node }) => count + node.replication.replicas.length, 0);
   while (attached() < replicas.length && pump.runNextInstant(limitMs)) {
-    // The handshakes go on.
+    // Each step of the clock advances the replication handshakes.
   }
   pump.input(() => {
     for (const process of masters) {

@@ -6,8 +6,9 @@ import type { Kit } from '../../testkit/kit.js';
 import { STANDARD_PORTS } from '../../testkit/names/node-addresses.js';
 
 /**
- * For nodes with addresses of their own. Real nodes learn the announced ports of each other when they meet, so a formed cluster has them from its start.
- * @returns what turns the address of a node into the one that the others know.
+ * Applies the announced ports in `config` to nodes that have IP addresses of their own. Real nodes learn the
+ * announced ports of each other when they meet, so a formed cluster has them from its start.
+ * @returns a function that turns the address of a node into the one that the others know.
  * @throws RedisTestClusterError INVALID_ARGUMENT if the nodes could not have met.
  */
 export function announcedBy(
@@ -38,7 +39,10 @@ export function hasMisledReplica({ hostnames, members }: Kit): boolean {
   });
 }
 
-/** A replica dials the port that its master announces. That can be an earlier one, which CONFIG REWRITE has saved. */
+/**
+ * Describes a master whose announced port does not lead its replica to it; null if there is none. The port
+ * can be an earlier one, which CONFIG REWRITE has saved.
+ */
 export function wronglyAnnouncedPort({
   members,
   hostnames,

@@ -64,7 +64,10 @@ export async function addNode(kit: ClusterKit, options: AddNodeOptions = {}): Pr
   return node;
 }
 
-/** A master that is frozen or cut off goes on claiming its slots after a failover has given them to another. */
+/**
+ * Whether a failover has given all of this master's slots to another node. A master that is frozen or cut off
+ * goes on claiming them.
+ */
 function isReplaced({ members, topology }: ClusterKit, node: TestNode): boolean {
   const isTaken = (slot: number): boolean => {
     const epoch = topology.epochOfClaim(node, slot);
@@ -89,7 +92,10 @@ function actingMasterOf(kit: ClusterKit, node: TestNode): TestNode | null {
   return kit.nodes.nodeForSlot(slotsOf(master)[0] as number);
 }
 
-/** @param successor gets its replicas, in place of the master that has the fewest. */
+/**
+ * Moves a node's slots and replicas to other masters, and removes it.
+ * @param successor gets the node's replicas. Default: the master that has the fewest.
+ */
 export async function removeNode(kit: ClusterKit, node: TestNode, successor?: TestNode): Promise<void> {
   const call = 'removeNode()';
   await untilSettled(kit);

@@ -3,7 +3,7 @@
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 
-/** Null while the node is stopped. */
+/** The node's own view of the cluster; null while the node is stopped. */
 export function stateOf({ instance }: TestNode): ClusterState | null {
   return instance.isRunning ? (instance.node.cluster?.state ?? null) : null;
 }

@@ -21,10 +21,10 @@ import { checkMaster } from './moves/node-commands.js';
 import { isNews, withoutNews } from './moves/stale-view.js';
 import { createInstance } from './new-node.js';
 
-/** It has no host names, and its CONFIG SET takes one directive. */
+/** Matches Redis 6, which has no hostnames, and whose CONFIG SET takes only one directive. */
 const isRedis6 = until('7.0');
 
-/** A view can be frozen by several faults at once. */
+/** The active staleView() faults of each node, which can have several at once. */
 const staleViews = new WeakMap<TestNode, Set<Fault<MissedNews>>>();
 
 export async function announce(
@@ -85,7 +85,10 @@ export async function changeAddress(kit: ClusterKit, node: TestNode): Promise<vo
   else if (wasServing && !isServing()) await kit.time.runUntil(isServing, { timeout: REJOIN_DELAY_MAX_MS });
 }
 
-/** A replica that learns its master's new address by gossip keeps connecting to the old one. */
+/**
+ * Points a master's replicas at its new address. A replica that learns its master's new address by gossip
+ * keeps connecting to the old one.
+ */
 async function bringReplicasAlong(kit: ClusterKit, master: TestNode): Promise<void> {
   for (const replica of master.replicas) {
     if (
@@ -170,7 +173,10 @@ function setEpoch(kit: ClusterKit, { process }: TestNode, epoch: number): void {
   );
 }
 
-/** @param ip that it announces; '' or left out: any. */
+/**
+ * Waits until the other nodes know the address that the node announces.
+ * @param ip the IP address that they must know; empty for any.
+ */
 async function untilKnown(kit: ClusterKit, node: TestNode, ip = ''): Promise<void> {
   await kit.time.waitFor(
     () => {

@@ -6,13 +6,17 @@ import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { TimeControl } from '../../testkit/time/time-control.js';
 import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
 
-/** Up to this many nodes, every replica announces itself to all others. Beyond it, that could be a million messages. */
+/**
+ * The largest cluster in which every replica announces itself to all others. Beyond it, that could be a
+ * million messages.
+ */
 const MAX_ANNOUNCED = 200;
 
 /**
- * Redis lists a replica in CLUSTER SLOTS once it has heard of an offset other than 0 from it, which begins with the
- * first ping in its master's stream. By heartbeats alone that update takes seconds to spread in a small cluster and
- * minutes in one of a hundred nodes; so each replica broadcasts it at once, as it would after a promotion.
+ * Makes all nodes list the replicas without delay. Redis lists a replica in CLUSTER SLOTS once it has heard
+ * of an offset other than 0 from it, which begins with the first ping in its master's stream. By heartbeats
+ * alone that update takes seconds to spread in a small cluster and minutes in one of a hundred nodes; so each
+ * replica broadcasts it at once, as it would after a promotion.
  */
 export async function announceReplicas(pump: RealTimePump, nodes: readonly TestNode[]): Promise<void> {
   const replicas = nodes.filter((node) => node.process.node.cluster?.state.myself.isReplica === true);
@@ -32,7 +36,8 @@ export async function announceReplicas(pump: RealTimePump, nodes: readonly TestN
 }
 
 /**
- * A replica that its master refuses retries forever, so waiting does not help.
+ * Fails if the master has refused the replica. A replica that its master refuses retries forever, so waiting
+ * does not help.
  * @throws RedisTestClusterError START_FAILED with the master's error.
  */
 export function assertAdmitted(replica: TestNode): void {

@@ -7,7 +7,7 @@ import { since } from '../../../server/releases/since.js';
 import type { Random } from '../../../server/time/random.js';
 import type { NodeAddress } from '../../backends/backend.js';
 
-/** nodes.conf has fields for the second port and the shard id. */
+/** Matches the releases whose nodes.conf has fields for the second port and the shard id. */
 const savesBothPorts = since('7.2');
 
 export interface PlannedNode {
@@ -23,7 +23,10 @@ export interface PlannedNode {
   readonly configEpoch: number;
 }
 
-/** Masters first, then the replicas, shard by shard in turn; slots and epochs as redis-cli gives them. */
+/**
+ * Assigns ids, slots and epochs as redis-cli does. The masters come first, then the replicas in round-robin
+ * order.
+ */
 export function planCluster(
   addresses: readonly NodeAddress[],
   masters: number,
@@ -44,7 +47,10 @@ export function planCluster(
   });
 }
 
-/** The share of each master, cut where redis-cli cuts: it adds up in single precision, and with many masters that shows (clusterManagerCommandCreate of redis-cli.c). */
+/**
+ * The slot range of each master, as clusterManagerCommandCreate of redis-cli.c computes it. It adds in single
+ * precision, which affects the result with many masters.
+ */
 export function slotRanges(masters: number): (readonly [number, number])[] {
   const share = Math.fround(SLOT_COUNT / masters);
   const ranges: (readonly [number, number])[] = [];
@@ -62,20 +68,20 @@ export function slotRanges(masters: number): (readonly [number, number])[] {
 interface NodesConfForm {
   readonly version: RedisVersion;
   readonly tls?: boolean;
-  /** When all were last heard of, Unix ms; 0 = never. */
+  /** The time of the last pong from every node, in Unix milliseconds; 0 for never. */
   readonly heardAtMs?: number;
 }
 
 /**
- * The nodes.conf of each of the planned nodes, which differ in one word. Redis-cli gives every node an epoch of its own,
- * replicas too: hence the current epoch.
+ * The nodes.conf of each planned node; the files differ only in the flag `myself`. The current epoch is the
+ * number of nodes, because redis-cli gives every node an epoch, replicas too.
  */
 export function nodesConfsOf(nodes: readonly PlannedNode[], form: NodesConfForm): string[] {
   const nodesConf = nodesConfOf(nodes, form);
   return nodes.map((_, index) => nodesConf(index));
 }
 
-/** @returns what makes the nodes.conf of the node with that index. */
+/** Returns a function that renders the nodes.conf of the node with a given index. */
 export function nodesConfOf(nodes: readonly PlannedNode[], form: NodesConfForm): (index: number) => string {
   let lines: readonly string[] | null = null;
   return (index) => {
@@ -86,7 +92,7 @@ export function nodesConfOf(nodes: readonly PlannedNode[], form: NodesConfForm):
   };
 }
 
-/** The same as all nodes know it. */
+/** The planned cluster as an in-memory view that all nodes share. */
 export function viewOf(nodes: readonly PlannedNode[], tls: boolean): FormedView {
   return new FormedView(
     nodes.map((node, index) => ({

@@ -4,7 +4,10 @@ import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { stateOf } from './cluster-state-of.js';
 
-/** Undefined if some running replica reaches a majority of the masters that have slots, or if no replica is running. */
+/**
+ * Explains that too few masters can vote in a failover. Undefined if some running replica reaches a majority
+ * of the masters that have slots, or if no replica is running.
+ */
 export function missingMajority({ members, links }: Kit): string | undefined {
   const running = members.filter(({ state }) => state === 'running');
   const replicas = running.filter(({ role }) => role === 'replica');

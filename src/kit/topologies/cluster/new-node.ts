@@ -37,7 +37,10 @@ export function planNewNode(
   return { version, config: zoneDirective(zone ?? emptiestZone(zones, peers, members)) };
 }
 
-/** Such a replica would retry its full synchronization forever. */
+/**
+ * Throws if a new replica cannot read its master's RDB format. Such a replica would retry its full
+ * synchronization forever.
+ */
 function checkRdbFormat(version: RedisVersion, master: TestNode): void {
   const reads = releaseOf(version).rdbVersion;
   const writes = releaseOf(master.version).rdbVersion;
@@ -51,8 +54,8 @@ function checkRdbFormat(version: RedisVersion, master: TestNode): void {
 }
 
 /**
- * redis-cli asks the node that its user names. Here it is the first master that has functions, because one that
- * was added without them has none.
+ * The function libraries to copy to a new master. redis-cli asks the node that its user names. Here it is the
+ * first master that has functions, because one that was added without them has none.
  * @returns the source code, which unlike FUNCTION DUMP also suits a node of an older release.
  */
 export async function librariesToCopy(

@@ -13,7 +13,7 @@ export function pendingFailures(nodes: readonly TestNode[], problem: string | nu
     : { words: `${lost.name} is stopped`, isPassing: false };
 }
 
-/** A stopped node changes nothing more once all others have flagged it. */
+/** Reports a stopped node that not all others have flagged as failing yet; null if there is none. */
 function unnoticedFailure(nodes: readonly TestNode[]): UnderWay | null {
   const stopped = nodes.find(
     (node) =>
@@ -24,7 +24,7 @@ function unnoticedFailure(nodes: readonly TestNode[]): UnderWay | null {
     : { words: `the failure of ${stopped.name} has not been detected`, isPassing: true };
 }
 
-/** No automatic failover can make up for this node. */
+/** Whether the node is a master that no automatic failover can replace. */
 function isIrreplaceable(node: TestNode, nodes: readonly TestNode[]): boolean {
   const views = viewsOf(node, nodes);
   if (views.length === 0) return node.role === 'master';

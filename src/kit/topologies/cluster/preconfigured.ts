@@ -17,7 +17,11 @@ import type { NodeProcess } from '../../../server/virtual-network/node-process.j
 import { beginFormation } from '../../testkit/time/seeded-run.js';
 import { syncReplicasNow } from '../replication.js';
 
-/** Starts them. @param startTimeMs when the cluster is handed out: until then its nodes were at rest. Null: right away. */
+/**
+ * Starts all nodes as a formed cluster.
+ * @param startTimeMs the virtual time at which the user gets the cluster; the nodes are idle until then. Null
+ * for right away.
+ */
 export function startTogether(
   pump: RealTimePump,
   processes: readonly NodeProcess[],
@@ -48,7 +52,7 @@ export function startTogether(
   });
 }
 
-/** Leaves the time until then out, unless something is going to happen in it. */
+/** Skips the clock forward to `timeMs`, unless an event is due before then. */
 export function restUntil(pump: RealTimePump, processes: readonly NodeProcess[], timeMs: number): void {
   const restMs = timeMs - pump.clock.nowMs();
   if (restMs <= 0 || pump.clock.nextEventMs <= timeMs) return;
@@ -56,7 +60,10 @@ export function restUntil(pump: RealTimePump, processes: readonly NodeProcess[],
   pump.skip(restMs, () => passIdly(nodes, restMs));
 }
 
-/** As if each master had sent one ping. Where a replica is not in sync yet, the real pings are waited for. */
+/**
+ * Advances the replication offsets as if each master had sent one ping. Where a replica is not in sync yet,
+ * the real pings are waited for.
+ */
 function pingReplicas(processes: readonly NodeProcess[]): void {
   if (processes.some(({ node }) => node.isReplica && !node.replication.isMasterLinkUp())) return;
   for (const process of processes) {

@@ -24,6 +24,7 @@ export function unknownReplicas(group: Group, replicas: readonly TestNode[]): st
 }
 
 /**
+ * Explains why the Sentinels have not replaced the primary.
  * @param which 'lasting' leaves out the obstacles that end by themselves.
  * @returns null if every running Sentinel reaches the primary, or if nothing is in the way.
  */

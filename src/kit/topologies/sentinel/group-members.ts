@@ -16,7 +16,10 @@ import { promotionLimitMs } from './sentinel-failover.js';
 import type { SentinelNode } from './sentinel-node.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
-/** A first synchronization, and several of the ten seconds between a Sentinel's INFO commands. */
+/**
+ * The timeout for discovering a new member. It covers a first synchronization, and several of the ten-second
+ * periods between a Sentinel's INFO commands.
+ */
 const DISCOVERY_MS = 60_000;
 
 type GroupKit = Kit<SentinelTopology>;
@@ -72,7 +75,7 @@ export async function addSentinel(kit: GroupKit): Promise<SentinelNode> {
 export async function removeMember(kit: GroupKit, node: TestNode): Promise<void> {
   const call = 'removeNode()';
   const { topology, members, time } = kit;
-  // An overlapping call may have removed it.
+  // An overlapping call may have removed the node.
   if (!members.includes(node)) return;
   if (node === topology.primary) invalid(call, `${node.name} is the primary. Call failover() first.`);
   if (topology.sentinels.every((one) => one === node))
@@ -84,7 +87,7 @@ export async function removeMember(kit: GroupKit, node: TestNode): Promise<void>
   await node.kill();
   topology.roster.remove(node);
   if (!isSentinel) await untilSafeToReset(kit);
-  // One at a time: a Sentinel that knows no others could elect itself.
+  // Reset the Sentinels one at a time, because a Sentinel that knows no others could elect itself.
   for (const sentinel of topology.sentinels) {
     if (sentinel.state !== 'running') continue;
     // The Sentinel would forget all replicas just when it needs one for the failover.
@@ -98,7 +101,10 @@ export async function removeMember(kit: GroupKit, node: TestNode): Promise<void>
   }
 }
 
-/** SENTINEL RESET drops a failover halfway, and forgets for good the nodes that do not replicate the primary yet. */
+/**
+ * Waits until SENTINEL RESET is safe. That command drops a failover halfway, and forgets for good the nodes
+ * that do not replicate the primary yet.
+ */
 async function untilSafeToReset(kit: GroupKit): Promise<void> {
   const { topology, time, links } = kit;
   await untilPrimaryIsFound(kit);
@@ -123,14 +129,17 @@ async function untilSafeToReset(kit: GroupKit): Promise<void> {
   });
 }
 
-/** A hostname counts too, because the Sentinel resolves it again when it reconnects to a rescheduled node. */
+/**
+ * Whether the Sentinel knows the node's address. A hostname counts too, because the Sentinel resolves it
+ * again when it reconnects to a rescheduled node.
+ */
 function knows(topology: SentinelTopology, sentinel: TestNode, node: TestNode): boolean {
   const view = topology.viewOf(sentinel);
   const { ip: host, port } = topology.roster.addressOf(node);
   return view?.peerAt(port) !== undefined || view?.hasReplicaNamed?.(host) === true;
 }
 
-/** After reschedule(), the Sentinels either find the primary by its hostname or replace it. */
+/** Waits until the Sentinels have found a rescheduled primary by its hostname, or have replaced it. */
 async function untilPrimaryIsFound(kit: GroupKit): Promise<void> {
   const { topology, time } = kit;
   const isFound = (): boolean =>
@@ -141,7 +150,9 @@ async function untilPrimaryIsFound(kit: GroupKit): Promise<void> {
     await time.runUntil(isFound, { timeout: DISCOVERY_MS + rediscoveryMs(kit, [topology.primary]) });
 }
 
-/** A partition has cut the primary off, and the Sentinels will replace it unless that partition heals. */
+/**
+ * Whether a partition has cut the primary off, and the Sentinels will replace it unless that partition heals.
+ */
 function isFailoverAhead(kit: GroupKit): boolean {
   const { topology } = kit;
   return topology.isCutOff(topology.primary) && failoverObstacle(kit, topology, 'lasting') === null;
@@ -158,7 +169,9 @@ async function primaryToJoin(kit: GroupKit, call: string): Promise<TestNode> {
   return await runningPrimary(kit, call);
 }
 
-/** Sentinels discover replicas and each other through the primary. */
+/**
+ * Returns the primary, and throws unless it is usable. Sentinels discover replicas and each other through it.
+ */
 async function runningPrimary({ topology, time, hostnames }: GroupKit, call: string): Promise<TestNode> {
   await time.settle();
   assertNotCancelled();
@@ -189,7 +202,10 @@ async function start(kit: GroupKit, call: string, node: TestNode): Promise<void>
   }
 }
 
-/** Also true if a fault or a wrong address keeps the Sentinel from ever finding the other member. */
+/**
+ * Whether the Sentinel has discovered the other member. Also true if a fault or a wrong address keeps the
+ * Sentinel from ever finding it.
+ */
 function hasFound(kit: GroupKit, sentinel: TestNode, other: TestNode): boolean {
   const { topology, links } = kit;
   const { primary, roster } = topology;

@@ -3,7 +3,10 @@ import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
-/** A hostname has to move, and a Sentinel has to give up its silent link, which takes half of down-after-milliseconds. */
+/**
+ * The extra time that Sentinels need to find rescheduled nodes. A hostname has to move, and a Sentinel has to
+ * give up its silent link, which takes half of down-after-milliseconds.
+ */
 export function rediscoveryMs(
   { topology, hostnames }: Kit<SentinelTopology>,
   nodes: readonly TestNode[],
@@ -15,7 +18,10 @@ export function rediscoveryMs(
   );
 }
 
-/** What the Sentinel sends to the node is lost, although it may still consider the node connected. */
+/**
+ * Whether the Sentinel still uses the node's address from before reschedule(). What it sends there is lost,
+ * although it may still consider the node connected.
+ */
 export function usesOldAddress(topology: SentinelTopology, sentinel: TestNode, node: TestNode): boolean {
   return topology.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port)?.isAtOldAddress === true;
 }

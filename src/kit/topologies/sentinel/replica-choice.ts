@@ -1,4 +1,7 @@
-/** A Sentinel chooses a silent replica for a few more seconds, and then waits for its promotion in vain. */
+/**
+ * Waits that keep a Sentinel from promoting an unresponsive replica. It would choose one for a few more
+ * seconds, and then wait for its promotion in vain.
+ */
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { isStarting } from '../replication.js';
@@ -7,13 +10,22 @@ import type { SentinelTopology } from './sentinel-topology.js';
 
 /** A Sentinel promotes no replica that has not answered for five seconds. */
 const MAX_SILENCE_MS = 5000;
-/** A Sentinel keeps a link for at least 15 seconds, and may need ten more for the next INFO. */
+/**
+ * The timeout for a Sentinel to reconnect to a replica. A Sentinel keeps a link for at least 15 seconds, and
+ * may need ten more for the next INFO.
+ */
 const RECONNECT_MS = 25_000;
 
-/** Two seconds until the next hello message, and ten until the next INFO. */
+/**
+ * How long until the Sentinels see a replica's first offset: two seconds until the next hello message, and
+ * ten until the next INFO.
+ */
 const FIRST_OFFSET_MS = 12_000;
 
-/** A loading replica reports the offset 1, which beats the other replicas of a new group until they have replicated a hello message. */
+/**
+ * Waits until the Sentinels would not prefer a replica that is loading. A loading replica reports the offset
+ * 1, which beats the other replicas of a new group until they have replicated a hello message.
+ */
 export async function untilAheadOfLoading({ topology, time }: Kit<SentinelTopology>): Promise<void> {
   const { primary } = topology;
   const isLoaded = (): boolean => !primary.replicas.some(isStarting);
@@ -46,7 +58,8 @@ export async function untilChoosesWell(
     if (view?.preferredPort === undefined) return !topology.dataNodes.filter(isSilent).some(mayChoose);
     if (topology.dataNodes.some(isAboutToReturn)) return false;
     const port = view.preferredPort();
-    // Right after its start it has not reached any replica, and after reschedule() it may prefer an address that is gone.
+    // Right after its start the Sentinel has not reached any replica, and after reschedule() it may prefer an
+    // address that is gone.
     return topology.dataNodes.some(
       (node) => node.port === port && !isSilent(node) && !hasMoved(node) && topology.reaches(leader, node),
     );

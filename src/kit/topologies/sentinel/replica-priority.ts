@@ -6,7 +6,7 @@ import { priorityOf } from '../replication.js';
 import { rediscoveryMs } from './rediscovery.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
-/** Sentinels ask for INFO every ten seconds. */
+/** The timeout for the Sentinels to see a new priority. They ask for INFO every ten seconds. */
 const NOTICE_MS = 25_000;
 
 /** Runs `work` while the Sentinels prefer `wanted` to its rivals, and then restores the priorities. */
@@ -41,7 +41,7 @@ export async function whilePreferring(
     });
     await work();
   } finally {
-    // The Sentinels have made the nodes save their configuration.
+    // CONFIG REWRITE is needed, because the Sentinels have made the nodes save the temporary priorities.
     for (const { node, before } of changes)
       if (node.state === 'running')
         await pipelineOn(node, pump, [

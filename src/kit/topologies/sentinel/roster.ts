@@ -11,7 +11,7 @@ import { type GroupShape, type Place, sentinelLines, sentinelSetting } from './s
 import { SentinelNode } from './sentinel-node.js';
 
 interface Member {
-  /** A Sentinel that loses its state gets a new one. */
+  /** The member's id. A Sentinel that loses its state gets a new one. */
   id: string;
   readonly firstId: string;
   readonly hostname: string | null;
@@ -24,7 +24,7 @@ interface Owner {
 }
 
 export class Roster {
-  /** Both arrays are changed in place. */
+  /** The primary and its replicas. This array and `sentinels` are shared, and so are changed in place. */
   readonly dataNodes: TestNode[] = [];
   readonly sentinels: SentinelNode[] = [];
   readonly #kit: Kit;
@@ -83,7 +83,7 @@ export class Roster {
     this.#kit.hostnames.onChange?.();
   }
 
-  /** Returns to the first members. Those that come back are stopped. */
+  /** Restores the initial members. Those that had been removed come back stopped. */
   async restore(): Promise<void> {
     for (const node of [...this.#kit.members]) if (!this.#first.includes(node)) await node.kill();
     this.#setMembers(this.#first);
@@ -120,7 +120,10 @@ export class Roster {
     }
   }
 
-  /** Keeps built-in Sentinels from trying a wrong announced host on the real network, where a stranger might obey them. */
+  /**
+   * Keeps built-in Sentinels from trying a wrong announced host on the real network, where an unrelated
+   * server might obey them.
+   */
   containAddress(node: TestNode): void {
     const { hostnames, network } = this.#kit;
     const { host, port } = this.#announcedBy(node);
@@ -140,13 +143,16 @@ export class Roster {
       : `${node.name} announces ${show(`${host}:${port}`)} (${setting}-ip and ${setting}-port), which does not lead to it`;
   }
 
-  /** The lookups of the hostname that a member announces fail or hang. */
+  /** Whether the lookups of the hostname that a member announces fail or hang. */
   isUnresolvable(node: TestNode): boolean {
     const answer = this.#kit.hostnames.lookUp(this.#announcedBy(node).host, false);
     return answer === 'fails' || answer === 'hangs';
   }
 
-  /** The hostname that a member announces still resolves to the address that reschedule() has taken away. */
+  /**
+   * Whether the hostname that a member announces still resolves to the address that reschedule() has taken
+   * away.
+   */
   hasOutdatedName(node: TestNode): boolean {
     const { hostnames } = this.#kit;
     const answer = hostnames.lookUp(this.#announcedBy(node).host, false);
@@ -164,7 +170,10 @@ export class Roster {
     return { host: host || ip, port: Number(port) || ownPort };
   }
 
-  /** A running built-in node has the current values. Otherwise they are those that it starts with. */
+  /**
+   * The host and port that a member is set to announce: the current values of a running built-in node, or
+   * else those that it starts with.
+   */
   #announceSettings(node: TestNode): [host: string | null, port: string | number | undefined] {
     const running = node.isRunning ? node.instance.builtIn?.node : undefined;
     const { hostname } = this.#of(node);
@@ -212,7 +221,7 @@ export class Roster {
     return node;
   }
 
-  /** The data nodes come first. */
+  /** Replaces the lists of members, with the data nodes before the Sentinels. */
   #setMembers(nodes: readonly TestNode[]): void {
     const { dataNodes, sentinels } = this;
     const { members } = this.#kit;
@@ -221,7 +230,9 @@ export class Roster {
     members.splice(0, members.length, ...dataNodes, ...sentinels);
   }
 
-  /** What an operator would write for it in `replicaof` and `sentinel monitor`. */
+  /**
+   * A member's address as written in `replicaof` and `sentinel monitor`: with its hostname, if it has one.
+   */
   #placeOf({ hostname }: Member, address: NodeAddress): NodeAddress {
     return { ...address, ip: hostname ?? address.ip };
   }
@@ -239,11 +250,14 @@ export class Roster {
     return { firstMaster, ...(hostname !== null && { config: { 'replica-announce-ip': hostname } }) };
   }
 
-  /** @param isFirst its file lists the other members, which saves the seconds that discovering them takes. */
+  /**
+   * @param isFirst true for an initial Sentinel, whose sentinel.conf lists the other members, which saves the
+   * seconds that discovering them takes.
+   */
   #sentinelPlan(member: Member, isFirst: boolean): NodePlan {
     const shape = this.#shape;
     const firstPrimary = this.#owner.primary;
-    // A file does not change by itself: the addresses in it stay when the nodes move.
+    // The address is read once, because a real sentinel.conf keeps its addresses when the nodes move.
     const firstPlace = this.#monitoredPlace(firstPrimary);
     let written: { readonly id: string; readonly lines: string[] } | undefined;
     const directives = (): string[] => {
@@ -252,7 +266,8 @@ export class Roster {
     };
     const write = (): string[] => {
       const primary = this.dataNodes.includes(firstPrimary) ? firstPrimary : this.#owner.primary;
-      // Those with a wrong address are left to the discovery, so that they are treated as by a real Sentinel.
+      // Members that announce a wrong address are not listed, so the Sentinel has to discover them as a real
+      // one would.
       const listed = (nodes: readonly TestNode[]) =>
         (isFirst && member.id === member.firstId ? nodes : [])
           .filter((node) => node !== primary && this.#of(node) !== member && !this.announcementProblem(node))

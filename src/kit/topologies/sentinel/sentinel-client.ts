@@ -6,11 +6,14 @@ import { encodeRequest } from '../../../server/resp/request-encoder.js';
 
 export type SentinelReply = string | null | SentinelReply[];
 
-/** The limits are in milliseconds, on the client's timers. 0 or undefined: none. */
+/**
+ * The options of a connection. Timeouts are in milliseconds, on the client's timers; 0 or undefined means
+ * none.
+ */
 interface ClientOptions {
   readonly connectTimeout: number | undefined;
   readonly commandTimeout: number | undefined;
-  /** The command that precedes the first one. */
+  /** The AUTH command to send before the first command; null for none. */
   readonly login: readonly string[] | null;
 }
 
@@ -45,7 +48,7 @@ export class SentinelClient {
       });
   }
 
-  /** Rejects with an error reply, after the command timeout, or when the connection ends. */
+  /** Sends a command. Rejects with an error reply, after the command timeout, or when the connection ends. */
   run(...args: readonly string[]): Promise<SentinelReply> {
     const { login, commandTimeout } = this.#options;
     if (login !== null) this.#login ??= this.#send(login);
@@ -57,7 +60,7 @@ export class SentinelClient {
     });
   }
 
-  /** Like ioredis, it tells the waiting commands no cause. */
+  /** Closes the connection. As in ioredis, pending commands are rejected without the cause. */
   close(): void {
     this.#stream.destroy();
     for (const { reject } of this.#waiting.splice(0)) reject(new Error('Connection is closed.'));

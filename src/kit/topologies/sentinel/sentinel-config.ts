@@ -6,17 +6,19 @@ type Directives = Readonly<Record<string, ConfigValue>>;
 
 export interface GroupShape {
   readonly name: string;
-  /** The numbers at the start. */
+  /** The initial number of replicas. */
   readonly replicas: number;
   readonly sentinels: number;
   readonly quorum: number;
   readonly downAfterMs: number;
   readonly failoverTimeoutMs: number;
-  /** Null: the Sentinels follow the data nodes, or have free ports. */
+  /**
+   * The port of the first Sentinel. If null, the ports follow those of the data nodes, or are any free ones.
+   */
   readonly sentinelPort: number | null;
-  /** Null: the members have no hostnames. */
+  /** The domain of the members' hostnames; null if they have none. */
   readonly domain: string | null;
-  /** Of the data nodes. */
+  /** The directives of the data nodes. */
   readonly config: Directives;
   readonly sentinelConfig: Directives;
 }
@@ -26,7 +28,7 @@ export interface Place {
   readonly port: number;
 }
 
-/** What differs between the files of a group. */
+/** The values that differ between the sentinel.conf files of a group. */
 interface Knowledge {
   readonly id: string;
   readonly hostname: string | null;
@@ -35,7 +37,9 @@ interface Knowledge {
   readonly sentinels: readonly (Place & { readonly id: string })[];
 }
 
-/** The arguments of its `sentinel` directives. Those of the user come last, and so take precedence. */
+/**
+ * The arguments of a Sentinel's `sentinel` directives. Those of the user come last, and so take precedence.
+ */
 export function sentinelLines(shape: GroupShape, known: Knowledge): string[] {
   const { name, quorum, downAfterMs, failoverTimeoutMs, config } = shape;
   const { id, hostname, primary, replicas, sentinels } = known;

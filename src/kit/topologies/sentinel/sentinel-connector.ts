@@ -27,12 +27,12 @@ export function sentinelConnector(kit: Kit): unknown {
 }
 
 class SentinelConnector {
-  /** Read by ioredis, as that of its own connectors. */
+  /** Whether the client wants to be connected. ioredis reads this field on every connector. */
   connecting = false;
   readonly #kit: Kit;
   readonly #options: RedisOptions;
   readonly #discovery: SentinelDiscovery;
-  /** Each ends one subscription of the failover detector. */
+  /** Functions that each end one subscription of the failover detector. */
   #subscriptions: (() => void)[] = [];
   #stream: Duplex | null = null;
   #role: Target['role'] | undefined;
@@ -101,7 +101,10 @@ class SentinelConnector {
     this.#subscriptions = sentinels.map((place) => this.#subscribe(place));
   }
 
-  /** Stays subscribed to a Sentinel, with the delays of sentinelReconnectStrategy. @returns what ends that. */
+  /**
+   * Stays subscribed to a Sentinel, with the delays of sentinelReconnectStrategy.
+   * @returns a function that ends the subscription.
+   */
   #subscribe(place: Place): () => void {
     const { name, sentinelReconnectStrategy } = this.#options;
     let client: SentinelClient;
@@ -141,7 +144,7 @@ class DeadEnd extends Duplex {
   readonly connecting = true;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** @param message of the system's error, whose second word is its code. */
+  /** @param message the text of the system's error, whose second word is its code. */
   constructor(message: string, afterMs = 0) {
     super({ read: () => undefined, write: (_chunk, _encoding, done) => done() });
     const fail = () => this.destroy(Object.assign(new Error(message), { code: message.split(' ')[1] }));
@@ -152,7 +155,7 @@ class DeadEnd extends Duplex {
     });
   }
 
-  /** For ioredis's connectTimeout. */
+  /** Imitates socket.setTimeout(), with which ioredis implements connectTimeout. */
   setTimeout(delayMs: number, run?: () => void): this {
     clearTimeout(this.#timer);
     if (delayMs > 0 && run !== undefined) this.#timer = setTimeout(run, delayMs);

@@ -39,9 +39,12 @@ export class SentinelDiscovery {
   isWanted = false;
   readonly #options: RedisOptions;
   readonly #open: (place: Place) => Duplex;
-  /** In the order of the next attempts. */
+  /** The known Sentinels, in the order in which they are asked next. */
   #known: Place[];
-  /** How many have been asked in this round. The next discovery goes on from there, unless keepLastSentinel() is called. */
+  /**
+   * How many Sentinels have been asked in this round. The next discovery goes on from there, unless
+   * keepLastSentinel() is called.
+   */
   #asked = 0;
   #client: SentinelClient | null = null;
 
@@ -54,7 +57,7 @@ export class SentinelDiscovery {
     }));
   }
 
-  /** The one that answered last comes first. */
+  /** The known Sentinels, beginning with the one that answered last. */
   get sentinels(): Place[] {
     return rotated(this.#known, this.#asked - 1);
   }
@@ -123,7 +126,8 @@ export class SentinelDiscovery {
         'error',
         new Error(`All sentinels are unreachable. Retrying from scratch after ${delayMs}ms.${reason}`),
       );
-      // The client's timer: fake timers and inVirtualTime() apply to it.
+      // This is the global setTimeout, so that fake timers and inVirtualTime() apply, as they do to the
+      // client.
       await new Promise((resolve) => setTimeout(resolve, delayMs));
       if (!this.isWanted) throw new Error(CLOSED);
     }
@@ -168,7 +172,7 @@ function rotated(places: readonly Place[], first: number): Place[] {
   return [...places.slice(at), ...places.slice(0, at)];
 }
 
-/** The instances of a reply, except those with such a flag. */
+/** Parses a reply that lists replicas or Sentinels, without those whose flags match `excluded`. */
 function listOf(reply: SentinelReply, excluded: RegExp): Fields[] {
   return (reply as string[][])
     .map(
@@ -178,7 +182,10 @@ function listOf(reply: SentinelReply, excluded: RegExp): Fields[] {
     .filter(({ flags = '' }) => !excluded.test(flags));
 }
 
-/** Without a preference that applies, the first replica: ioredis picks one at random, which a seed could not repeat. */
+/**
+ * Chooses a replica by `preferredSlaves`. If none matches, it is the first replica: ioredis picks one at
+ * random, which a seed could not repeat.
+ */
 function preferred(replicas: Fields[], preference: RedisOptions['preferredSlaves']): Fields | undefined {
   if (typeof preference === 'function') return (replicas.length > 0 && preference(replicas)) || replicas[0];
   const ranked = [preference ?? []].flat().sort((one, other) => (one.prio ?? 1) - (other.prio ?? 1));

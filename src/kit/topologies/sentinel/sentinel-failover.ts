@@ -18,15 +18,21 @@ import { whilePreferring } from './replica-priority.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
 const CALL = 'failover()';
-/** A split vote is repeated after twice the failover timeout. This allows for three of them. */
+/**
+ * How many failover timeouts to wait. It allows for three split votes, each repeated after twice that
+ * timeout.
+ */
 const TIMEOUTS_TO_WAIT = 7;
-/** A Sentinel that was paused does nothing for this long. */
+/** The duration of TILT mode, in which a Sentinel that was paused takes no action. */
 const TILT_MS = 30_000;
-/** How long the other nodes get to follow. Those behind a fault are not waited for. */
+/** How long the other nodes get to follow the new primary. Those behind a fault are not waited for. */
 const FOLLOW_MS = 30_000;
-/** A forced failover leaves the old primary at least 8 s in which it accepts writes. A test needs the rest of them. */
+/**
+ * How long a forced failover waits for the other nodes. The old primary accepts writes for at least 8 s, and
+ * the test needs the rest of that time.
+ */
 const FORCED_FOLLOW_MS = 6000;
-/** Sentinels send a hello message every two seconds. */
+/** The timeout for Sentinels to discover each other. They send a hello message every two seconds. */
 const HELLOS_MS = 6000;
 
 type GroupKit = Kit<SentinelTopology>;
@@ -49,7 +55,7 @@ export function electionLimitMs(downAfterMs: number, failoverTimeoutMs: number):
   return downAfterMs + TIMEOUTS_TO_WAIT * failoverTimeoutMs;
 }
 
-/** The same with the settings that the Sentinels have now, and with time for TILT mode. */
+/** How long a promotion may take with the Sentinels' current settings, including time for TILT mode. */
 export function promotionLimitMs(topology: SentinelTopology): number {
   const running = topology.sentinels.filter(({ state }) => state === 'running');
   const downAfterMs = Math.max(...running.map((node) => topology.viewOf(node)?.downAfterMs ?? 0));
@@ -194,7 +200,10 @@ async function request(
   });
 }
 
-/** After an abort the Sentinels try again only if they find the primary down, so with a healthy primary the wait ends there. */
+/**
+ * Waits until the Sentinels have promoted a replica. After an abort the Sentinels try again only if they find
+ * the primary down, so with a healthy primary the wait ends there.
+ */
 async function untilPromoted(
   { topology, links, time, log, events }: GroupKit,
   { demoted, candidates, limitMs }: Plan,
@@ -229,7 +238,11 @@ async function untilPromoted(
   );
 }
 
-/** @param stage the Sentinels name the new primary; its replicas are also in sync; the leader has also ended the failover. */
+/**
+ * Waits until the group follows the new primary.
+ * @param stage 'name': the Sentinels name it. 'sync': its replicas are also in sync. 'end': the leader has
+ * also ended the failover.
+ */
 function untilFollowed(
   { topology, links, time }: GroupKit,
   { watching, candidates }: Plan,
@@ -250,7 +263,7 @@ function untilFollowed(
   return time.runUntil(() => watching.every(knows) && isInSync(), { timeout });
 }
 
-/** A paused or partitioned old primary is not waited for. */
+/** Waits until the old primary is a replica of the new one, unless it is paused or partitioned. */
 async function untilConverted(
   { links, time }: GroupKit,
   { demoted, limitMs }: Plan,

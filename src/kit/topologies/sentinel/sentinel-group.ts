@@ -143,7 +143,7 @@ export class SentinelGroup extends PrimaryDeployment {
     return Object.keys(mapped).length > 0 ? mapped : topology.roster.hostnameMap;
   }
 
-  /** Its name and seed, and one line per node and Sentinel. */
+  /** The group's name and seed, and one line per node and Sentinel. */
   override toString(): string {
     return [`Sentinel group ${this.name} (seed ${this.seed})`, ...this.nodes, ...this.sentinels].join('\n  ');
   }

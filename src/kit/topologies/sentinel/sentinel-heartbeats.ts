@@ -1,6 +1,7 @@
 /**
- * Idle time of a Sentinel group. Without network faults its heartbeats repeat exactly, so skipping them needs no checkpoints, and
- * works while nodes are down, up to the next timeout. Under faults testkit/time/idle-time.ts skips after a minute without a change.
+ * Skips the idle time of a Sentinel group. Without network faults its heartbeats repeat exactly, so skipping
+ * them needs no checkpoints, and works while nodes are down, up to the next timeout. Under faults
+ * testkit/time/idle-time.ts skips after a minute without a change.
  */
 import { isIdle, passIdly } from '../../../server/node/lifecycle/idle.js';
 import type { Node } from '../../../server/node/node.js';
@@ -14,11 +15,17 @@ import { LastChange } from '../../testkit/time/last-change.js';
 import type { Heartbeats } from '../../testkit/topology.js';
 
 const SECOND_MS = 1000;
-/** No divisor of a second, so that retries do not always meet the same heartbeat in flight. */
+/**
+ * The delay between attempts to skip. It does not divide a second, so that retries do not always meet the
+ * same heartbeat in flight.
+ */
 const RETRY_MS = 130;
-/** The longest suspension. Clients and the event loop wait meanwhile. */
+/**
+ * The longest virtual time for which the Sentinels are suspended in one go. Clients and the event loop wait
+ * meanwhile.
+ */
 const LONGEST_SUSPENSION_MS = 30_000;
-/** A condition may depend on the time alone. */
+/** How often a wait's condition is checked during a skip, because it may depend on the time alone. */
 const ASK_MS = 100;
 
 type Answer = boolean | Promise<boolean>;
@@ -35,9 +42,12 @@ export class SentinelHeartbeats implements Heartbeats {
   readonly #lastChange = new LastChange();
   readonly #lastChangeOrCommand = new LastChange();
   #events = 0;
-  /** On the steady clock: the last event about a replica's attempt to connect. It reports one a second for half a minute. */
+  /**
+   * When a replica last reported an attempt to connect, on the steady clock. It reports one a second for half
+   * a minute.
+   */
   #attemptAtMs = Number.NEGATIVE_INFINITY;
-  /** On the steady clock: nothing can be skipped before this. */
+  /** The earliest time of the next attempt to skip, on the steady clock. */
   #retryAtMs = 0;
 
   constructor(kit: Core) {
@@ -57,7 +67,7 @@ export class SentinelHeartbeats implements Heartbeats {
   }
 
   restart(): void {
-    // A skip leaves their phases as they were.
+    // There is nothing to restart, because a skip keeps the phases of the heartbeats.
   }
 
   skip(targetMs: number): number | null {
@@ -105,8 +115,9 @@ export class SentinelHeartbeats implements Heartbeats {
   }
 
   /**
-   * The time from now on in which there are only heartbeats; null if there is too little.
-   * @param suspends the data nodes will run meanwhile. Otherwise it is whole seconds, so that all crons keep their phases.
+   * Plans a skip over the coming period that has only heartbeats; null if that period is too short.
+   * @param suspends only the Sentinels are suspended, and the data nodes run. Otherwise the skip is whole
+   * seconds, so that all crons keep their phases.
    */
   #planSkip(limitMs: number, suspends: boolean): Skip | null {
     const { pump, members } = this.#kit;
@@ -162,7 +173,7 @@ function idleUntilOf(node: Node, unchangedMs: number): number | null {
   return showsHeartbeats(node) ? null : Number.POSITIVE_INFINITY;
 }
 
-/** A client would see the Sentinels' commands or hellos. */
+/** Whether a client would see the Sentinels' commands or hellos. */
 function showsHeartbeats({ monitors, pubSub }: Node): boolean {
   if (!monitors.isEmpty || [...pubSub.patterns.keys()].some((pattern) => globMatches(pattern, HELLO_CHANNEL)))
     return true;

@@ -19,7 +19,10 @@ import { SentinelHeartbeats } from './sentinel-heartbeats.js';
 import { SentinelNode } from './sentinel-node.js';
 import { viewOf } from './sentinel-view.js';
 
-/** Longer than TILT, and than a manual failover takes to convert the old primary. */
+/**
+ * How long a group may take to settle. That is longer than TILT, and than a manual failover takes to convert
+ * the old primary.
+ */
 const SETTLING_MS = 35_000;
 
 export class SentinelTopology implements Topology {
@@ -30,7 +33,10 @@ export class SentinelTopology implements Topology {
   readonly dataNodes: readonly TestNode[];
   readonly sentinels: readonly SentinelNode[];
   readonly #kit: Kit;
-  /** The newest configuration that any Sentinel has had. It outlasts that Sentinel. Null: the first one. */
+  /**
+   * The newest configuration that any Sentinel has had. It outlasts that Sentinel. Null until the first
+   * failover.
+   */
   #newest: { readonly primary: TestNode; readonly epoch: number } | null = null;
   /** The master with which each node last synchronized, if that has changed since the start. */
   readonly #lastMasters = new Map<TestNode, TestNode>();
@@ -97,7 +103,10 @@ export class SentinelTopology implements Topology {
     return (condition !== 'ok' || this.primary.state === 'running') && this.#symptom(condition) === null;
   }
 
-  /** @param unreachable the nodes that the Sentinels are not expected to reach. */
+  /**
+   * Describes how the condition fails; null if it holds.
+   * @param unreachable the nodes that the Sentinels are not expected to reach.
+   */
   #symptom(
     condition: HealthCondition,
     unreachable: readonly TestNode[] = [],
@@ -140,7 +149,8 @@ export class SentinelTopology implements Topology {
         (node) => !this.reaches(sentinel, node) && !unreachable.includes(node),
       );
       if (unseen !== undefined) return this.#noContact(sentinel, unseen);
-      // With own addresses the view shows this, and a Sentinel tries a former address for ever.
+      // With `ownAddresses` this check is skipped: the view already shows an old address, and a Sentinel
+      // retries one for ever.
       if (!this.#kit.hostnames.addresses.areOwn && this.#kit.network.hasLostConnection(sentinel.name))
         return `the Sentinel ${sentinel.name} still uses the old address of a rescheduled node`;
     }
@@ -149,7 +159,7 @@ export class SentinelTopology implements Topology {
     return syncProblem(replicas.filter((node) => !mayLag?.(node)));
   }
 
-  /** Partitions separate the node from enough Sentinels to declare it down, or from all that run. */
+  /** Whether partitions separate the node from enough Sentinels to declare it down, or from all that run. */
   isCutOff(node: TestNode): boolean {
     const { links } = this.#kit;
     if (!links.isCutting) return false;
@@ -195,7 +205,7 @@ export class SentinelTopology implements Topology {
   }
 
   async restore(): Promise<void> {
-    // The roles are in the configuration files, which go back with the disks.
+    // The roles are in the configuration files, which are restored with the disks.
     await this.roster.restore();
     this.roster.publishAddresses(this.#kit.members);
   }
@@ -214,7 +224,8 @@ export class SentinelTopology implements Topology {
 
   async untilReady(): Promise<void> {
     const { time } = this.#kit;
-    // Real ones start with such a mistake too, and it shows only in a failover.
+    // Members that announce a wrong address are not waited for. A real group starts with that mistake too,
+    // and it shows only in a failover.
     const unreachable = this.#kit.members.filter(
       (node) => node !== this.primary && this.roster.announcementProblem(node) !== null,
     );
@@ -275,7 +286,7 @@ export class SentinelTopology implements Topology {
     return this.dataNodes.find(({ instance }) => instance.addressForNodes.port === port);
   }
 
-  /** The Sentinel is connected to the node, has its INFO and does not consider it down. */
+  /** Whether the Sentinel is connected to the node, has its INFO and does not consider it down. */
   reaches(sentinel: TestNode, node: TestNode): boolean {
     const seen = this.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port);
     return seen?.isConnected === true && !seen.isDown;

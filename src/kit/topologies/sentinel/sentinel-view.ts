@@ -6,14 +6,14 @@ import { isLoopback } from '../../../server/virtual-network/own-host.js';
 import type { Instance, SentinelView } from '../../backends/backend.js';
 import type { Hostnames } from '../../testkit/names/hostnames.js';
 
-/** @returns undefined if it is stopped or does not monitor a primary of that name. */
+/** A Sentinel's view of the named primary; undefined if the Sentinel is stopped or does not monitor it. */
 export function viewOf(instance: Instance, name: string, hostnames: Hostnames): SentinelView | undefined {
   if (!instance.isRunning) return undefined;
   if (instance.builtIn === null) return instance.sentinelView;
   const sentinel = sentinelOf(instance.builtIn.node);
   const primary = sentinel.primaries.get(name);
   if (primary === undefined) return undefined;
-  // The right port at a wrong IP address is no member.
+  // An address identifies a member only if its IP address matches as well as its port.
   const realIp = instance.builtIn.options.ip;
   const { addresses } = hostnames;
   const portOf = ({ ip, port }: Address): number => {

@@ -7,7 +7,10 @@ import type { NodePorts } from '../../../server/io/node-ports.js';
 import { giveBackPort } from '../../../server/io/port-range.js';
 import type { Lifecycle } from '../../testkit/lifecycle/lifecycle.js';
 
-/** A connection stays with the node that accepted it. @param wanted null: a free port. @returns the port. */
+/**
+ * Opens the primary endpoint, and returns its port. A connection stays with the node that accepted it.
+ * @param wanted the port to use; null for a free one.
+ */
 export async function openPrimaryEndpoint(
   host: string,
   wanted: number | null,

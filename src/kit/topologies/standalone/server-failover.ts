@@ -53,7 +53,10 @@ export async function failOver(
   return { promoted, demoted, ms: time.now() - startMs, partition };
 }
 
-/** Writes wait until the replica has everything, and are then answered with READONLY. */
+/**
+ * Runs a graceful failover. Writes wait until the replica has everything, and are then answered with
+ * READONLY.
+ */
 async function handOver(
   { pump, time, topology }: Kit<StandaloneTopology>,
   primary: TestNode,
@@ -72,7 +75,10 @@ async function handOver(
   }
 }
 
-/** A real server does not report the offset of its last write, but what it sends during the pause is only pings. */
+/**
+ * Returns a function that tells whether the replica has caught up with a real primary under CLIENT PAUSE. A
+ * real server does not report the offset of its last write, but what it sends during the pause is only pings.
+ */
 async function watchPausedOffset(time: Time, primary: TestNode, replica: TestNode): Promise<() => boolean> {
   if (primary.instance.builtIn !== null) return () => false;
   await time.settle();
@@ -83,7 +89,10 @@ async function watchPausedOffset(time: Time, primary: TestNode, replica: TestNod
   };
 }
 
-/** By default the replica with the most data, among those that no partition or old address has cut off if there are any. */
+/**
+ * The replica to promote. By default it is the one with the most data, among those that no partition or old
+ * address has cut off if there are any.
+ */
 function candidateOf(kit: Kit, wanted: TestNode | undefined, mode: FailoverMode): TestNode {
   const { members, links } = kit;
   const replicas = members.filter(({ state, role }) => state === 'running' && role === 'replica');

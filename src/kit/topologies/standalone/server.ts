@@ -72,7 +72,7 @@ export class Server extends PrimaryDeployment {
     return this.inTurn(() => failOver(this.parts, options));
   }
 
-  /** Its URL and seed, and one line per node. */
+  /** The server's URL and seed, and one line per node. */
   override toString(): string {
     return [`Server ${this.url} (seed ${this.seed})`, ...this.nodes].join('\n  ');
   }

@@ -219,7 +219,10 @@ export class StandaloneTopology implements Topology {
     return this.#kit.links.separates('replication', node, this.primary);
   }
 
-  /** A node that restarts behind a partition still knows nothing of the failover. */
+  /**
+   * The primary as this node knows it. A node that restarts behind a partition still knows nothing of the
+   * failover.
+   */
   #primaryKnownTo(node: TestNode): TestNode {
     const known = this.#uninformed.get(node);
     return known !== undefined && this.#isCutOff(node) ? known : this.primary;

@@ -11,11 +11,20 @@ import { hasStreamFault, isHeldBack, isOutOfTouch, isStarting, syncProblem } fro
 import { stateOf } from '../cluster-state-of.js';
 import { disagreement, readinessProblem } from '../readiness.js';
 
-/** Virtual time after which a change begins anyway, and reports any obstacle itself. */
+/**
+ * How long a topology change waits for the previous one, in virtual time. It then begins anyway, and reports
+ * any obstacle itself.
+ */
 const PATIENCE_MS = 60_000;
-/** The same while a fault delays or drops bus messages: they may never arrive. */
+/**
+ * The shorter wait for the previous change while a fault delays or drops bus messages, which may never
+ * arrive.
+ */
 const DISTURBED_PATIENCE_MS = 15_000;
-/** Nodes reconnect in their next cron run, so a link that is still missing after this time has another cause. */
+/**
+ * How long to wait for a bus link. Nodes reconnect in their next cron run, so a link that is still missing
+ * after this time has another cause.
+ */
 const RECONNECT_MS = 1000;
 
 /**
@@ -35,7 +44,10 @@ export async function untilSettled(kit: Kit): Promise<void> {
   if (hasStaleAddress(kit)) await kit.time.runUntil(() => !hasStaleAddress(kit), { timeout });
 }
 
-/** A running node has been rescheduled, and another one that could hear of that still knows it by its former address. */
+/**
+ * Whether a running node has been rescheduled, and another one that could hear of that still knows it by its
+ * former address.
+ */
 export function hasStaleAddress(kit: Kit): boolean {
   if (!kit.hostnames.addresses.areOwn) return false;
   const running = kit.members.filter((node) => node.state === 'running' && !isStarting(node));
@@ -50,22 +62,29 @@ function isStaleAt({ network }: Kit, viewer: TestNode, node: TestNode): boolean 
 }
 
 /**
- * Votes travel on the voters' own links, which a replica lacks for a moment after a restart. It would lose its election, and repeat
- * it only after four node timeouts. A replica that can win does not wait, so its seeded runs stay as they are.
+ * Waits until a replica has bus links with enough voters to win an election. Votes travel on the voters' own
+ * links, which a replica lacks for a moment after a restart. It would lose its election, and repeat it only
+ * after four node timeouts. A replica that can win does not wait, so its seeded runs stay as they are.
  */
 export async function untilVotersAreLinked(kit: Kit, replica: TestNode): Promise<void> {
   const canWin = (): boolean => hasLinkedVoters(kit, replica);
   if (!canWin()) await kit.time.runUntil(canWin, { timeout: RECONNECT_MS });
 }
 
-/** A replica refuses a graceful failover while it has no bus link to its master, as for a moment after a restart. */
+/**
+ * Waits until a replica has a bus link to its master. Without one, as for a moment after a restart, it
+ * refuses a graceful failover.
+ */
 export async function untilLinkedToMaster(kit: Kit, replica: TestNode, master: TestNode): Promise<void> {
   const isLinked = (): boolean => stateOf(replica)?.nodes.get(master.id)?.hasLink !== false;
   if (!isLinked() && !kit.links.separates('bus', replica, master))
     await kit.time.runUntil(isLinked, { timeout: RECONNECT_MS });
 }
 
-/** Valkey closes a slot on replicas through the replication stream. A replica that is still synchronizing would keep it open. */
+/**
+ * Waits until the Valkey replicas of these masters are in sync. Valkey ends a slot's migration state on
+ * replicas through the replication stream. A replica that is still synchronizing would keep that state.
+ */
 export async function untilReplicasHearOfSlots(kit: Kit, masters: readonly TestNode[]): Promise<void> {
   const hears = (replica: TestNode): boolean =>
     !replica.version.startsWith('valkey') ||
@@ -76,7 +95,10 @@ export async function untilReplicasHearOfSlots(kit: Kit, masters: readonly TestN
   if (!isReady()) await kit.time.runUntil(isReady, { timeout: DISTURBED_PATIENCE_MS });
 }
 
-/** Also true where waiting would not help. */
+/**
+ * Whether the replica has bus links with enough voters to win an election. Also true if waiting for the links
+ * would not help.
+ */
 export function hasLinkedVoters(kit: Kit, replica: TestNode): boolean {
   if (!kit.backend.capabilities.has('node-state') || hasBusFault(kit)) return true;
   const voters = kit.nodes.masters.filter((node) => node.state === 'running' && node.slots.length > 0);
@@ -87,9 +109,9 @@ export function hasLinkedVoters(kit: Kit, replica: TestNode): boolean {
 }
 
 /**
- * What a failover that may lose writes waits for: the end of the previous topology change. It never waits for a write in
- * flight, and not at all if a fault keeps a replica of the shard behind.
- * @param needsSync the replica has to complete its synchronization first.
+ * Waits for the previous topology change to end, before a failover that may lose writes. It never waits for a
+ * write in flight, and not at all if a fault keeps a replica of the shard behind.
+ * @param needsSync whether a replica has to complete its synchronization first.
  */
 export async function untilSettledForLoss(
   kit: Kit,
@@ -114,10 +136,13 @@ export function problemApartFromLag(kit: Kit): string | null {
   );
 }
 
-/** A replica that has restarted empty is missing from CLUSTER SLOTS until the others have heard of its offset. */
+/**
+ * Waits until all replicas are listed. A replica that has restarted empty is missing from CLUSTER SLOTS until
+ * the others have heard of its offset.
+ */
 export async function untilReplicasAreListed(kit: Kit): Promise<void> {
   const isOk = (): boolean => problemApartFromLag(kit) === null;
-  // Beside a partition, untilSettled() has not waited for the end of the previous change.
+  // During a partition, untilSettled() has not waited for the end of the previous change.
   const hasCutReplica = kit.nodes.replicas.some(
     (node) => isOutOfTouch(kit.links, node) || hasStreamFault(kit.links, node),
   );
@@ -153,7 +178,7 @@ async function untilAgreed(kit: Kit, isReady: (running: readonly TestNode[]) => 
   await time.runUntil(isSettled, { timeout: hasBusFault(kit) ? DISTURBED_PATIENCE_MS : PATIENCE_MS });
 }
 
-/** The node takes one of the running nodes for failed. */
+/** Whether the node flags one of the running nodes as PFAIL or FAIL. */
 function seesFailure(node: TestNode, running: readonly TestNode[]): boolean {
   return running.some(({ id }) => {
     const seen = stateOf(node)?.nodes.get(id);
@@ -169,8 +194,9 @@ function hasBusFault({ members, links, network }: Kit): boolean {
 }
 
 /**
- * A master that gets a slot takes a new epoch only when it knows of one that is not below its own: otherwise an older claim that is
- * still in flight would take the slot away again, and leave it without an owner.
+ * Whether every node knows the config epoch of every master. A master that gets a slot takes a new epoch only
+ * when it knows of one that is not below its own: otherwise an older claim that is still in flight would take
+ * the slot away again, and leave it without an owner.
  */
 function knowEpochs(running: readonly TestNode[]): boolean {
   const masters = running.filter(({ role }) => role === 'master').map((node) => stateOf(node)?.myself);
@@ -181,7 +207,10 @@ function knowEpochs(running: readonly TestNode[]): boolean {
   );
 }
 
-/** All slots have a running master, so every node will report cluster_state:ok; a master does so some seconds after its start. */
+/**
+ * Whether all slots have a running master. Then every node will report cluster_state:ok; a master does so
+ * some seconds after its start.
+ */
 function isCovered(running: readonly TestNode[]): boolean {
   let served = 0;
   for (const node of running) for (const [first, last] of node.slots) served += last - first + 1;
@@ -195,8 +224,9 @@ function isInProgress(state: ClusterState | null): boolean {
 }
 
 /**
- * When the replica can win an election: it counts the votes of its last one again for four node timeouts
- * (clusterHandleSlaveFailover of cluster.c), and no node votes about one master twice within two.
+ * The earliest time at which the replica can win an election. It counts the votes of its last one again for
+ * four node timeouts (clusterHandleSlaveFailover of cluster.c), and no node votes about one master twice
+ * within two.
  * @returns Unix ms.
  */
 export function electableAtMs(replica: TestNode, master: TestNode, nodes: readonly TestNode[]): number {
@@ -220,7 +250,10 @@ export function votesExpireAtMs(replica: TestNode): number {
   return own.election.timeMs + Math.max(2 * timeoutMs, ELECTION_TIMEOUT_MIN_MS) + 1;
 }
 
-/** The master takes part in a graceful failover of a replica that it knows, and that has its stream. */
+/**
+ * Whether the master knows the replica, and their bus and replication links are up. A graceful failover needs
+ * that.
+ */
 export function followsWell(replica: TestNode, master: TestNode): boolean {
   const seen = stateOf(master)?.nodes.get(replica.id);
   return (

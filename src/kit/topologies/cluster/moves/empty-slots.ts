@@ -1,9 +1,9 @@
 /**
- * No client can get ASK for an empty slot, so the new owner takes whole ranges. Only the last slot is migrated, which gives
- * the new owner its epoch and makes it announce all of them.
+ * Moves empty slots in bulk. No client can get ASK for an empty slot, so the new owner takes whole ranges.
+ * Only the last slot is migrated, which gives the new owner its epoch and makes it announce all of them.
  *
- * That is outside of Redis's protocol. Until the target has its epoch, a heartbeat of the source takes the ranges back. Until the
- * source knows the new owner, it acknowledges writes that it then deletes.
+ * That is outside of Redis's protocol. Until the target has its epoch, a heartbeat of the source takes the
+ * ranges back. Until the source knows the new owner, it acknowledges writes that it then deletes.
  */
 
 import type { CommandArgument } from '../../../../api/types/nodes.js';
@@ -20,7 +20,10 @@ import { keysOfSlot, setSlots } from './node-commands.js';
 /** Real time to wait for real servers to learn of a new owner by gossip. */
 const GOSSIP_MS = 2000;
 
-/** @returns the slots that were handed over. The others have got a key meanwhile, and need a migration. */
+/**
+ * Gives empty slots to another master.
+ * @returns the slots that were handed over. The others have got a key meanwhile, and need a migration.
+ */
 export async function handOverEmptySlots(
   kit: Kit,
   from: TestNode,
@@ -45,12 +48,16 @@ export async function handOverEmptySlots(
   return empty;
 }
 
-/** Built-in nodes run these commands before this function returns. @returns their replies. */
+/**
+ * Sends the commands that transfer empty slots. Built-in nodes run these commands before this function
+ * returns.
+ * @returns their replies.
+ */
 function sendHandover(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<unknown>[] {
   const { pump, members, links } = kit;
   const replies = claimPipelines(to, slots).map((commands) => pipelineOn(to, pump, commands));
   const tell = (node: TestNode, told: readonly number[], form: 'pipeline' | 'transaction'): void => {
-    // Over links without a delay, the nodes learn of it by themselves.
+    // Over links without a delay, the nodes learn of the new owner by themselves.
     pump.clock.runDue();
     if (node.state !== 'running' || node.role !== 'master') return;
     const commands = told
@@ -76,7 +83,10 @@ function sendHandover(kit: Kit, from: TestNode, to: TestNode, slots: readonly nu
   return replies;
 }
 
-/** Clients can write between any two commands, so the source holds their writes until it knows the new owner. */
+/**
+ * Transfers empty slots between real servers. Clients can write between any two commands, so the source holds
+ * their writes until it knows the new owner.
+ */
 async function handOverOnServers(
   kit: Kit,
   from: TestNode,

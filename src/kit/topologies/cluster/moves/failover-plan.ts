@@ -1,4 +1,4 @@
-/** What failover() was asked for, checked. */
+/** Validates the options of failover(), and chooses the replica to promote. */
 
 import type { FailoverMode, FailoverOptions } from '../../../../api/types/topology.js';
 import { invalid } from '../../../../base/arguments.js';
@@ -62,7 +62,10 @@ export function lacksElection(master: TestNode, { version }: Pick<TestNode, 'ver
   return master.slots.length === 0 && !replacesEmptyMasters(version);
 }
 
-/** The node itself when it is a replica; of a master the replica with most data, as the election would have it. */
+/**
+ * The replica to promote: the given node if it is a replica, or else the master's replica with the most data,
+ * as in an election.
+ */
 function candidateOf(
   { links, nodes }: Kit,
   node: TestNode,

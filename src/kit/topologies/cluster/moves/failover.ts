@@ -24,7 +24,10 @@ import { type FailoverPlan, planFailover } from './failover-plan.js';
 /** The outcome of a failover. */
 export type FailoverResult = FailoverResultOf<TestNode, Partition>;
 
-/** An automatic failover takes the node timeout twice and some seconds; elections may have to be repeated. */
+/**
+ * How many node timeouts to wait for a failover. An automatic failover takes the node timeout twice and some
+ * seconds; elections may have to be repeated.
+ */
 const TIMEOUTS_TO_WAIT = 8;
 const SYNC_PATIENCE_MS = 15_000;
 const REAL_RETRY_MS = 2000;
@@ -49,7 +52,10 @@ export async function failover(
   return await new Failover(kit, planFailover(kit, target, options)).run(calledAtMs);
 }
 
-/** A replica that has never been connected to its master starts no election, so a crash would never end in a failover. */
+/**
+ * Whether no candidate has ever been connected to its master. Such a replica starts no election, so a crash
+ * would never end in a failover.
+ */
 function cannotWinElection(target: TestNode): boolean {
   return (target.role === 'master' ? target.replicas : [target]).every(({ isRunning, instance }) => {
     if (!isRunning) return true;
@@ -58,7 +64,10 @@ function cannotWinElection(target: TestNode): boolean {
   });
 }
 
-/** A fault elsewhere has cut the other waits short, but does not keep these replicas from synchronizing. */
+/**
+ * Waits until a replica has synchronized and so can be elected. The earlier waits end early if there is a
+ * fault anywhere, even one that does not affect this shard.
+ */
 async function untilReplicaCanWin({ links, time }: ClusterKit, target: TestNode): Promise<void> {
   const canWin = (node: TestNode): boolean => !cannotWinElection(node) && !links.isolates('bus', node);
   const canSync = (node: TestNode): boolean =>
@@ -125,7 +134,10 @@ class Failover {
     }
   }
 
-  /** If a forced failover has to wait for its election, a lagging replica must not catch up meanwhile. */
+  /**
+   * Holds the replication stream while a forced failover waits for its election, so that a lagging replica
+   * does not catch up meanwhile.
+   */
   #freezeLag(): Hold | null {
     const { mode, candidate, master } = this.#plan;
     const { links, members, time } = this.#kit;
@@ -142,8 +154,8 @@ class Failover {
   }
 
   /**
-   * The master crashes at once, also soon after another failover. A replica that would count the votes of its last election
-   * again, and win with an outdated epoch, is kept from failing over until they have expired.
+   * Disables failover on replicas until the votes of their last election have expired. A crash can come right
+   * after another failover, and such a replica would count those votes again and win with an outdated epoch.
    */
   async #postponeElections(): Promise<void> {
     if (this.#plan.mode !== 'crash') return;
@@ -164,7 +176,10 @@ class Failover {
     }
   }
 
-  /** @returns what holds the commands behind the last one that the master still runs. */
+  /**
+   * Waits until the master has run the commands of the option `after`.
+   * @returns the fault that holds all later commands.
+   */
   async #waitForCommands(after: NonNullable<FailoverPlan['after']>): Promise<ClientFault> {
     const { master } = this.#plan;
     const { commands, command, limitMs } = after;
@@ -189,8 +204,9 @@ class Failover {
   }
 
   /**
-   * A replica that was chosen to win an automatic election wins it if no other one stands, and if it does not migrate to
-   * an orphaned master before. @returns what undoes that.
+   * Makes the chosen replica win the automatic election: the other replicas may not stand, and it may not
+   * migrate to an orphaned master.
+   * @returns a function that restores the directives.
    */
   async #keepOthersOut(): Promise<() => Promise<void>> {
     const { mode, candidate, master } = this.#plan;
@@ -221,7 +237,7 @@ class Failover {
       await master.kill();
     if (mode === 'crash' || candidate === null) return;
     await this.#ask(candidate).catch((error: unknown) => {
-      // A replica that is cut off blames its master.
+      // The error of a replica that is cut off says that its master is down, so append the real cause.
       const obstacle = replicaObstacles([candidate], this.#kit.links);
       if (error instanceof Error && obstacle !== undefined) error.message += `\n${obstacle}`;
       throw error;
@@ -235,7 +251,10 @@ class Failover {
     await runOn(candidate, this.#kit.pump, 'CLUSTER', 'FAILOVER', ...word);
   }
 
-  /** An election too soon after the last one would be lost. During a partition, the replica of a graceful one may never be ready. */
+  /**
+   * Waits until the replica can win an election. An election too soon after the last one would be lost.
+   * During a partition, the replica of a graceful failover may never be ready.
+   */
   async #untilElectable(): Promise<void> {
     const { mode, master, candidate } = this.#plan;
     const { members: nodes, links } = this.#kit;
@@ -250,7 +269,7 @@ class Failover {
     await untilVotersAreLinked(this.#kit, candidate);
   }
 
-  /** Redis gives up after 5 seconds and does not retry. */
+  /** Sends CLUSTER FAILOVER again if needed, because Redis gives up after 5 seconds and does not retry. */
   #askAgain(): void {
     const { mode, candidate } = this.#plan;
     if (candidate?.state !== 'running' || (mode !== 'graceful' && mode !== 'force')) return;
@@ -281,7 +300,10 @@ class Failover {
     return promoted as TestNode;
   }
 
-  /** A node that has not heard of it within the node timeout counts as partitioned. */
+  /**
+   * Waits until all nodes know of the promotion. A node that has not heard of it within the node timeout
+   * counts as partitioned.
+   */
   async #untilSeen(promoted: TestNode): Promise<void> {
     const { master, oldMaster } = this.#plan;
     const patienceEndsAtMs = this.#kit.time.now() + this.#nodeTimeoutMs;
@@ -293,7 +315,7 @@ class Failover {
     );
   }
 
-  /** A stale view or a partition keeps the viewer from learning of the promotion. */
+  /** Whether a stale view or a partition keeps the viewer from learning of the promotion. */
   #cannotHearOf(promoted: TestNode, viewer: TestNode): boolean {
     return viewer.instance.busFilter !== null || this.#kit.links.separates('bus', promoted, viewer);
   }

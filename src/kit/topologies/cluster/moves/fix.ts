@@ -9,12 +9,14 @@ import { stateOf } from '../cluster-state-of.js';
 import { untilSettled } from './calm.js';
 import { keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
 
-/** Keys that one MIGRATE takes. */
+/** The number of keys per MIGRATE. */
 const BATCH = 100;
-/** Virtual time in which both ends notice the end of an atomic migration. */
+/**
+ * How long to wait, in virtual time, for the source and the target to notice a cancelled atomic migration.
+ */
 const LIMIT_MS = 60_000;
 
-/** @param nodes running built-in nodes. */
+/** Cancels the atomic slot migrations of these nodes, which must be running and built in. */
 export async function cancelAtomicMigrations(kit: Kit, nodes: readonly TestNode[]): Promise<void> {
   if (nodes.length === 0) return;
   for (const node of nodes) {
@@ -28,7 +30,10 @@ export async function cancelAtomicMigrations(kit: Kit, nodes: readonly TestNode[
   await kit.time.runUntil(() => migrations.every(({ isActive }) => !isActive), { timeout: LIMIT_MS });
 }
 
-/** Each slot stays with its present owner, which gets the keys that other masters have of it. */
+/**
+ * Ends the key-by-key migrations of these slots. Each slot stays with its present owner, which gets the keys
+ * that other masters have of it.
+ */
 export async function closeSlots(kit: Kit, slots: readonly number[]): Promise<void> {
   if (slots.length === 0) return;
   // A target that has taken a slot may not have told the others yet.
@@ -42,7 +47,7 @@ async function closeSlot({ members, pump, topology }: Kit, slot: number): Promis
   const epochOf = (node: TestNode): number => topology.epochOfClaim(node, slot) ?? -1;
   const [owner] = masters.toSorted((one, other) => epochOf(other) - epochOf(one));
   if (owner === undefined || epochOf(owner) < 0) return;
-  // First the owner, which otherwise sends the keys that come back away again.
+  // Make the slot stable on its owner first, which would otherwise answer the returning keys with ASK.
   await setSlots(pump, owner, [slot], 'STABLE');
   for (const node of masters.filter((master) => master !== owner)) {
     // Redis learns nothing about a slot that it is importing, and refuses MIGRATE while the slot has no live owner.
@@ -57,7 +62,10 @@ async function closeSlot({ members, pump, topology }: Kit, slot: number): Promis
   }
 }
 
-/** A node that has become a replica refuses, and so does one that the test has configured to. The rest is still repaired. */
+/**
+ * Ignores a refused command, so that the other slots are still repaired. A node refuses if it has become a
+ * replica, or if the test has configured it to.
+ */
 function unlessRefused(error: unknown): void {
   if (!(error instanceof RedisTestClusterError && error.code === 'COMMAND_FAILED')) throw error;
 }

@@ -80,7 +80,7 @@ export async function tellNewOwner(
   try {
     await setSlots(pump, node, slots, 'NODE', owner.id);
   } catch (error) {
-    // It has learnt from the bus meanwhile that its last slot is gone.
+    // The node has learnt from the bus meanwhile that its last slot is gone, and is a replica now.
     if (node.role !== 'master') return;
     // Valkey waits for replicas that have followed the last slot to its owner. In a transaction it does not wait.
     const isDeserted = node.replicas.length === 0 && (error as Error).message.startsWith('NOREPLICAS');
@@ -102,7 +102,10 @@ export function keysOfSlot(
   return node.isRunning ? node.instance.keysInSlot(slot, most) : [];
 }
 
-/** A source that cannot list its keys must not pass for one that has none left: the target would take the slot without them. */
+/**
+ * Throws if the source cannot list its keys. Otherwise it would look empty, and the target would take the
+ * slot without them.
+ */
 export function assertCanGiveKeys(source: TestNode): void {
   if (!source.isRunning) throw refusal(source, 'is not running; restart() it first');
   if (source.state === 'paused') throw refusal(source, 'is paused; resume() it first');
@@ -113,7 +116,7 @@ export function refusal(node: TestNode, words: string): RedisTestClusterError {
   return new RedisTestClusterError(node.isRunning ? 'COMMAND_FAILED' : 'STOPPED', `${node.name} ${words}`);
 }
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT unless it is a running master. */
+/** @throws RedisTestClusterError INVALID_ARGUMENT unless the node is a running master. */
 export function checkMaster(call: string, option: string, node: TestNode): TestNode {
   if (node.state !== 'running') invalid(call, `${option}: ${node.name} is ${node.state}`);
   if (node.role !== 'master')

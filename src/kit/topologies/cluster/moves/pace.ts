@@ -7,9 +7,12 @@ import { assertNotCancelled } from '../../../../api/calls/cancellation.js';
 import { holdProcessFor, startRealTimer } from '../../../../runtime/natives.js';
 import type { Kit } from '../../../testkit/kit.js';
 
-/** The keys that one MIGRATE takes, as in redis-cli. */
+/** The number of keys per MIGRATE, as in redis-cli. */
 export const DEFAULT_BATCH = 10;
-/** About what redis-cli needs for the three round trips of a batch on a local network. */
+/**
+ * The duration of a migration step: about what redis-cli needs for the three round trips of a batch on a
+ * local network.
+ */
 const STEP_MS = 1;
 /** Clients that have sent nothing for this many steps count as idle, and cost no more real time until they send again. */
 const IDLE_STEPS = 100;
@@ -18,7 +21,7 @@ export class Pace {
   readonly #kit: Kit;
   #commands: number;
   #silentSteps = 0;
-  /** The virtual time that the steps so far have not taken, because no client would have used it. */
+  /** The virtual time of earlier steps that has not been advanced yet, because all clients were idle. */
   #owedMs = 0;
 
   constructor(kit: Kit) {
@@ -41,7 +44,10 @@ export class Pace {
     return hasPaused;
   }
 
-  /** Also lets the nodes hear of the step. A pause does that without waiting for a busy client to fall silent. */
+  /**
+   * Like afterStep(), and also delivers the step's messages between the nodes. A pause does that too, without
+   * waiting for a busy client to become idle.
+   */
   async settleStep(): Promise<void> {
     if (!(await this.afterStep())) await this.#kit.time.advance(0);
   }
@@ -54,7 +60,10 @@ export class Pace {
     return pauses;
   }
 
-  /** Beside idle clients the clock stands still, so that a seed gives the same timeline with and without them. */
+  /**
+   * Advances the clock by one step if a client is active. While the clients are idle the clock stands still,
+   * so that a seed gives the same timeline with and without them.
+   */
   async #pauseInVirtualTime(hasTraffic: boolean, msToNextTimer: number): Promise<boolean> {
     this.#owedMs += STEP_MS;
     const durationMs = hasTraffic || msToNextTimer <= this.#owedMs ? this.#owedMs : 0;

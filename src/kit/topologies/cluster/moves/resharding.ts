@@ -1,4 +1,4 @@
-/** Which slots go where when many move, as redis-cli --cluster reshard and rebalance choose them; and their moves. */
+/** Plans and runs the migration of many slots, as redis-cli --cluster reshard and rebalance do. */
 
 import { assertNotCancelled, isCancelled, uninterrupted } from '../../../../api/calls/cancellation.js';
 import { RedisTestClusterError } from '../../../../base/error.js';
@@ -18,9 +18,9 @@ export interface PlannedMove {
   readonly to: TestNode;
 }
 
-/** Slots with keys that move together. */
+/** How many non-empty slots are migrated together. */
 const GROUP_SIZE = 16;
-/** Empty ones: they are over before a client could ask for one. */
+/** How many empty slots are moved together. Such a move ends before a client could ask for one of them. */
 const EMPTY_GROUP_SIZE = 4096;
 
 /**
@@ -37,7 +37,7 @@ export async function moveSlots(kit: Kit, moves: readonly PlannedMove[]): Promis
       if (next.from !== from || next.to !== to) break;
       candidates.push(next.slot);
     }
-    // Asked again for each group: clients go on writing.
+    // Which slots have keys is checked for each group, because clients go on writing.
     const filled = await from.instance.filledSlots(candidates);
     const isEmpty = !filled.has(slot);
     const end = candidates.findIndex((candidate) => filled.has(candidate) === isEmpty);
@@ -51,7 +51,10 @@ export async function moveSlots(kit: Kit, moves: readonly PlannedMove[]): Promis
   await kit.time.advance(0);
 }
 
-/** A MIGRATE that fails would leave some slots moved and others open. Empty slots need none. */
+/**
+ * Throws before any change if MIGRATE cannot succeed. A MIGRATE that fails would leave some slots moved and
+ * others open. Empty slots need none.
+ */
 async function assertKeysCanMove(kit: Kit, moves: readonly PlannedMove[]): Promise<void> {
   for (const from of new Set(moves.map((move) => move.from))) {
     const own = moves.filter((move) => move.from === from);
@@ -115,14 +118,15 @@ async function moveEmptyGroup(
 ): Promise<void> {
   const moved = new Set(await handOverEmptySlots(kit, from, to, slots));
   await tellOthers(kit, from, to, [...moved]);
-  // One of these may be importing already, so they move before a cancelled call ends.
+  // The remaining slots have got keys meanwhile. One of them may be importing already, so they move before a
+  // cancelled call ends.
   const rest = slots.filter((slot) => !moved.has(slot));
   for (let first = 0; first < rest.length; first += GROUP_SIZE)
     await moveGroup(kit, pace, from, to, rest.slice(first, first + GROUP_SIZE));
   await pace.settleStep();
 }
 
-/** First the source, then all other masters that do not know the new owner yet. */
+/** Sends SETSLOT NODE to the source, and then to all other masters that do not know the new owner yet. */
 async function tellOthers(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<void> {
   for (const node of [from, ...kit.members.filter((other) => other !== from && other !== to)]) {
     // A master that has just lost its last slot is a replica by now.
@@ -160,7 +164,7 @@ export function planReshard(sources: readonly TestNode[], to: TestNode, count: n
 
 interface Balance {
   readonly node: TestNode;
-  /** What it has too much; negative = what it lacks. */
+  /** How many slots the master has above its share; negative if it has too few. */
   excess: number;
   readonly slots: number[];
 }
@@ -183,7 +187,7 @@ export function planRebalance(
     return { node, slots, excess: slots.length - Math.floor(share) };
   });
   if (!isOff) return [];
-  // What rounding left over stays with the masters that have too much.
+  // The slots left over by rounding stay with the masters that have the largest excess.
   for (const balance of balances.toSorted((one, other) => other.excess - one.excess)) {
     if (spare === 0) break;
     if (weightOf(balance.node) === 0) continue;
@@ -208,7 +212,7 @@ function isOverThreshold(has: number, share: number, thresholdPercent: number): 
   return Math.abs(100 - (100 * share) / has) > thresholdPercent;
 }
 
-/** All of them, ascending. */
+/** All slots of a node, in ascending order. */
 export function slotsOf(node: TestNode): number[] {
   return [...slotsIn(node.slots)];
 }

@@ -25,7 +25,7 @@ export function withoutNews(message: BusMessage, state: ClusterState): BusMessag
   }
 }
 
-/** The message would change the receiver's view. */
+/** Whether the message would change the receiver's view. */
 export function isNews(message: BusMessage, state: ClusterState): boolean {
   const sender = state.nodes.get(message.sender);
   if (sender === undefined || message.type === 'fail' || message.type === 'update') return true;
@@ -41,7 +41,9 @@ export function isNews(message: BusMessage, state: ClusterState): boolean {
 
 type Claims = Pick<MessageHeader, 'currentEpoch' | 'configEpoch' | 'slots' | 'replicaOf' | 'flags'>;
 
-/** A replica speaks for its master. */
+/**
+ * The header fields as the receiver already knows them. A replica's header has its master's slots and epoch.
+ */
 function knownHeader(message: MessageHeader, sender: ClusterNode, state: ClusterState): Claims {
   const claimant = sender.replicaOf ?? sender;
   return {
