@@ -2,7 +2,8 @@
 /** Each test compares the kept clients with new ones, and then changes the topology for the next test. */
 const { appendFileSync } = require('node:fs');
 const { keyForSlot } = require('redis-test-cluster');
-const { clientOf } = require('./clients.js');
+// biome-ignore lint/correctness/useImportExtensions: the generated files share this CommonJS module.
+const { clientOf } = require('./clients.cjs');
 const plan = require('./plan.json');
 
 const libraries = plan.libraries.map((name) => require(plan.paths[name] ?? name));
