@@ -21,6 +21,16 @@ function read(type: number, bytes: string): unknown {
   return value === null ? null : contentOf(value);
 }
 
+it('keeps the score -0 of a ziplist, also when the set is saved and loaded again', () => {
+  // DUMP on Redis 6.2.6 after ZADD z -0 a 1 b.
+  const loaded = readDumpPayload(
+    hex('0c171700000014000000040000016103022d3004016203f2ff09004cd72990c5edb4dd'),
+    LIMITS,
+  );
+  for (const value of [loaded, readDumpPayload(createDumpPayload(loaded, 11), LIMITS)])
+    expect(contentOf(value)).toEqual(['listpack', ['a', -0], ['b', 1]]);
+});
+
 describe('sorted sets in RDB data', () => {
   const scores = {
     a: 1,

@@ -97,7 +97,7 @@ function textScore(reader: RdbReader): number {
 function fromPairs(
   pairs: readonly ByteString[],
   broken: string,
-  { maxListpackEntries, keepsNegativeZero }: SortedSetLimits,
+  { maxListpackEntries }: SortedSetLimits,
 ): SortedSetValue | null {
   if (pairs.length === 0) return null;
   if (pairs.length % 2 === 1) throw new RdbFormatError(broken);
@@ -106,7 +106,8 @@ function fromPairs(
     const member = pairs[index]!;
     if (set.has(member)) throw new RdbFormatError(broken);
     // What does not begin as a number counts as 0, as strtod has it.
-    set.add(member, parseLooseDouble(pairs[index + 1]!) ?? 0, keepsNegativeZero);
+    // Every release keeps the stored text of a score, so a -0 that Redis 6.2 has written survives.
+    set.add(member, parseLooseDouble(pairs[index + 1]!) ?? 0, true);
   }
   if (set.size > maxListpackEntries) set.convertToSkiplist();
   return set;
