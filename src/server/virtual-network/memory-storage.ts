@@ -104,8 +104,10 @@ export class MemoryStorage implements NodeStorage {
     this.#directories.add(this.#absolute(directory));
   }
 
+  /** A directory exists if it was made, or if a file was written into it, as the option `files` does. */
   isDirectory(directory: string): boolean {
-    return this.#directories.has(this.#absolute(directory));
+    const path = this.#absolute(directory);
+    return this.#directories.has(path) || this.files.some((file) => file.startsWith(`${path}/`));
   }
 
   /** Every node has a disk of its own. */

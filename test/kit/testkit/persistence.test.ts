@@ -46,3 +46,14 @@ describe('a replica that was restarted', () => {
     expect(/sync_partial_ok:(\d+)/.exec(stats)?.[1]).toBe(partial ? '1' : '0');
   });
 });
+
+it('loads an AOF directory from the option files, at the start and after reset()', async () => {
+  const files = {
+    'appendonlydir/appendonly.aof.manifest': 'file appendonly.aof.7.incr.aof seq 7 type i\n',
+    'appendonlydir/appendonly.aof.7.incr.aof': '*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n',
+  };
+  const cluster = await startStill({ masters: 1, replicas: 0, config: { appendonly: true }, files });
+  expect(await cluster.masters[0].command('INCR', 'n')).toBe(2);
+  await cluster.reset();
+  expect(await cluster.masters[0].command('GET', 'n')).toBe('1');
+});
