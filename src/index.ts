@@ -137,6 +137,7 @@ export { startCluster } from './kit/start/start-cluster.js';
 export { startSentinel } from './kit/start/start-sentinel.js';
 export { type ServerOptions, startServer } from './kit/start/start-server.js';
 export type { Counters } from './kit/testkit/clients/counters.js';
+export { readSnapshot } from './kit/testkit/data/dumps/read-snapshot.js';
 export type { LogListener } from './kit/testkit/events/logging.js';
 export type { ClientFault } from './kit/testkit/faults/client-faults.js';
 export { Fault } from './kit/testkit/faults/fault.js';

@@ -7,15 +7,19 @@ import { RdbFormatError } from './rdb-format-error.js';
 import { RdbReader } from './rdb-reader.js';
 import { RdbWriter } from './rdb-writer.js';
 import type { ValueLimits } from './value-codec.js';
-import { readValue, writableValue } from './value-codecs.js';
+import { readValue, type WritableValue, writableValue } from './value-codecs.js';
 
 /** RDB version (2 bytes) and CRC-64 (8 bytes). */
 export const FOOTER_LENGTH = 10;
 
 /** The payload that DUMP answers for a value. */
 export function createDumpPayload(value: StoredValue, rdbVersion: number, compress = true): Uint8Array {
+  return payloadOf(writableValue(value, rdbVersion), rdbVersion, compress);
+}
+
+/** The DUMP payload of a value whose encoding has been chosen. */
+export function payloadOf(writable: WritableValue, rdbVersion: number, compress = true): Uint8Array {
   const writer = new RdbWriter(compress);
-  const writable = writableValue(value, rdbVersion);
   writer.byte(writable.type);
   writable.write(writer);
   writer.uint16LE(rdbVersion);

@@ -10,6 +10,8 @@ export class RdbReader {
   readonly #buffer: SliceableBuffer;
   readonly #end: number;
   #position: number;
+  /** Receives the full length of each compressed string, before memory is allocated for it. */
+  onDecompress: ((bytes: number) => void) | undefined;
 
   /** Reads bytes[start..end). */
   constructor(bytes: Uint8Array, start = 0, end: number = bytes.length) {
@@ -112,7 +114,9 @@ export class RdbReader {
   #lzf(): Uint8Array {
     const compressedLength = this.len();
     const length = this.len();
-    return lzfDecompress(this.bytes(compressedLength), length);
+    const compressed = this.bytes(compressedLength);
+    this.onDecompress?.(length);
+    return lzfDecompress(compressed, length);
   }
 
   #integer(encoding: number): number {

@@ -3,6 +3,7 @@
 import type { StoredValue } from '../keyspace/values/stored-value.js';
 import { asBuffer, type ByteString } from '../resp/byte-string.js';
 import { parseSafeInteger } from '../resp/integer.js';
+import { skipModuleFields, typeNameIn } from './codecs/module-codec.js';
 import { crc64 } from './crc64.js';
 import type { SlotImportRecord } from './rdb-file.js';
 import {
@@ -37,8 +38,19 @@ export interface KeyUse {
   readonly frequency?: number;
 }
 
+/** The RDB type of a value, and the range of its bytes in the file. */
+export interface EncodedValue {
+  readonly type: number;
+  readonly start: number;
+  readonly end: number;
+}
+
 /** Takes what a file holds, in the order of the file. */
 export interface RdbSink {
+  /** The RDB version in the file's header. */
+  onVersion?(rdbVersion: number): void;
+  /** An AUX field, such as `ctime`. */
+  onAux?(name: ByteString, value: ByteString): void;
   /** A key; Unix ms, null = no expiry. Keys that expired are handed over too. @returns false when it was there already. */
   onKey(
     dbIndex: number,
@@ -46,11 +58,14 @@ export interface RdbSink {
     value: StoredValue,
     expiresAtMs: bigint | number | null,
     use: KeyUse | null,
+    encoded: EncodedValue,
   ): boolean;
   /** Code of a function library. */
   onFunction?(code: ByteString): void;
   /** A command that recreates something which a module keeps outside of keys. */
   onDefinition?(argv: readonly ByteString[]): void;
+  /** Decides whether the AUX data of a real module is skipped. By default, the file is refused. */
+  skipsModuleAux?(typeName: string): boolean;
 }
 
 export interface ReadRdbOptions {
@@ -63,6 +78,8 @@ export interface ReadRdbOptions {
   readonly limits: ValueLimits;
   /** Directive rdbchecksum; yes by default. */
   readonly checksum?: boolean;
+  /** Receives the full length of each compressed string, and may throw to enforce a limit. */
+  readonly onDecompress?: (bytes: number) => void;
 }
 
 export interface RdbInfo {
@@ -84,7 +101,9 @@ export interface RdbInfo {
 /** Throws RdbFormatError when the file is malformed; the sink may have got a part of it by then. */
 export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions): RdbInfo {
   const reader = new RdbReader(file);
+  reader.onDecompress = options.onDecompress;
   const rdbVersion = readHeader(reader, options);
+  sink.onVersion?.(rdbVersion);
   const aux = new Map<ByteString, ByteString>();
   const slotImports: SlotImportRecord[] = [];
   let dbIndex = 0;
@@ -124,9 +143,12 @@ export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions
       case OPCODE.slotImport:
         slotImports.push(readSlotImport(reader));
         break;
-      case OPCODE.aux:
-        aux.set(reader.string(), reader.string());
+      case OPCODE.aux: {
+        const [name, value] = [reader.string(), reader.string()];
+        aux.set(name, value);
+        sink.onAux?.(name, value);
         break;
+      }
       case OPCODE.function: {
         const code = reader.string();
         sink.onFunction?.(code);
@@ -134,16 +156,16 @@ export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions
       }
       case OPCODE.functionPreview:
         throw new RdbFormatError('Pre-release function format not supported.');
-      case OPCODE.moduleAux: {
-        const argv = readDefinition(reader);
-        sink.onDefinition?.(argv);
+      case OPCODE.moduleAux:
+        readModuleAux(reader, sink);
         break;
-      }
       default: {
         const key = reader.string();
+        const start = reader.position;
         const value = readValue(opcode, reader, options.limits);
+        const encoded = { type: opcode, start, end: reader.position };
         if (value === null) emptyKeysSkipped++;
-        else if (sink.onKey(dbIndex, key, value, expiresAtMs, use)) keys++;
+        else if (sink.onKey(dbIndex, key, value, expiresAtMs, use, encoded)) keys++;
         else throw new DuplicateKeyError(`RDB has duplicated key '${key}' in DB ${dbIndex}`);
         expiresAtMs = null;
         use = null;
@@ -178,9 +200,22 @@ function readHeader(reader: RdbReader, { rdbVersion: newestVersion, isRelaxed }:
   return version;
 }
 
+function readModuleAux(reader: RdbReader, sink: RdbSink): void {
+  const id = reader.length64();
+  if (id === DEFINITIONS_ID) {
+    const argv = readDefinition(reader);
+    sink.onDefinition?.(argv);
+    return;
+  }
+  const name = typeNameIn(id);
+  if (sink.skipsModuleAux?.(name) !== true)
+    throw new RdbFormatError(
+      `The RDB file contains AUX module data I can't load: no matching module '${name}'`,
+    );
+  skipModuleFields(reader);
+}
+
 function readDefinition(reader: RdbReader): ByteString[] {
-  if (reader.remaining < 9 || reader.length64() !== DEFINITIONS_ID)
-    throw new RdbFormatError("The RDB file contains AUX module data I can't load: no matching module");
   const after = (...kinds: number[]): RdbReader => {
     if (kinds.some((kind) => reader.byte() !== kind)) throw new RdbFormatError('Broken module data');
     return reader;

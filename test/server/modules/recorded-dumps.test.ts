@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { startServer } from '../../../src/index.js';
+import { readSnapshot, startServer } from '../../../src/index.js';
 import { differences } from './replay/play.js';
 import { type Reply, recorded, type Step } from './replay/recording.js';
 
@@ -51,6 +51,12 @@ describe('values recorded from Redis 8.8', () => {
 
   it('the RDB file loads', async () => {
     await using server = await startServer({ ...OPTIONS, files: { 'dump.rdb': recorded('dump.rdb') } });
+    await expectReplies(server.url, ({ reads }) => reads);
+  });
+
+  it('readSnapshot() reads the RDB file', async () => {
+    await using server = await startServer(OPTIONS);
+    await server.restore(await readSnapshot(recorded('dump.rdb')));
     await expectReplies(server.url, ({ reads }) => reads);
   });
 

@@ -101,7 +101,7 @@ describe('an RDB file', () => {
     [
       'with module data',
       '524544495330303130 f7 00',
-      "The RDB file contains AUX module data I can't load: no matching module",
+      "The RDB file contains AUX module data I can't load: no matching module 'AAAAAAAAA'",
     ],
     [
       'with functions of a release candidate',

@@ -21,7 +21,7 @@ function moduleIdOf({ name, encodingVersion }: ModuleType): bigint {
   return (letters << 10n) | BigInt(encodingVersion);
 }
 
-function typeNameIn(id: bigint): string {
+export function typeNameIn(id: bigint): string {
   return Array.from(
     { length: 9 },
     (_, index) => ID_CHARACTERS[Number((id >> BigInt(58 - 6 * index)) & 63n)],
@@ -53,6 +53,17 @@ export function readModuleValue(reader: RdbReader, { moduleTypeOf }: ValueLimits
   const value = type.read(fields, Number(id & 1023n));
   next(FIELD.end);
   return value;
+}
+
+/** Skips the fields of any module, and their end mark (rdbLoadCheckModuleValue in rdb.c). */
+export function skipModuleFields(reader: RdbReader): void {
+  for (let kind = reader.byte(); kind !== FIELD.end; kind = reader.byte()) {
+    if (kind === FIELD.signed || kind === FIELD.unsigned) reader.len();
+    else if (kind === FIELD.float) reader.bytes(4);
+    else if (kind === FIELD.double) reader.bytes(8);
+    else if (kind === FIELD.string) reader.blob();
+    else throw new RdbFormatError('Broken module data');
+  }
 }
 
 export function writeModuleValue(value: ModuleValue, writer: RdbWriter): void {

@@ -55,17 +55,17 @@ export function assemble(masters: Masters, dumps: readonly MasterDump[]): Cluste
   });
 }
 
-function inBase64(bytes: ByteString): string {
+export function inBase64(bytes: ByteString): string {
   return byteStringToBytes(bytes).toString('base64');
 }
 
-function savedKey({ db, name, value, ttlMs, atMs }: DumpedKey): SavedKey {
+export function savedKey({ db, name, value, ttlMs, atMs }: DumpedKey): SavedKey {
   const key = inBase64(name);
   if (db === 0 && atMs === null) return [key, value, ttlMs];
   return [key, value, ttlMs, { ...(db !== 0 && { db }), ...(atMs !== null && { atMs }) }];
 }
 
-function savedLibraries(codes: readonly ByteString[]): string {
+export function savedLibraries(codes: readonly ByteString[]): string {
   return asBuffer(libraryPayload(codes)).toString('base64');
 }
 

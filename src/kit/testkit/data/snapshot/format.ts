@@ -23,25 +23,28 @@ export function refuseRestore(reason: string): never {
 }
 
 /** Checks the structure. Payloads are checked when they are decoded. */
-export function checkSnapshot(saved: ClusterSnapshot): void {
+export function checkSnapshot(
+  saved: ClusterSnapshot,
+  refuse: (reason: string) => never = refuseRestore,
+): void {
   const format: unknown = saved?.format;
   if (format !== FORMAT_1 && format !== FORMAT_2 && format !== FORMAT_3)
-    refuseRestore(
+    refuse(
       typeof format === 'string' && format.startsWith('redis-test-cluster snapshot ')
         ? `the format ${show(format)} needs a newer version of redis-test-cluster`
         : `saved must be the result of snapshot(), or JSON.parse() of its file, but its format is ${show(format)}`,
     );
   const { keys, functions, masterFunctions = [], definitions = [] } = saved;
-  if (!Array.isArray(keys)) refuseRestore(`keys must be an array, got ${show(keys)}`);
+  if (!Array.isArray(keys)) refuse(`keys must be an array, got ${show(keys)}`);
   const damaged = keys.findIndex((entry) => !isSavedKey(entry));
   if (damaged !== -1)
-    refuseRestore(`keys[${damaged}] must be [name in base64, value in base64, TTL in milliseconds or null]`);
+    refuse(`keys[${damaged}] must be [name in base64, value in base64, TTL in milliseconds or null]`);
   if (functions !== null && typeof functions !== 'string')
-    refuseRestore(`functions must be a string or null, got ${show(functions)}`);
+    refuse(`functions must be a string or null, got ${show(functions)}`);
   if (!Array.isArray(masterFunctions) || !masterFunctions.every(isMasterFunctions))
-    refuseRestore('masterFunctions must be an array of { slots, functions }');
+    refuse('masterFunctions must be an array of { slots, functions }');
   if (!Array.isArray(definitions) || !definitions.every(isCommand))
-    refuseRestore('definitions must be an array of commands, each an array of arguments in base64');
+    refuse('definitions must be an array of commands, each an array of arguments in base64');
 }
 
 function isCommand(entry: unknown): boolean {

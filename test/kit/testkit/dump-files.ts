@@ -1,0 +1,35 @@
+/** RDB files for tests: saved by a built-in server, or written byte by byte. */
+import { type ServerOptions, startServer } from '../../../src/index.js';
+
+export const DUMPED_AT_MS = Date.UTC(2020, 0, 1);
+
+/** The file that a server saves after these commands. A string is split at its spaces. */
+export async function dumpAfter(commands: (string | string[])[], options: ServerOptions = {}) {
+  await using server = await startServer({ clock: 'manual', startTime: DUMPED_AT_MS, ...options });
+  for (const command of commands)
+    await server.primary.command(...(typeof command === 'string' ? command.split(' ') : command));
+  return await dumpOf(server.primary);
+}
+
+export async function dumpOf(node): Promise<Buffer> {
+  await node.command('SAVE');
+  return Buffer.from(node.instance.disk.read('dump.rdb'));
+}
+
+/** A file with these records, in latin1, and without a checksum. */
+export const rdb = (records: string, header = 'REDIS0011') =>
+  Buffer.from(`${header}${records}\xff${'\0'.repeat(8)}`, 'latin1');
+
+/** The encoding of a string of up to 63 bytes. */
+export const text = (value: string) => String.fromCharCode(value.length) + value;
+
+export const stringKey = (name: string) => `\0${text(name)}${text('v')}`;
+
+export function time(atMs: number): string {
+  const bytes = Buffer.alloc(8);
+  bytes.writeBigInt64LE(BigInt(atMs));
+  return bytes.toString('latin1');
+}
+
+/** The encoded id of a module type, whose name has nine characters. */
+export const moduleId = (name: string) => `\x81${Buffer.from(`${name}AA`, 'base64url').toString('latin1')}`;

@@ -1,0 +1,208 @@
+import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { REDIS_VERSIONS, readSnapshot, startServer } from '../../../src/index.js';
+import { library, onKey, readKeys, readLibraries, WRITES } from '../../laws/data.js';
+import { SLOW } from '../../support/slow.js';
+import { DUMPED_AT_MS, dumpAfter, dumpOf, moduleId, rdb, stringKey, text, time } from './dump-files.js';
+import { failure, startStill } from './testkit.js';
+
+const MB = 1024 * 1024;
+const CTIME = `\xfa${text('ctime')}${text(String(DUMPED_AT_MS / 1000))}`;
+
+function fileWith(content: string | Uint8Array): string {
+  const folder = mkdtempSync(join(tmpdir(), 'read-snapshot-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'my dump');
+  writeFileSync(path, content);
+  return path;
+}
+
+const ttlsIn = async (...files) =>
+  (await readSnapshot(...files)).keys.map(([name, , ttlMs]) => [atob(name), ttlMs]);
+
+const expectRefusal = (files, words: string | RegExp) =>
+  expect(readSnapshot(...files)).rejects.toMatchObject(failure('INVALID_ARGUMENT', words));
+
+describe('readSnapshot()', () => {
+  it.each(REDIS_VERSIONS)('keeps the values, TTLs and idle times in an old dump of %s', async (version) => {
+    await using server = await startServer({ version, clock: 'manual', startTime: DUMPED_AT_MS });
+    for (const [key, writes] of Object.entries(WRITES))
+      await onKey(server, 0, key, [...writes, 'EXPIRE K 9000']);
+    await server.advance('5s');
+    const cluster = await startStill({ version: '8.8', replicas: 0 });
+    await cluster.restore(await readSnapshot(await dumpOf(server.primary)));
+    const keys = Object.keys(WRITES).map((key) => `0 ${key}`);
+    const content = await readKeys(cluster, keys);
+    expect(content['0 counter']).toEqual(['string', 8_995_000, '7']);
+    expect(content).toEqual(await readKeys(server, keys));
+  });
+
+  it('takes a path, a file URL or bytes, of an RDB file or of JSON', async () => {
+    const dump = await dumpAfter(['SET cart book']);
+    const saved = await readSnapshot(dump);
+    expect(saved).toMatchObject({ format: 'redis-test-cluster snapshot 1', keys: { length: 1 } });
+    for (const bytes of [dump, Buffer.from(`\ufeff${JSON.stringify(saved)}`)]) {
+      const path = fileWith(bytes);
+      const view = new Uint8Array([0, ...bytes]).subarray(1);
+      for (const file of [path, pathToFileURL(path), pathToFileURL(path).href, view])
+        expect(await readSnapshot(file)).toEqual(saved);
+    }
+  });
+
+  it('counts TTLs from the time of each file, or from now, and drops what had expired', async () => {
+    const expiring = (name: string, inMs: number) => `\xfc${time(DUMPED_AT_MS + inMs)}${stringKey(name)}`;
+    const now = vi.spyOn(Date, 'now').mockReturnValue(DUMPED_AT_MS + 400);
+    onTestFinished(() => now.mockRestore());
+    const dated = rdb(CTIME + expiring('a', 1000) + expiring('b', -1));
+    expect(await ttlsIn(dated, rdb(expiring('c', 1000) + expiring('d', 399)))).toEqual([
+      ['a', 1000],
+      ['c', 600],
+    ]);
+  });
+
+  it('drops hash fields that had expired', async () => {
+    const expired = text('old') + text('v') + time(DUMPED_AT_MS - 1);
+    const hashes = `\x16${text('a')}\x01${expired}\x16${text('b')}\x02${expired}${text('f')}${text('v')}${time(-1)}`;
+    await using server = await startServer();
+    await server.restore(await readSnapshot(rdb(CTIME + hashes, 'VALKEY080')));
+    expect(await onKey(server, 0, 'b', ['KEYS *', 'HKEYS K'])).toEqual([['b'], ['f']]);
+  });
+
+  it('keeps equal names in different databases apart', async () => {
+    await using server = await startServer({ config: { databases: 64 } });
+    await server.restore(await readSnapshot(rdb(stringKey('a')), rdb(`\xfe\x3f${stringKey('a')}`)));
+    expect(await server.primary.command('INFO', 'keyspace')).toMatch(/db0:keys=1,.*db63:keys=1,/s);
+  });
+
+  it('omits the copies of an unfinished atomic slot migration', async () => {
+    // The slots 0 to 4096 are being imported, and b is in slot 3300.
+    const target = rdb(`\xf3${text('job')}\x01\0\x50\0${stringKey('a')}${stringKey('b')}`, 'VALKEY080');
+    expect(await ttlsIn(target)).toEqual([['a', null]]);
+  });
+
+  it('accepts the end mark of a replication transfer', async () => {
+    expect(await ttlsIn(Buffer.concat([rdb(stringKey('a')), Buffer.alloc(40, 'f')]))).toEqual([['a', null]]);
+  });
+
+  it('merges the libraries, indexes and module values of shards', async () => {
+    const source = await startStill({ version: '8.8', modules: true, masters: 2, replicas: 0 });
+    for (const master of source.masters) await master.command('FUNCTION', 'LOAD', library('all'));
+    await source.masters[0].command('FUNCTION', 'LOAD', library('one'));
+    await onKey(source, 0, 'index', [
+      'FT.CREATE K ON JSON SCHEMA $.t AS t TAG',
+      'FT.ALTER K SCHEMA ADD $.n AS n NUMERIC',
+      'FT.ALIASADD alias K',
+    ]);
+    for (const key of ['a', 'b']) await onKey(source, 0, key, ['JSON.SET K $ {"n":1}']);
+    await onKey(source, 0, 'c', ['BF.ADD K x', 'TS.ADD {c}t 1 2']);
+    const saved = await readSnapshot(...(await Promise.all(source.masters.map(dumpOf))));
+    expect(saved.definitions).toHaveLength(3);
+
+    const cluster = await startStill({ modules: true });
+    await cluster.restore(saved);
+    expect(await readLibraries(cluster)).toEqual(Array(3).fill(['all', 'one']));
+    expect(await cluster.masters[0].command('FT.SEARCH', 'alias', '@n:[1 1]', 'LIMIT', 0, 0)).toEqual([2]);
+    expect(await onKey(cluster, 0, 'c', ['BF.EXISTS K x', 'TS.GET {c}t'])).toEqual([1, [1, '2']]);
+  });
+
+  it('skips the data of a real search module, with one warning', async () => {
+    const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    onTestFinished(() => warning.mockRestore());
+    const fields = `\x02\x01\x01\x07\x03four\x04eight...\x05${text('index')}\0`;
+    const aux = ['scdtype00', 'ft_index0'].map((name) => `\xf7${moduleId(name)}${fields}`).join('');
+    expect(await ttlsIn(rdb(aux + stringKey('a')), rdb(aux))).toEqual([['a', null]]);
+    expect(warning.mock.calls).toEqual([
+      [expect.stringMatching(/argument 1.*FT.CREATE/), expect.any(String)],
+    ]);
+  });
+});
+
+describe('readSnapshot() refuses', () => {
+  const ping = Buffer.from('*1\r\n$4\r\nPING\r\n');
+
+  it.each([
+    ['an empty file', '', 'is empty'],
+    ['a configuration file', 'port 6379', 'is neither an RDB file nor'],
+    ['an AOF', ping, 'is an append-only file'],
+    ['an AOF with an RDB preamble', Buffer.concat([rdb(''), ping]), 'is an append-only file'],
+    ['concatenated dumps', Buffer.concat([rdb(''), rdb('')]), 'holds several RDB files'],
+    ['a gzip file', gzipSync(rdb('')), 'is compressed with gzip'],
+    ['a Git LFS pointer', 'version https://git-lfs.github.com/spec/v1\n', 'is a Git LFS pointer'],
+    ['other JSON', '{"name":"app"}', 'is not a valid snapshot'],
+    ['truncated JSON', '{"format":', 'is truncated'],
+    ['a future format', rdb('', 'REDIS0079'), 'cannot be loaded: .*version 79. The newest known'],
+    ['a wrong checksum', rdb('').fill(1, 10), 'cannot be loaded: RDB CRC error'],
+    ['a repeated key', rdb(stringKey('a').repeat(2)), "is damaged: it has the key 'a' twice"],
+    ['a damaged library', rdb(`\xf5${text('x')}`), 'cannot be loaded: Missing library metadata'],
+    [
+      'a key of an unknown module',
+      rdb(`\x07${text('g')}${moduleId('graphdata')}\0`),
+      ".*unknown module.*'graphdata'",
+    ],
+    ['AUX data of an unknown module', rdb(`\xf7${moduleId('graphdata')}\0`), ".*unknown module.*'graphdata'"],
+    ['a real time series', rdb(`\x07${text('t')}${moduleId('TSDB-TYPE')}\0`), '.*TS.RANGE'],
+    ['a value that expands too far', rdb(`\0${text('a')}\xc3\x01\x80\x10\0\0\x01x`), 'is too large.*256 MB'],
+  ])('%s, with its name', async (_what, content, cause) => {
+    await expectRefusal([fileWith(content)], new RegExp(`^readSnapshot\\(\\): '.*my dump' ${cause}`));
+  });
+
+  it('a dump that is cut or changed at any byte', async () => {
+    const writes = ['group', 'fieldTtl', 'zset', 'vectorset', 'array'].flatMap((key) =>
+      WRITES[key].map((line) => line.replace(' K ', ` ${key} `)),
+    );
+    const dump = await dumpAfter([...writes, 'JSON.SET j $ [1]'], { version: '8.8', modules: true });
+    for (let at = 9; at < dump.length; at++) {
+      await expectRefusal([dump.subarray(0, at)], 'argument 1 is truncated');
+      await expectRefusal([dump.with(at, dump[at] ^ 0x81)], 'argument 1 ');
+    }
+  });
+
+  it.each([
+    ["both have the key 'cart'", (word) => [`SET cart ${word}`]],
+    [
+      "have different versions of the function library 'f'",
+      (word) => [['FUNCTION', 'LOAD', `${library('f')} -- ${word}`]],
+    ],
+    ["have different versions of the search index 'i'", (word) => [`FT.CREATE i SCHEMA ${word} TAG`]],
+    [
+      "have different versions of the index alias 'x'",
+      (word) => [`FT.CREATE ${word} SCHEMA t TAG`, `FT.ALIASADD x ${word}`],
+    ],
+  ])('two files that %s', async (cause, commandsFor) => {
+    const dumps = await Promise.all(
+      ['a', 'b'].map((word) => dumpAfter(commandsFor(word), { modules: true })),
+    );
+    await expectRefusal([rdb(''), ...dumps], `argument 2 and argument 3 ${cause}`);
+  });
+
+  it('files of more than 32 MB together', async () => {
+    const path = fileWith('');
+    truncateSync(path, 32 * MB);
+    await expectRefusal([path], 'is neither an RDB file');
+    await expectRefusal([Buffer.alloc(1), path], "my dump' is too large: the limit is 32 MB");
+  });
+
+  it('more than 1,000,000 keys', SLOW, async () => {
+    const expired = `\xfd\0\0\0\0${stringKey('a')}`;
+    await expectRefusal([rdb(expired.repeat(1_000_000)), rdb(expired)], /argument 2 .* 1,000,000 keys/);
+  });
+
+  it('arguments that name no file', async () => {
+    await expectRefusal([], 'at least one file');
+    await expectRefusal([null], 'argument 1 must be a path');
+    await expectRefusal([['a.rdb']], 'readSnapshot(...files)');
+    await expectRefusal([new URL('redis://:secret@localhost')], /must be a path.*redacted/);
+    await expectRefusal([rdb('').toString()], 'must be a path');
+    await expectRefusal(['missing.rdb'], "'missing.rdb' cannot be read: ENOENT");
+    await expectRefusal([tmpdir()], 'is not a regular file');
+  });
+
+  it('JSON beside another file', async () => {
+    const json = Buffer.from(JSON.stringify(await readSnapshot(rdb(''))));
+    await expectRefusal([rdb(''), json], 'argument 2 is JSON');
+  });
+});
