@@ -4,6 +4,7 @@ import { didYouMean } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
 import { realNowMs } from '../../runtime/natives.js';
 import { Config, type ConfigValue } from '../../server/config/config.js';
+import { ConfigError } from '../../server/config/config-error.js';
 import { DIRECTIVES } from '../../server/config/directives.js';
 import { createCertificate, type Identity } from '../../server/io/certificate.js';
 import { type TlsSettings, tlsSettingsOf } from '../../server/io/tls-settings.js';
@@ -50,5 +51,6 @@ export function configProblem(cause: unknown, option = 'config'): RedisTestClust
   const module = moduleWithDirective(name);
   const similar = Object.hasOwn(DIRECTIVES, name) ? '' : didYouMean(name, Object.keys(DIRECTIVES));
   const meant = module === undefined ? similar : `. It needs the option modules: ['${module}']`;
-  return new RedisTestClusterError('INVALID_ARGUMENT', `${option}: ${text}${meant}`, { cause });
+  const remedy = cause instanceof ConfigError ? cause.remedy : '';
+  return new RedisTestClusterError('INVALID_ARGUMENT', `${option}: ${text}${meant}${remedy}`, { cause });
 }

@@ -15,6 +15,8 @@ export class ConfigError extends Error {
   readonly line: number | null;
   /** The line itself, up to its first secret. */
   readonly lineText: string | null;
+  /** A line for the end of a failed start's message, with the options that would load the configuration. */
+  remedy = '';
 
   constructor(cause: string, line: number | null = null, text: string | null = null) {
     const reason = redactText(cause);

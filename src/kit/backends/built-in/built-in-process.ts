@@ -10,6 +10,7 @@ import type { ProcessObserver } from '../../../server/virtual-network/node-proce
 import { NodeProcess } from '../../../server/virtual-network/node-process.js';
 import type { NodeProcessOptions } from '../../../server/virtual-network/process-options.js';
 import type { Instance, NodeAddress } from '../backend.js';
+import { explainFailedStart } from './failed-start.js';
 
 export class BuiltInProcess extends NodeProcess implements Instance {
   readonly builtIn = this;
@@ -18,6 +19,8 @@ export class BuiltInProcess extends NodeProcess implements Instance {
   readonly disk: MemoryStorage;
   #originalDisk: DiskSnapshot;
   #hasStarted = false;
+  /** The warnings that the node has logged during the current start; null outside of start(). */
+  #startWarnings: string[] | null = null;
 
   constructor(
     network: Network,
@@ -25,14 +28,29 @@ export class BuiltInProcess extends NodeProcess implements Instance {
     options: NodeProcessOptions & { readonly storage: MemoryStorage; readonly ports: NodePorts },
     observer: ProcessObserver,
   ) {
-    super(network, random, options, observer);
+    super(network, random, options, {
+      ...observer,
+      onLog: (process, level, text) => {
+        if (level === 'warning') this.#startWarnings?.push(text);
+        observer.onLog?.(process, level, text);
+      },
+    });
     this.ports = options.ports;
     this.disk = options.storage;
     this.#originalDisk = this.disk.snapshot();
   }
 
   override start(loadingMs?: number): void {
-    super.start(loadingMs);
+    const warnings: string[] = [];
+    this.#startWarnings = warnings;
+    try {
+      super.start(loadingMs);
+    } catch (error) {
+      explainFailedStart(error, this, warnings);
+      throw error;
+    } finally {
+      this.#startWarnings = null;
+    }
     if (this.#hasStarted) return;
     this.#hasStarted = true;
     // A node that started without nodes.conf has just drawn its id, and keeps it across reset().

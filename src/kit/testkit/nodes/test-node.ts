@@ -27,6 +27,7 @@ import { type Duration, toMilliseconds, toSignedMilliseconds } from '../../../ba
 import { RedisTestClusterError } from '../../../base/error.js';
 import { nextLoopTurn, nextTurn } from '../../../runtime/natives.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
+import { ConfigError } from '../../../server/config/config-error.js';
 import { runningFakeTicks } from '../../../server/io/fake-timers.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
@@ -480,5 +481,6 @@ export class TestNode extends ShownNode {
 
 function startError(name: string, cause: unknown): RedisTestClusterError {
   const reason = cause instanceof Error ? cause.message : String(cause);
-  return new RedisTestClusterError('START_FAILED', `${name} does not start: ${reason}`, { cause });
+  const remedy = cause instanceof ConfigError ? cause.remedy : '';
+  return new RedisTestClusterError('START_FAILED', `${name} does not start: ${reason}${remedy}`, { cause });
 }

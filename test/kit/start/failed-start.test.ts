@@ -1,0 +1,102 @@
+import { describe, expect, it } from 'vitest';
+import { startCluster, startSentinel, startServer } from '../../../src/index.js';
+import { dumpAfter, moduleId, rdb, stringKey } from '../testkit/dump-files.js';
+import { failure } from '../testkit/testkit.js';
+
+const withDump = (dump: Buffer) => ({ files: { 'dump.rdb': dump } });
+const withAof = (content: string | Buffer) => ({
+  config: { appendonly: true },
+  files: { 'appendonly.aof': content },
+});
+const withConfig = (lines: string) => ({ files: { '/redis.conf': lines } });
+const request = (...argv: string[]) =>
+  `*${argv.length}\r\n${argv.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
+
+const messageOf = (options): Promise<string> =>
+  startServer(options).then(
+    (server) => server.stop().then(() => 'started'),
+    (error) => error.message,
+  );
+
+describe('a start that fails', () => {
+  it.each([startServer, startCluster, startSentinel])(
+    'appends the log and the release in %o',
+    async (start) => {
+      await expect(start({ seed: 1, ...withDump(rdb('', 'REDIS0012')) })).rejects.toMatchObject(
+        failure(
+          'START_FAILED',
+          "(seed 1): Fatal error loading the DB, check server logs. Exiting.\nThe node logged:\n  Can't handle RDB format version 12\nThe node starts with { version: '7.4' }.",
+        ),
+      );
+    },
+  );
+
+  it.each([
+    ['format version 13', "version: '8.6'", withDump(rdb('', 'REDIS0013'))],
+    ['format version 80', "version: 'valkey-9.0'", withDump(rdb('', 'VALKEY080'))],
+    ['format version 14', "version: '8.8'", { version: 'valkey-9.1', ...withAof(rdb('', 'REDIS0014')) }],
+    ["command 'HPERSIST'", "version: '7.4'", withAof(request('HPERSIST', 'h', 'FIELDS', '1', 'f'))],
+    [
+      "command 'BF.ADD'",
+      "modules: ['json', 'bloom']",
+      { modules: ['json'], ...withAof(request('BF.ADD', 'b', 'x')) },
+    ],
+    ['Bad directive', "version: '7.4'", withConfig('hide-user-data-from-log yes')],
+    ['must be one of', "version: '8.6'", { config: { 'maxmemory-policy': 'allkeys-lrm' } }],
+    [
+      'Bad directive',
+      "version: '7.2', modules: ['search']",
+      { version: '7.0', ...withConfig('search-timeout 5') },
+    ],
+  ])('with %s names %s', async (reason, remedy, options) => {
+    const message = await messageOf(options);
+    expect(message).toContain(reason);
+    expect(message.split('\n').at(-1)).toBe(`The node starts with { ${remedy} }.`);
+  });
+
+  it('names the release and all modules that a dump needs at once', async () => {
+    const needed = { version: '8.8', modules: ['json', 'search'] } as const;
+    const options = withDump(await dumpAfter(['JSON.SET j $ 1', 'FT.CREATE i SCHEMA t TAG'], needed));
+    expect(await messageOf(options)).toContain("{ version: '8.8', modules: ['json', 'search'] }");
+    expect(await messageOf({ ...options, ...needed })).toBe('started');
+  });
+
+  it.each([
+    ['Unexpected EOF', withDump(rdb(stringKey('a')).subarray(0, 12))],
+    ['Wrong signature', withDump(Buffer.from('this is no dump'))],
+    ['format version 12', withDump(rdb('', 'REDIS0012').subarray(0, 12))],
+    ['format version 79', withDump(rdb('', 'REDIS0079'))],
+    ["no matching module 'graphdata'", withDump(rdb(`\xf7${moduleId('graphdata')}\0`))],
+    ['Bad file format', withAof('SET a b\r\n')],
+    ['at line 1', { files: { 'appendonlydir/appendonly.aof.manifest': 'file\n' } }],
+    ["(in 'no-such-directive 1')", withConfig('no-such-directive 1')],
+  ])('with %s names no option, since none helps', async (reason, options) => {
+    const message = await messageOf(options);
+    expect(message).toContain(reason);
+    expect(message).not.toContain('starts with');
+  });
+
+  it.each([
+    withAof(request('AUTH hunter2')),
+    withDump(rdb(stringKey('redis://:hunter2@host').repeat(2))),
+    withConfig('primaryauth hunter2'),
+    { files: { 'appendonlydir/appendonly.aof.manifest': 'requirepass hunter2\n' } },
+  ])('redacts the password in file %#', async (options) => {
+    const message = await messageOf(options);
+    expect(message).toContain('(redacted)');
+    expect(message).not.toContain('hunter2');
+  });
+
+  it.each([
+    ['dump.rdb', rdb('', 'REDIS0012')],
+    ['/redis.conf', Buffer.from('hide-user-data-from-log yes')],
+  ])('explains %s in restart() too, and leaves the disk as it was', async (name, content) => {
+    await using server = await startServer();
+    await server.primary.kill();
+    const { disk } = server.primary.instance;
+    disk.write(name, content, true);
+    const before = disk.snapshot();
+    await expect(server.primary.restart()).rejects.toMatchObject(failure('START_FAILED', "version: '7.4'"));
+    expect(disk.snapshot()).toEqual(before);
+  });
+});
