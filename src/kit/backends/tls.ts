@@ -51,6 +51,7 @@ export function configProblem(cause: unknown, option = 'config'): RedisTestClust
   const module = moduleWithDirective(name);
   const similar = Object.hasOwn(DIRECTIVES, name) ? '' : didYouMean(name, Object.keys(DIRECTIVES));
   const meant = module === undefined ? similar : `. It needs the option modules: ['${module}']`;
-  const remedy = cause instanceof ConfigError ? cause.remedy : '';
+  const addsRemedy = cause instanceof ConfigError && !cause.remedy.includes(`{ modules: ['${module}'] }`);
+  const remedy = addsRemedy ? cause.remedy : '';
   return new RedisTestClusterError('INVALID_ARGUMENT', `${option}: ${text}${meant}${remedy}`, { cause });
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { startCluster, startSentinel, startServer } from '../../../src/index.js';
+import type { MemoryStorage } from '../../../src/server/virtual-network/memory-storage.js';
 import { dumpAfter, moduleId, rdb, stringKey } from '../testkit/dump-files.js';
 import { failure } from '../testkit/testkit.js';
 
@@ -12,7 +13,7 @@ const withConfig = (lines: string) => ({ files: { '/redis.conf': lines } });
 const request = (...argv: string[]) =>
   `*${argv.length}\r\n${argv.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 
-const messageOf = (options): Promise<string> =>
+const messageOf = (options: object): Promise<string> =>
   startServer(options).then(
     (server) => server.stop().then(() => 'started'),
     (error) => error.message,
@@ -93,7 +94,7 @@ describe('a start that fails', () => {
   ])('explains %s in restart() too, and leaves the disk as it was', async (name, content) => {
     await using server = await startServer();
     await server.primary.kill();
-    const { disk } = server.primary.instance;
+    const disk = server.primary.instance.disk as MemoryStorage;
     disk.write(name, content, true);
     const before = disk.snapshot();
     await expect(server.primary.restart()).rejects.toMatchObject(failure('START_FAILED', "version: '7.4'"));

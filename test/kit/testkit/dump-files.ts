@@ -1,5 +1,7 @@
 /** RDB files for tests: saved by a built-in server, or written byte by byte. */
-import { type ServerOptions, startServer } from '../../../src/index.js';
+import { expect } from 'vitest';
+import { readSnapshot, type ServerOptions, startServer, type TestNode } from '../../../src/index.js';
+import { failure } from './testkit.js';
 
 export const DUMPED_AT_MS = Date.UTC(2020, 0, 1);
 
@@ -11,10 +13,13 @@ export async function dumpAfter(commands: (string | string[])[], options: Server
   return await dumpOf(server.primary);
 }
 
-export async function dumpOf(node): Promise<Buffer> {
+export async function dumpOf(node: TestNode): Promise<Buffer> {
   await node.command('SAVE');
-  return Buffer.from(node.instance.disk.read('dump.rdb'));
+  return Buffer.from(node.process.storage.read('dump.rdb')!);
 }
+
+export const expectRefusal = (files: unknown[], words: string | RegExp) =>
+  expect(readSnapshot(...(files as string[]))).rejects.toMatchObject(failure('INVALID_ARGUMENT', words));
 
 /** A file with these records, in latin1, and without a checksum. */
 export const rdb = (records: string, header = 'REDIS0011') =>

@@ -53,7 +53,7 @@ it('loads an AOF directory from the option files, at the start and after reset()
     'appendonlydir/appendonly.aof.7.incr.aof': '*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n',
   };
   const cluster = await startStill({ masters: 1, replicas: 0, config: { appendonly: true }, files });
-  expect(await cluster.masters[0].command('INCR', 'n')).toBe(2);
+  expect(await cluster.nodeForKey('n').command('INCR', 'n')).toBe(2);
   await cluster.reset();
-  expect(await cluster.masters[0].command('GET', 'n')).toBe('1');
+  expect(await cluster.nodeForKey('n').command('GET', 'n')).toBe('1');
 });

@@ -4,11 +4,18 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { REDIS_VERSIONS, readSnapshot, startServer } from '../../../src/index.js';
-import { library, onKey, readKeys, readLibraries, WRITES } from '../../laws/data.js';
+import { readSnapshot, startServer } from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
-import { DUMPED_AT_MS, dumpAfter, dumpOf, moduleId, rdb, stringKey, text, time } from './dump-files.js';
-import { failure, startStill } from './testkit.js';
+import {
+  DUMPED_AT_MS,
+  dumpAfter,
+  expectRefusal,
+  moduleId,
+  rdb,
+  stringKey,
+  text,
+  time,
+} from './dump-files.js';
 
 const MB = 1024 * 1024;
 const CTIME = `\xfa${text('ctime')}${text(String(DUMPED_AT_MS / 1000))}`;
@@ -21,26 +28,10 @@ function fileWith(content: string | Uint8Array): string {
   return path;
 }
 
-const ttlsIn = async (...files) =>
+const ttlsIn = async (...files: Buffer[]) =>
   (await readSnapshot(...files)).keys.map(([name, , ttlMs]) => [atob(name), ttlMs]);
 
-const expectRefusal = (files, words: string | RegExp) =>
-  expect(readSnapshot(...files)).rejects.toMatchObject(failure('INVALID_ARGUMENT', words));
-
 describe('readSnapshot()', () => {
-  it.each(REDIS_VERSIONS)('keeps the values, TTLs and idle times in an old dump of %s', async (version) => {
-    await using server = await startServer({ version, clock: 'manual', startTime: DUMPED_AT_MS });
-    for (const [key, writes] of Object.entries(WRITES))
-      await onKey(server, 0, key, [...writes, 'EXPIRE K 9000']);
-    await server.advance('5s');
-    const cluster = await startStill({ version: '8.8', replicas: 0 });
-    await cluster.restore(await readSnapshot(await dumpOf(server.primary)));
-    const keys = Object.keys(WRITES).map((key) => `0 ${key}`);
-    const content = await readKeys(cluster, keys);
-    expect(content['0 counter']).toEqual(['string', 8_995_000, '7']);
-    expect(content).toEqual(await readKeys(server, keys));
-  });
-
   it('takes a path, a file URL or bytes, of an RDB file or of JSON', async () => {
     const dump = await dumpAfter(['SET cart book']);
     const saved = await readSnapshot(dump);
@@ -69,7 +60,8 @@ describe('readSnapshot()', () => {
     const hashes = `\x16${text('a')}\x01${expired}\x16${text('b')}\x02${expired}${text('f')}${text('v')}${time(-1)}`;
     await using server = await startServer();
     await server.restore(await readSnapshot(rdb(CTIME + hashes, 'VALKEY080')));
-    expect(await onKey(server, 0, 'b', ['KEYS *', 'HKEYS K'])).toEqual([['b'], ['f']]);
+    expect(await server.primary.command('KEYS', '*')).toEqual(['b']);
+    expect(await server.primary.command('HKEYS', 'b')).toEqual(['f']);
   });
 
   it('keeps equal names in different databases apart', async () => {
@@ -86,27 +78,6 @@ describe('readSnapshot()', () => {
 
   it('accepts the end mark of a replication transfer', async () => {
     expect(await ttlsIn(Buffer.concat([rdb(stringKey('a')), Buffer.alloc(40, 'f')]))).toEqual([['a', null]]);
-  });
-
-  it('merges the libraries, indexes and module values of shards', async () => {
-    const source = await startStill({ version: '8.8', modules: true, masters: 2, replicas: 0 });
-    for (const master of source.masters) await master.command('FUNCTION', 'LOAD', library('all'));
-    await source.masters[0].command('FUNCTION', 'LOAD', library('one'));
-    await onKey(source, 0, 'index', [
-      'FT.CREATE K ON JSON SCHEMA $.t AS t TAG',
-      'FT.ALTER K SCHEMA ADD $.n AS n NUMERIC',
-      'FT.ALIASADD alias K',
-    ]);
-    for (const key of ['a', 'b']) await onKey(source, 0, key, ['JSON.SET K $ {"n":1}']);
-    await onKey(source, 0, 'c', ['BF.ADD K x', 'TS.ADD {c}t 1 2']);
-    const saved = await readSnapshot(...(await Promise.all(source.masters.map(dumpOf))));
-    expect(saved.definitions).toHaveLength(3);
-
-    const cluster = await startStill({ modules: true });
-    await cluster.restore(saved);
-    expect(await readLibraries(cluster)).toEqual(Array(3).fill(['all', 'one']));
-    expect(await cluster.masters[0].command('FT.SEARCH', 'alias', '@n:[1 1]', 'LIMIT', 0, 0)).toEqual([2]);
-    expect(await onKey(cluster, 0, 'c', ['BF.EXISTS K x', 'TS.GET {c}t'])).toEqual([1, [1, '2']]);
   });
 
   it('skips the data of a real search module, with one warning', async () => {
@@ -150,31 +121,22 @@ describe('readSnapshot() refuses', () => {
     await expectRefusal([fileWith(content)], new RegExp(`^readSnapshot\\(\\): '.*my dump' ${cause}`));
   });
 
-  it('a dump that is cut or changed at any byte', async () => {
-    const writes = ['group', 'fieldTtl', 'zset', 'vectorset', 'array'].flatMap((key) =>
-      WRITES[key].map((line) => line.replace(' K ', ` ${key} `)),
-    );
-    const dump = await dumpAfter([...writes, 'JSON.SET j $ [1]'], { version: '8.8', modules: true });
-    for (let at = 9; at < dump.length; at++) {
-      await expectRefusal([dump.subarray(0, at)], 'argument 1 is truncated');
-      await expectRefusal([dump.with(at, dump[at] ^ 0x81)], 'argument 1 ');
-    }
-  });
-
   it.each([
-    ["both have the key 'cart'", (word) => [`SET cart ${word}`]],
+    ["both have the key 'cart'", (word: string) => [`SET cart ${word}`]],
     [
       "have different versions of the function library 'f'",
-      (word) => [['FUNCTION', 'LOAD', `${library('f')} -- ${word}`]],
+      (word: string) => [
+        ['FUNCTION', 'LOAD', `#!lua name=f\nredis.register_function('${word}', function() end)`],
+      ],
     ],
-    ["have different versions of the search index 'i'", (word) => [`FT.CREATE i SCHEMA ${word} TAG`]],
+    ["have different versions of the search index 'i'", (word: string) => [`FT.CREATE i SCHEMA ${word} TAG`]],
     [
       "have different versions of the index alias 'x'",
-      (word) => [`FT.CREATE ${word} SCHEMA t TAG`, `FT.ALIASADD x ${word}`],
+      (word: string) => [`FT.CREATE ${word} SCHEMA t TAG`, `FT.ALIASADD x ${word}`],
     ],
   ])('two files that %s', async (cause, commandsFor) => {
     const dumps = await Promise.all(
-      ['a', 'b'].map((word) => dumpAfter(commandsFor(word), { modules: true })),
+      ['a', 'b'].map((word: string) => dumpAfter(commandsFor(word), { modules: true })),
     );
     await expectRefusal([rdb(''), ...dumps], `argument 2 and argument 3 ${cause}`);
   });

@@ -1,11 +1,11 @@
 /** Dumps of real servers, read back through readSnapshot() on clusters of another size. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { readSnapshot } from '../../../src/index.js';
-import { library, readLibraries, WRITES } from '../../laws/data.js';
-import { needs, redisServer, server } from '../../support/needs.js';
-import { startRealRedis } from '../../support/real-redis.js';
-import { startFor, startStill } from './testkit.js';
+import { readSnapshot } from '../../src/index.js';
+import { startFor, startStill } from '../kit/testkit/testkit.js';
+import { needs, redisServer, server } from '../support/needs.js';
+import { startRealRedis } from '../support/real-redis.js';
+import { library, readLibraries, WRITES } from './data.js';
 
 /** Sends a command to the node that has the key. */
 type Send = (key: string, words: string[]) => Promise<unknown>;
