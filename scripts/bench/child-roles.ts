@@ -11,6 +11,7 @@ const ROLES = {
   'idle-heap': async () => (await import('./children/idle-heap.js')).idleHeap,
   'long-advance': async () => (await import('./children/long-advance.js')).advanceLong,
   'outage-wait': async () => (await import('./children/outage-wait.js')).waitThroughOutages,
+  'read-snapshot': async () => (await import('./children/read-snapshot.js')).seedFromDump,
   rollback: async () => (await import('./children/rollback.js')).rollBack,
   scale: async () => (await import('./children/scale.js')).scale,
   server: async () => (await import('./children/server.js')).serve,

@@ -21,6 +21,7 @@ import { benchOutageWait } from './parts/outage-wait.js';
 import { benchProcess } from './parts/process.js';
 import { benchProfile } from './parts/profile.js';
 import { benchQueue } from './parts/queue.js';
+import { benchReadSnapshot } from './parts/read-snapshot.js';
 import { benchRelay } from './parts/relay.js';
 import { benchRollback } from './parts/rollback.js';
 import { benchRun } from './parts/run.js';
@@ -54,6 +55,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   failover: benchFailover,
   memory: benchMemory,
   snapshots: benchSnapshots,
+  'read-snapshot': benchReadSnapshot,
   rollback: benchRollback,
   'left-clusters': benchLeftClusters,
   explore: benchExplore,

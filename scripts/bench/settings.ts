@@ -14,6 +14,7 @@ export const PARTS = [
   'failover',
   'memory',
   'snapshots',
+  'read-snapshot',
   'rollback',
   'left-clusters',
   'explore',
