@@ -16,28 +16,46 @@ const READERS = {
   ],
 };
 
-/** @returns {Promise<string[]>} one line for each key of these servers. */
-exports.readData = async (servers) => {
+async function readDatabase(server, prefix) {
   const lines = [];
-  for (const server of servers)
-    for (const key of await server.command('KEYS', '*')) {
-      const value = await READERS[await server.command('TYPE', key)](server, key);
-      const ttl = await server.command('TTL', key);
-      lines.push(`${key}=${value}${ttl < 0 ? '' : ` (TTL ${Math.round(ttl / TTL_UNIT_S) * TTL_UNIT_S})`}`);
-    }
+  // A plain KEYS would make a hook that deletes all keys by name look like a cleanup by pattern.
+  for (const key of await server.command('EVAL', "return redis.call('KEYS', '*')", 0)) {
+    // services.cjs checks its own keys.
+    if (key.startsWith('service:')) continue;
+    const value = await READERS[await server.command('TYPE', key)](server, key);
+    const ttl = await server.command('TTL', key);
+    lines.push(
+      `${prefix}${key}=${value}${ttl < 0 ? '' : ` (TTL ${Math.round(ttl / TTL_UNIT_S) * TTL_UNIT_S})`}`,
+    );
+  }
+  return lines;
+}
+
+/** @returns {Promise<string[]>} one line for each key of these servers. */
+exports.readData = async (servers, hasSecondDatabase) => {
+  const lines = [];
+  for (const server of servers) {
+    lines.push(...(await readDatabase(server, '')));
+    if (!hasSecondDatabase) continue;
+    await server.command('SELECT', 1);
+    lines.push(...(await readDatabase(server, 'db1 ')));
+    await server.command('SELECT', 0);
+  }
   return lines.sort();
 };
 
 /**
- * A write is a command, commands of one transaction with `; ` between them, or `advance SECONDS`.
+ * A write is a command, commands of one transaction with `; ` between them, `advance SECONDS`, or
+ * `sweep PATTERN`, which deletes the keys that KEYS finds.
  * @returns {Promise<string[]>} the codes of the error replies.
  */
-exports.sendWrites = async (writes, { command, transaction, advance }) => {
+exports.sendWrites = async (writes, { command, transaction, advance, keys }) => {
   const errors = [];
   for (const write of writes) {
     const commands = write.split('; ').map((line) => line.split(' '));
     const [[name, ...args]] = commands;
     if (name === 'advance') await advance(Number(args[0]));
+    else if (name === 'sweep') for (const key of await keys(args[0])) await command('DEL', key);
     else if (commands.length > 1) await transaction(commands);
     else await command(name, ...args).catch((error) => errors.push(error.message.split(' ')[0]));
   }

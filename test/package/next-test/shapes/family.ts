@@ -13,7 +13,10 @@ import { type Block, drawShape, type Step, type Test } from './plans.js';
 import { sourceOf } from './source.js';
 
 const MODULES = Object.fromEntries(
-  ['data.cjs', 'steps.cjs'].map((name) => [name, readFileSync(join(import.meta.dirname, name), 'utf8')]),
+  ['data.cjs', 'services.cjs', 'steps.cjs'].map((name) => [
+    name,
+    readFileSync(join(import.meta.dirname, name), 'utf8'),
+  ]),
 );
 
 const stepsOf = (item: Block | Test): Step[] =>

@@ -3,6 +3,7 @@ import type { RealRedis } from '../../../support/real-redis.js';
 // biome-ignore lint/correctness/useImportExtensions: the generated files share this CommonJS module.
 import { readData, sendWrites } from './data.cjs';
 import type { Shape, Step } from './plans.js';
+import { SWEEP } from './writes.js';
 
 /** A step that has run, with the keys that it found and the error codes of its writes. */
 export interface Visit extends Step {
@@ -13,13 +14,17 @@ export interface Visit extends Step {
 function targetOf({ command }: RealRedis) {
   return {
     command,
+    keys: (pattern: string) => command('KEYS', pattern),
     async transaction(commands: string[][]): Promise<void> {
       for (const words of [['MULTI'], ...commands, ['EXEC']]) await command(...words);
     },
     async advance(seconds: number): Promise<void> {
-      for (const key of (await command('KEYS', '*')) as string[]) {
-        const ttl = Number(await command('TTL', key));
-        if (ttl >= 0) await command('EXPIRE', key, ttl - seconds);
+      for (const database of [1, 0]) {
+        await command('SELECT', database);
+        for (const key of (await command('KEYS', '*')) as string[]) {
+          const ttl = Number(await command('TTL', key));
+          if (ttl >= 0) await command('EXPIRE', key, ttl - seconds);
+        }
       }
     },
   };
@@ -27,7 +32,7 @@ function targetOf({ command }: RealRedis) {
 
 /** Reports only the first difference, because later ones follow from it. */
 export async function checkData(
-  { frame }: Shape,
+  { frame, hasSecondDatabase }: Shape,
   visits: readonly Visit[],
   real: RealRedis,
 ): Promise<string[]> {
@@ -52,7 +57,7 @@ export async function checkData(
       await real.command('FLUSHALL');
       await sendWrites(kept, target);
     }
-    const expected = await readData([real]);
+    const expected = await readData([real], hasSecondDatabase);
     if (String(found) !== String(expected))
       return [
         `wrong data in ${kind}: ${id} finds [${without(found, expected)}] instead of [${without(expected, found)}]`,
@@ -60,7 +65,10 @@ export async function checkData(
     const expectedErrors = await sendWrites(writes, target);
     if (String(errors) !== String(expectedErrors))
       return [`wrong errors: ${id} gets [${errors}] instead of [${expectedErrors}]`];
-    if (kind === 'fixture' || (isSuiteHook && keepsHooks)) kept.push(...writes);
+    // A sweep that finds nothing deletes nothing from the saved data.
+    const findsUsers = expected.some((line) => line.startsWith('user:'));
+    if (kind === 'fixture' || (isSuiteHook && keepsHooks))
+      kept.push(...writes.filter((write) => write !== SWEEP || findsUsers));
   }
   return [];
 }

@@ -1,7 +1,7 @@
 /** Draws the shape of a test file from a seed: its blocks, hooks, fixtures and tests, and what each of them writes. */
 import { type Draws, drawsOf } from '../draws.js';
 import { type Frame, runnerAndWayOf } from '../frames.js';
-import { drawCleanup, drawWrite } from './writes.js';
+import { drawCleanup, drawUserWrites, drawWrite } from './writes.js';
 
 /** The body of a hook, a fixture or a test. */
 export interface Step {
@@ -36,6 +36,11 @@ export interface Block {
 export interface Shape {
   readonly frame: Frame;
   readonly writer: 'handle' | 'new client' | 'kept client';
+  /** The clients of services.cjs that stay active throughout the file. */
+  readonly services: readonly ('worker' | 'subscriber')[];
+  readonly hasSecondDatabase: boolean;
+  /** A further scoped fixture, which throws if it starts before the first test's hooks. */
+  readonly failingFixture: 'of a skipped test' | 'needs a beforeEach' | null;
   readonly fixtures: readonly Fixture[];
   /** Names of fixtures that the file also has as properties of a plain object. */
   readonly properties: readonly string[];
@@ -46,9 +51,15 @@ export const testsOf = (item: Block | Test): Test[] =>
   'children' in item ? item.children.flatMap(testsOf) : [item];
 
 const MAX_DEPTH = 3;
+const START_TIME = Date.UTC(2040, 0);
 
 class ShapeDrawer {
   readonly #draws: Draws;
+  /** A second series of draws, for the features that leave the blocks, hooks and tests of a seed as they are. */
+  readonly #extras: Draws;
+  readonly #services: Shape['services'][number][] = [];
+  readonly #hasSecondDatabase: boolean;
+  readonly #hasUsers: boolean;
   readonly #frame: Frame;
   readonly #writer: Shape['writer'];
   readonly #fixtures: Fixture[] = [];
@@ -69,10 +80,21 @@ class ShapeDrawer {
         betweenTests: 'rollback',
         strict: chance(0.75) ? 'latest' : chance(0.5),
         virtualTime: chance(0.5),
-        ...(chance(0.2) && { startTime: Date.UTC(2040, 0) }),
+        ...(chance(0.2) && { startTime: START_TIME }),
       },
     };
     this.#writer = oneOf(['handle', 'new client', 'kept client']);
+    this.#extras = drawsOf(seed + 1_000_000);
+    const { way, topology, options } = this.#frame;
+    this.#hasSecondDatabase = topology === 'server' && this.#extras.chance(0.6);
+    this.#hasUsers = this.#extras.chance(0.5);
+    if (this.#extras.chance(0.35)) this.#services.push('subscriber');
+    if (options.virtualTime && this.#extras.chance(0.7)) {
+      this.#services.push('worker');
+      // Without a rewind, the worker's job would be due in every test after the first that advances.
+      const rewinding = { startTime: START_TIME, ...(way === 'entry' && { rewind: true }) };
+      this.#frame = { ...this.#frame, options: { ...options, ...rewinding } };
+    }
   }
 
   draw(): Shape {
@@ -86,7 +108,19 @@ class ShapeDrawer {
     let root: Block;
     do root = this.#block(0, false, hasSuiteHooks);
     while (testsOf(root).filter(({ isSkipped }) => !isSkipped).length < 3);
-    return { frame: this.#frame, writer: this.#writer, fixtures: this.#fixtures, properties, root };
+    return {
+      frame: this.#frame,
+      writer: this.#writer,
+      services: this.#services,
+      hasSecondDatabase: this.#hasSecondDatabase,
+      failingFixture:
+        runner === 'vitest'
+          ? this.#extras.oneOf(['of a skipped test', 'needs a beforeEach', null, null])
+          : null,
+      fixtures: this.#fixtures,
+      properties,
+      root,
+    };
   }
 
   #step(kind: Step['kind'], lastWrites: readonly string[] = []): Step {
@@ -95,6 +129,16 @@ class ShapeDrawer {
       drawWrite(this.#draws, id, this.#writer !== 'handle'),
     );
     return { kind, id, writes: [...writes, ...lastWrites] };
+  }
+
+  #withExtras(step: Step): Step {
+    const extras = this.#extras;
+    const writes = [...(this.#hasUsers ? drawUserWrites(extras, step.kind) : []), ...step.writes];
+    if (this.#hasSecondDatabase && extras.chance(0.6))
+      writes.push('SELECT 1', drawWrite(extras, step.id, this.#writer !== 'handle'), 'SELECT 0');
+    if (step.kind === 'test' && this.#services.includes('worker') && extras.chance(0.5))
+      writes.push('advance 1800');
+    return { ...step, writes };
   }
 
   #someFixtures(level: number): string[] {
@@ -106,7 +150,7 @@ class ShapeDrawer {
 
   #addFixture(): void {
     const { oneOf, chance } = this.#draws;
-    const step = this.#step('fixture');
+    const step = this.#withExtras(this.#step('fixture'));
     this.#fixtures.push({
       ...step,
       form: oneOf(['object', 'builder']),
@@ -124,7 +168,9 @@ class ShapeDrawer {
     const levels = [...this.#fixtures.keys(), this.#fixtures.length];
     const level = chance(0.4) ? this.#fixtures.length : oneOf(levels);
     return {
-      ...this.#step('test', [...(chance(0.3) ? cleanup : []), ...(chance(0.15) ? ['advance 1800'] : [])]),
+      ...this.#withExtras(
+        this.#step('test', [...(chance(0.3) ? cleanup : []), ...(chance(0.15) ? ['advance 1800'] : [])]),
+      ),
       level,
       uses: this.#someFixtures(level),
       style: oneOf(['plain', 'plain', 'with a comment', 'in a shared module']),
@@ -147,7 +193,7 @@ class ShapeDrawer {
       ...before,
       ...several(0, most, () => this.#step('afterAll', chance(0.6) ? cleanup : [])),
       ...(['beforeEach', 'afterEach'] as const).filter(() => chance(0.35)).map((kind) => this.#step(kind)),
-    ];
+    ].map((hook) => this.#withExtras(hook));
     const children = several(depth === 0 ? 2 : 1, 3, () =>
       chance(0.7 * (1 - depth / MAX_DEPTH))
         ? this.#block(depth + 1, isSkipped || chance(0.08), hasSuiteHooks)

@@ -2,10 +2,8 @@
 import { headOf, importOf } from '../frames.js';
 import { type Block, type Fixture, type Shape, type Step, type Test, testsOf } from './plans.js';
 
-export function sourceOf({ frame, writer, fixtures, properties, root }: Shape): {
-  file: string;
-  shared: string;
-} {
+export function sourceOf(shape: Shape): { file: string; shared: string } {
+  const { frame, writer, services, hasSecondDatabase, failingFixture, fixtures, properties, root } = shape;
   const isFixture = frame.way === 'fixture';
   const nodes = isFixture ? frame.topology : 'nodes';
   const testOf = (level: number): string => (level === 0 ? 'base' : `extended${level}`);
@@ -38,7 +36,8 @@ export function sourceOf({ frame, writer, fixtures, properties, root }: Shape): 
   }
 
   function testLine(test: Test): string {
-    const context = contextOf(test.uses, test.style === 'with a comment' ? '/* for its data */ ' : '');
+    const uses = failingFixture === 'needs a beforeEach' ? [...test.uses, 'database'] : test.uses;
+    const context = contextOf(uses, test.style === 'with a comment' ? '/* for its data */ ' : '');
     return `${testOf(test.level)}${test.isSkipped ? '.skip' : ''}('${test.id}', (${context}) => ${callOf(test)});`;
   }
 
@@ -58,19 +57,29 @@ export function sourceOf({ frame, writer, fixtures, properties, root }: Shape): 
     ];
   }
 
+  const hasServices = services.length > 0;
   // A kept client joins the virtual time of the tests only if a fixture has opened it.
-  const app = `.extend({ app: [async ({ ${nodes} }, use) => use(await start(${nodes})), { scope: 'file' }] })`;
+  const app = `.extend({ app: [async ({ ${nodes} }, use) => use(await start(${nodes})), { scope: 'file', auto: ${hasServices} }] })`;
+  const database = ".extend('database', { scope: 'file' }, () => new URL(process.env.SHOP_DATABASE))";
+  const databaseLines = {
+    'of a skipped test': "base.skip('with a database', ({ database }) => {});",
+    'needs a beforeEach': `beforeEach((${contextOf([])}) => { process.env.SHOP_DATABASE = 'postgres:shop'; });`,
+  };
   const body = linesOf(root);
+  const hasApp = isFixture && (hasServices || body.some((line) => line.includes('app.nodes')));
+  const settings = { writer, services, hasSecondDatabase, hasVirtualHooks: !isFixture };
   const file = [
     importOf(frame, 'stepsOf', './steps.cjs'),
     importOf(frame, 'shared', './shared.cjs'),
     ...headOf(frame),
-    `const { start, step, close } = stepsOf('${writer}');`,
-    `const base = test${body.some((line) => line.includes('app.nodes')) ? app : ''};`,
+    `const { start, step, close } = stepsOf(${JSON.stringify(settings)});`,
+    `const base = test${hasApp ? app : ''}${failingFixture === null ? '' : database};`,
+    ...(failingFixture === null ? [] : [databaseLines[failingFixture]]),
+    ...(hasServices && !isFixture ? ['beforeAll(async () => void (await start(nodes)));'] : []),
     ...fixtures.map(fixtureLine),
     ...properties.map((name) => `JSON.stringify({ ${name}: 'mail' });`),
     ...body,
-    ...(writer === 'kept client' ? ['afterAll(() => close());'] : []),
+    ...(writer === 'kept client' || hasServices ? ['afterAll(() => close());'] : []),
   ];
   const shared = testsOf(root)
     .filter(({ style }) => style === 'in a shared module')

@@ -1,6 +1,8 @@
 /** Draws the writes of a step, in the notation of data.cjs. Most give another result if they run twice, or on other data. */
 import type { Draws } from '../draws.js';
 
+export const SWEEP = 'sweep user:*{a}';
+
 export function drawWrite({ oneOf }: Draws, value: string, hasClient: boolean): string {
   // The tags belong to three masters. Few keys make the steps meet each other's data.
   const tag = oneOf(['{a}', '{a}', '{b}', '{c}']);
@@ -26,6 +28,13 @@ export function drawWrite({ oneOf }: Draws, value: string, hasClient: boolean): 
     `EVAL redis.call('RPUSH',KEYS[1],redis.call('INCR',KEYS[2])) 2 jobs${tag} count${tag}`,
     ...(hasClient ? transactions : []),
   ]);
+}
+
+/** Draws the writes of a file whose set-up stores users, whose tests delete some, and whose `afterAll` sweeps the rest. */
+export function drawUserWrites({ oneOf }: Draws, kind: string): string[] {
+  if (kind === 'beforeAll' || kind === 'fixture') return ['MSET user:1{a} ada user:2{a} bob'];
+  if (kind === 'test') return [oneOf(['DEL user:1{a}', 'DEL user:2{a}', 'DEL user:1{a} user:2{a}'])];
+  return kind === 'afterAll' ? [SWEEP] : [];
 }
 
 /** A command that removes what a write has stored. */
