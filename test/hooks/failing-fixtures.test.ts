@@ -77,6 +77,17 @@ for (const [isFirst, setter, options] of [
   });
 }
 
+const plain = create();
+const extended = plain.extend('app', FILE, ({ server }) => log(server, 'app'));
+
+describe('a fixture of a later test that does not fail', () => {
+  beforeEach<ServerFixtures>(({ server }) => log(server, 'set-up'));
+  plain('follows a test without it', ({ server }) => log(server, 'test'));
+  extended('starts before the beforeEach hooks', async ({ server, app: _ }) => {
+    expect(await entriesOf(server)).toEqual(['app', 'set-up']);
+  });
+});
+
 let starts = 0;
 let onPrepared = (): void => undefined;
 const shared = serverTest({ betweenTests: 'rollback' })

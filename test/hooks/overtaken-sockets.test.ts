@@ -47,6 +47,15 @@ describe.shuffle('a socket of a beforeEach hook', () => {
     expect(notesOf(task)).not.toContain('outsidePeers');
   });
 
+  test.for([
+    ['expected [] to have a length of 1', true],
+    ['WRONGTYPE Operation against a key holding the wrong kind of value', false],
+  ] as const)('is added to the failure "%s": %s', async ([message, isNamed], { task }) => {
+    const running = Object.assign(vitestTestOf(task.context), { expectsFailure: true });
+    await sleep(60_000);
+    expect(noteWith('real-time').test(running.fail(false, new Error(message)))).toBe(isNamed);
+  });
+
   test('is not named if it was closed before the jump', async ({ task }) => {
     socket.destroy();
     await sleep(60_000);

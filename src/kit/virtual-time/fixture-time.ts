@@ -11,6 +11,7 @@ import { areTimersFaked } from '../../runtime/natives.js';
 import type { Kit } from '../testkit/kit.js';
 import { RunDates } from '../testkit/repeat/run-dates.js';
 import { hasGlideClient } from './destinations.js';
+import { isErrorReply } from './error-replies.js';
 import { applicationOf, beforeVirtualTime, Scope } from './scope.js';
 import { Standstill } from './standstill.js';
 
@@ -53,7 +54,7 @@ export class FixtureTime {
     if (this.#isSetUpVirtual) {
       const { overtaken } = applicationOf(this.#kit).sockets;
       overtaken.beginTest();
-      test.noteOnFailure(() => overtaken.noteOnFailure() ?? '');
+      test.noteOnFailure((error) => (isErrorReply(error) ? '' : (overtaken.noteOnFailure() ?? '')));
     }
     if (this.#isSetUpVirtual || foundation.startTimeMs == null) return;
     this.#standStill().watch();
