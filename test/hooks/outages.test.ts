@@ -2,7 +2,7 @@
 import { createCluster } from 'redis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ServerFixtures, serverTest, useCluster, useServer } from '../../src/hooks/vitest.js';
-import type { Cluster } from '../../src/index.js';
+import type { AtomicMove, Cluster, SlotMove } from '../../src/index.js';
 
 describe.each<[string, (cluster: Cluster) => unknown]>([
   ['a crash of all nodes', ({ nodes }) => Promise.all(nodes.map((node) => node.kill()))],
@@ -59,6 +59,69 @@ describe('after an unfinished migration', () => {
     await to.command('CLUSTER', 'SETSLOT', slot, 'IMPORTING', from.id);
     await from.command('CLUSTER', 'SETSLOT', slot, 'MIGRATING', to.id);
     await expect(from.command('MGET', '{a}1', '{a}2')).rejects.toThrow('TRYAGAIN');
+  });
+});
+
+describe('a migration that its test has left paused', () => {
+  const KEYS = ['{a}1', '{a}2', '{a}3'];
+  const prepare = async (cluster: Cluster) => {
+    await cluster.nodeForKey('a').command('MSET', ...KEYS.flatMap((key) => [key, key]));
+    return { key: 'a', to: cluster.nodeForKey('b') };
+  };
+
+  describe.each([
+    ['7.2', { pauseAt: 'importing' }],
+    ['7.2', { pauseAt: { keys: 1 } }],
+    ['7.2', { pauseAt: 'node-dst' }],
+    ['valkey-9.0', { pauseAt: 'migrating' }],
+    ['valkey-9.0', { how: 'atomic', pauseAt: 'connecting' }],
+    ['valkey-9.0', { how: 'atomic', pauseAt: 'failover-paused' }],
+    ['8.6', { how: 'atomic', pauseAt: 'connecting' }],
+    ['8.6', { how: 'atomic', pauseAt: 'handoff' }],
+  ] as const)('on %s with %j', (version, options) => {
+    const cluster = useCluster(2, 1, { version });
+    let move: AtomicMove | SlotMove;
+    afterAll(async () => {
+      await move.continue();
+      expect(await move.target.command('MGET', ...KEYS)).toEqual(KEYS);
+    });
+    it('is finished by an afterAll', async () => {
+      const ends = await prepare(cluster);
+      move = await ('how' in options
+        ? cluster.migrateSlot({ ...ends, ...options })
+        : cluster.migrateSlot({ ...ends, ...options }));
+      expect(move.isFinished).toBe(false);
+    });
+  });
+
+  describe('after one key', () => {
+    const cluster = useCluster(2, 0);
+    let move: SlotMove;
+    afterAll(async () => {
+      await move.continueTo({ keys: ['{a}3'] });
+      expect([move.movedKeys, move.left]).toEqual([['{a}2', '{a}3'], 1]);
+      await move.abort();
+      expect(await move.source.command('MGET', ...KEYS)).toEqual(KEYS);
+    });
+    it('goes on from that key in an afterAll', async () => {
+      move = await cluster.migrateSlot({ ...(await prepare(cluster)), pauseAt: { keys: ['{a}2'] } });
+    });
+  });
+
+  describe('and that an afterAll aborts', () => {
+    const cluster = useCluster(2, 0, { version: 'valkey-9.0' });
+    let move: AtomicMove;
+    afterAll(async () => {
+      await move.abort();
+      await expect(move.continue()).rejects.toThrow('did not move');
+    });
+    it('does not begin again', async () => {
+      move = await cluster.migrateSlot({
+        ...(await prepare(cluster)),
+        how: 'atomic',
+        pauseAt: 'replicating',
+      });
+    });
   });
 });
 
