@@ -1,6 +1,6 @@
 /** A stream reader that outlives the tests gets the entries of each one. */
 import { Redis } from 'ioredis';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { planOf } from '../../src/api/between-tests-plan.js';
 import { useServer } from '../../src/hooks/vitest.js';
 import { client, server as newServer, sleep } from '../kit/virtual-time/helpers.js';
@@ -117,5 +117,26 @@ it.each([
     await server.whenCommand('XREAD');
     await server.betweenTests(planOf('reset', 1000));
     expect(await add()).toBe(next);
+  },
+);
+
+it.each([
+  { streams: 1000, dates: { startTime }, warnings: 0 },
+  { streams: 1001, dates: { startTime }, warnings: 1 },
+  { streams: 1001, dates: {}, warnings: 0 },
+])(
+  'a kept reader of $streams streams with $dates causes $warnings warnings',
+  async ({ streams, dates, warnings }) => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    const server = await newServer({ strict: 'latest', clock: 'manual', ...dates });
+    const keys = Array.from({ length: streams }, (_, index) => `room:${index}`);
+    client(server)
+      .xread('BLOCK', 0, 'STREAMS', ...keys, ...keys.map(() => '$'))
+      .catch(() => undefined);
+    await server.whenBlocked('room:0');
+    for (const _test of [1, 2]) await server.betweenTests(planOf('reset', 1000));
+    expect(warn.mock.calls.map(([text]) => text)).toEqual(
+      Array(warnings).fill(expect.stringContaining('at most 1000 stream readers')),
+    );
   },
 );

@@ -53,6 +53,7 @@ export class StreamIds implements GeneratedStreamIds {
       this.#readKeys.clear();
       earlier.clear();
     }
+    if (rising === 'followed') this.readers.reportLimit();
     for (const { key, position } of this.readers.beginTest())
       if (rising !== 'none' && position > (earlier.get(key) ?? 0n)) earlier.set(key, position);
     if (isInHook || this.#ofThisTest !== null) this.#ofThisTest = new Map();

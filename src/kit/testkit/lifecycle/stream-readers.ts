@@ -2,6 +2,7 @@
  * Tracks the position of each client that reads a stream with XREAD BLOCK. A reader counts as kept once it has
  * read or waited outside a test, because a single XREAD of a test also leaves its shared connection open.
  */
+import { warn } from '../../../runtime/warning.js';
 import type { Session } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { MIN_STREAM_ID, millisecondsOf, type StreamId } from '../../../server/structures/stream-id.js';
@@ -26,6 +27,8 @@ export class StreamReaders {
   #phase: 'start' | 'reset' | 'test' = 'start';
   /** The latest date of any read, which a rewind does not lower. */
   #latestMs = 0;
+  /** `exceeded`: a reader has been dropped because of MAX_READERS, and no warning has said so yet. */
+  #limit: 'respected' | 'exceeded' | 'reported' = 'respected';
 
   constructor(kit: Core) {
     this.#kit = kit;
@@ -44,8 +47,19 @@ export class StreamReaders {
       position: millisecondsOf(position) <= this.#latestMs ? position : MIN_STREAM_ID,
       isKept: earlier?.isKept === true || !this.#isInTest,
     });
+    if (this.#readers.size <= MAX_READERS) return;
     const [oldest = name] = this.#readers.keys();
-    if (this.#readers.size > MAX_READERS) this.#readers.delete(oldest);
+    this.#readers.delete(oldest);
+    if (this.#limit === 'respected') this.#limit = 'exceeded';
+  }
+
+  /** Warns once if a reader has been dropped. Call it when the next test depends on the readers' positions. */
+  reportLimit(): void {
+    if (this.#limit !== 'exceeded') return;
+    this.#limit = 'reported';
+    warn(
+      `With startTime, the positions of at most ${MAX_READERS} stream readers are kept between tests, and this file has more. Each stream that a connection reads with XREAD BLOCK counts as one. A reader that outlives its test can miss the next test's entries. Start the readers in each test, or leave out startTime.`,
+    );
   }
 
   onClosed(session: Session): void {
