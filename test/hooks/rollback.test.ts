@@ -158,6 +158,22 @@ describe('a snapshot between tests', () => {
     expect(await reading).toBeNull();
   });
 
+  it('gives each release its own encoding of a value', async () => {
+    await using source = await startServer({ version: '7.0' });
+    await source.primary.command('SADD', 'tags', 'red', 'blue');
+    const betweenTests = await source.snapshot();
+    const encodings: unknown[] = [];
+    for (const version of ['7.2', '7.0'] as const) {
+      const hooks = new HandDrivenHooks();
+      const server = useServerWith({ betweenTests, version }, jestLike(hooks));
+      await hooks.run('beforeAll');
+      await hooks.run('beforeEach');
+      encodings.push(await server.primary.command('OBJECT', 'ENCODING', 'tags'));
+      await hooks.run('afterAll');
+    }
+    expect(encodings).toEqual(['listpack', 'hashtable']);
+  });
+
   it('lets the clients go on if it does not fit', async () => {
     await using file = await start('HSETEX', 'cart', 'EX', '600', 'FIELDS', '1', 'item', 'book');
     await expect(file.hooks.run('beforeEach')).rejects.toThrow('has hash fields with a TTL');

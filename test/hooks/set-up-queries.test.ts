@@ -45,6 +45,22 @@ describe('a connection that has sent LISTEN before the nodes started', () => {
   test('means real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
 });
 
+describe("a kept connection on which only the first test's set-up uses the database's clock", () => {
+  const test = serverTest({ virtualTime: true, strict: 'latest' });
+  let db: Socket;
+  let setUps = 0;
+  beforeAll(async () => {
+    db = await open();
+    return () => void db.destroy();
+  });
+  test.beforeEach(async () => {
+    await query(db, setUps++ === 0 ? "insert into holds values (now() + interval '1 s')" : undefined);
+  });
+  test.for([1, 2])('means real speed only in that test (%i)', async (_, { server }) => {
+    expect((await skippedMs(server)) > 0).toBe(setUps > 1);
+  });
+});
+
 describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened in %s', (hook) => {
   const base = serverTest({ virtualTime: true, strict: 'latest' });
   let db: Socket;
