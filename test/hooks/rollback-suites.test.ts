@@ -1,4 +1,5 @@
 /** What a rollback does with the writes of suite hooks. package/next-test draws further files, for every runner. */
+import { connect } from 'node:net';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { useCluster, useServer } from '../../src/hooks/vitest.js';
@@ -139,5 +140,37 @@ describe.for([
       await server.primary.kill();
     });
     it(`leaves the role ${role}`, async () => expect(await server.primary.command('GET', 'role')).toBe(role));
+  });
+});
+
+describe.each(['a client that polls', 'a silent socket'])('beside %s', IN_ORDER, (neighbour) => {
+  const server = useServer(options);
+  beforeAll(() => {
+    const socket = connect(server.port, server.host).resume();
+    const timer = setInterval(() => neighbour.endsWith('polls') && socket.write('LPOP jobs\r\n'), 10);
+    return () => {
+      clearInterval(timer);
+      socket.destroy();
+    };
+  });
+  it('the first test has no data', async () => expect(await server.primary.command('DBSIZE')).toBe(0));
+
+  describe('a block whose hook opens no connection', () => {
+    let hookEndMs = 0;
+    beforeAll(async () => {
+      await server.primary.command('SET', 'role', 'guest');
+      hookEndMs = Date.now();
+    });
+    it('waits about 30 ms of virtual time', () => expect(Date.now() - hookEndMs).toBeLessThan(50));
+  });
+
+  describe.for([0, 15])('a block whose application connects after %i ms', (delayMs) => {
+    beforeAll(async () => {
+      await server.primary.command('DEL', 'steps');
+      const redis = new Redis(server.url, { lazyConnect: delayMs > 0 });
+      for (const step of [0, 1, 2, 3]) setTimeout(() => redis.incr('steps'), delayMs + 50 * step);
+      return () => redis.disconnect();
+    });
+    it('waits for its start', async () => expect(await server.primary.command('GET', 'steps')).toBe('4'));
   });
 });
