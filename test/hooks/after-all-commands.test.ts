@@ -80,6 +80,43 @@ describe('beside a BullMQ worker', IN_ORDER, () => {
   });
 });
 
+describe('beside a BullMQ worker, without startTime', IN_ORDER, () => {
+  const server = useServer(options);
+  const warnings = collectWarnings();
+  let queue: Queue;
+  let reading: Promise<unknown>;
+  beforeAll(async () => {
+    const connection = { host: server.host, port: server.port };
+    const [worker, reader] = [
+      new Worker('mail', async () => undefined, { connection }),
+      new Redis(connection),
+    ];
+    queue = new Queue('mail', { connection });
+    await queue.add('report', {}, { delay: MINUTE });
+    await reader.xgroup('CREATE', 'feed', 'mail', '$', 'MKSTREAM');
+    reading = reader.xreadgroup('GROUP', 'mail', 'ada', 'BLOCK', 0, 'STREAMS', 'feed', '>').catch(String);
+    return async () => void (await Promise.all([worker.close(), queue.close(), reader.disconnect()]));
+  });
+  it('a test moves the date past a saved job', async () => {
+    await server.advance('65s');
+    expect(await queue.getCompletedCount()).toBe(1);
+  });
+
+  block("a poll leaves that overdue job, and the hook's own commands take effect once", {
+    tests: [() => server.advance('15s')],
+    cleanUp: () => server.primary.command('INCR', 'cleanups').then(() => sleep(11_000)),
+    async check() {
+      expect([await queue.getJobCounts('delayed', 'active'), warnings]).toEqual([
+        { delayed: 1, active: 0 },
+        [],
+      ]);
+      expect(await server.primary.command('GET', 'cleanups')).toBe('1');
+      await server.primary.command('XADD', 'feed', '1-1', 'name', 'welcome');
+      expect(JSON.stringify(await reading)).toContain('welcome');
+    },
+  });
+});
+
 describe.each([
   [['RPUSH', 'jobs'], ['LMOVE', 'jobs', 'active', 'LEFT', 'RIGHT'], 1],
   [['XADD', 'feed', '*', 'name'], ['XREADGROUP', 'GROUP', 'mail', 'ada', 'STREAMS', 'feed', '>'], 1],
