@@ -11,12 +11,15 @@ import { type TlsSettings, tlsSettingsOf } from '../../server/io/tls-settings.js
 import { modulesOf, moduleWithDirective } from '../../server/modules/index.js';
 import type { BackendOptions } from './backend.js';
 
-/** Null without TLS. */
+/** Generates the cluster's certificate and key; null without TLS. */
 export function identityFor({ tls, host }: Pick<BackendOptions, 'tls' | 'host'>): Identity | null {
   return tls ? createCertificate([host, 'localhost'], realNowMs()) : null;
 }
 
-/** A client needs no certificate of its own, unless the test configures that. */
+/**
+ * The directives of a node with TLS. A client needs no certificate of its own, unless the test configures
+ * that.
+ */
 export function tlsDirectives(config: BackendOptions['config'], port: number): Record<string, ConfigValue> {
   return {
     'tls-auth-clients': 'no',
@@ -44,7 +47,10 @@ export function tlsFor(
   }
 }
 
-/** @param option the start option that has the directive. */
+/**
+ * Wraps a configuration error as INVALID_ARGUMENT, with a hint.
+ * @param option the start option that has the directive.
+ */
 export function configProblem(cause: unknown, option = 'config'): RedisTestClusterError {
   const text = cause instanceof Error ? cause.message : String(cause);
   const name = /^Bad directive .*\(in '([\w-]+)/.exec(text)?.[1] ?? '';

@@ -130,7 +130,7 @@ function seedOfText(text: string): Seed {
   try {
     url = new URL(hasScheme ? text : `redis://${text}`);
   } catch {
-    // The text may have a password.
+    // The error does not quote the text, which may contain a password.
     return invalid(
       CALL,
       "a seed must be a string such as 'localhost:7000' or 'redis://user:password@host:7000'",

@@ -172,11 +172,11 @@ export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>
   readonly modules: readonly ModuleName[];
   readonly areModulesImplied: boolean;
   readonly isVersionDefault: boolean;
-  /** Null: nodes in this process. */
+  /** The real server to run; null for built-in nodes. */
   readonly engine: Engine | null;
   readonly mapAddresses: ClientAddresses | null;
   readonly onLog: LogListener | null;
-  /** Null: what the environment says. */
+  /** The folder for HTML reports; null to use REDIS_TEST_CLUSTER_REPORT. */
   readonly report: string | null;
 }
 
@@ -217,7 +217,7 @@ function isOptionsObject(value: unknown): value is ClusterOptions {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** The year 9999: room for expiry times behind it. */
+/** The latest allowed `startTime`, in the year 9999, which leaves room for expiry times after it. */
 const LATEST_START_MS = 253_402_214_400_000; // 9999-12-31. This file can load while a test has a stub of Date.
 /** Directives of redis.conf that follow from other options. */
 const OWN_DIRECTIVES = new Set([
@@ -298,7 +298,10 @@ export function checkStartOptions(call: string, options: unknown, known: readonl
   checkOptions(call, options, known, undefined, pointerToVirtualTime);
 }
 
-/** Warnings name these options without their place, which is the top level only for the setup entry. */
+/**
+ * A hint for a misplaced option of virtual time. Warnings name these options without saying where they go,
+ * and only the setup entry takes them at the top level.
+ */
 function pointerToVirtualTime(name: string): string {
   if (!Object.hasOwn(fileTimeOptions(), name)) return '';
   return ` (in a hook such as useCluster(), it belongs in virtualTime: { ${name}: ... })`;
@@ -368,7 +371,10 @@ function filesOf(files: ClusterOptions['files'] = {}): Readonly<Record<string, U
   );
 }
 
-/** Replicas that may not log in to their masters try for ever, and the cluster never forms. */
+/**
+ * Requires `masterauth` to match `requirepass`. Otherwise replicas retry for ever, and the cluster never
+ * forms.
+ */
 function checkPasswords(config: Readonly<Record<string, ConfigValue>>): void {
   const text = (name: string): string => directive(config, name);
   if (text('requirepass') === '' || text('masteruser') !== '') return;

@@ -16,31 +16,46 @@ const KINDS = new Map<unknown, TopologyKind>([
   ['sentinel', 'sentinel'],
 ]);
 
-/** In the order of their start. The setup entry fills it. */
+/** The deployments that the setup entry has started for this file, in the order of their start. */
 export const setUpDeployments: Deployment[] = [];
 
-/** The application's addresses of one deployment, while they lead to the runs of an exploration. @internal */
+/**
+ * A temporary redirection of one deployment's addresses to the nodes that explore() starts for its runs.
+ * @internal
+ */
 export interface Loan {
   /** Aborts when the test has ended. */
   readonly signal: AbortSignal;
-  /** Null: the file is not in virtual time, or keeps its clock. */
+  /**
+   * The file's virtual clock, for the exploration to drive. Null if the file is not in virtual time, or keeps
+   * its clock.
+   */
   readonly clock: LentClock | null;
   /** How many connections the application has to the nodes. */
   connections: number;
-  /** Null: they are refused. */
+  /** Routes the addresses to this deployment. With null, connections to them are refused. */
   use(handle: Deployment | null): void;
   end(): Promise<void>;
 }
 
-/** @internal */
+/**
+ * Lets explore() take over the addresses and the clock of the setup entry's deployments.
+ * @internal
+ */
 export interface Lender {
   /** The options of explore() that fit the file's first deployment of this kind; null if it has none. */
   optionsOf(kind: TopologyKind): object | null;
-  /** Waits for the end of any earlier loan. */
+  /**
+   * Hands the addresses of a deployment over to an exploration, after any earlier one has given them back.
+   */
   lend(kind: TopologyKind, withClock: boolean): Promise<Loan>;
 }
 
-/** The setup entry sets it. `startNodes()` adds a server to `setUpDeployments` that has been waiting for its first use. @internal */
+/**
+ * The callbacks that the setup entry registers for the current file. `startNodes()` adds a server to
+ * `setUpDeployments` that has been waiting for its first use.
+ * @internal
+ */
 export const setUpFile: {
   lender: Lender | null;
   startNodes: (() => void) | null;

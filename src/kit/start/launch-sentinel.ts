@@ -31,7 +31,10 @@ const SHARED_OPTIONS = [
   'onLog',
   'report',
 ] as const;
-/** Those of Redis. Real servers cannot fast-forward, so by default they fail over quickly. */
+/**
+ * The default Sentinel timeouts, which for built-in nodes are those of Redis. Real servers cannot
+ * fast-forward, so by default they fail over quickly.
+ */
 const DEFAULT_PERIODS = {
   builtIn: { downAfter: '30s', failoverTimeout: '3m' },
   engine: { downAfter: '2s', failoverTimeout: '10s' },
@@ -81,7 +84,7 @@ const ownOptions = () => ({
   ...sentinelAddressOptions(),
 });
 
-/** @param file the test file that starts it. */
+/** Checks the options and starts a Sentinel group. `file` is the calling test file, for the default seed. */
 export async function launchSentinel(
   call: string,
   options: SentinelOptions,
@@ -151,7 +154,7 @@ export async function launchSentinel(
       form: async (foundation) => {
         const group = new SentinelGroup(foundation, SERVICES, shape);
         await group.parts.topology.form().catch((error: unknown) => {
-          // The data nodes start first.
+          // The data nodes start first, so if they all run, the error is in the Sentinels' configuration.
           const isOfSentinel =
             error instanceof ConfigError && group.nodes.every(({ isRunning }) => isRunning);
           throw isOfSentinel ? sentinelConfigProblem(error) : error;

@@ -25,7 +25,7 @@ import { repeatLine } from './repeat-line.js';
 interface Launch<Handle extends Deployment> {
   readonly topology: TopologyKind;
   readonly hasSockets: boolean;
-  /** The nodes that it has besides masters and replicas. */
+  /** The number of nodes besides masters and replicas, such as Sentinels. */
   readonly otherNodes?: number;
   /** Creates the handle and its nodes, and waits until they are healthy. */
   form(foundation: Foundation, readyAtMs: number): Promise<Handle>;
@@ -36,14 +36,17 @@ export const SERVICES: Services = {
   reported,
   openControl: async (handle, options) => {
     const { openControl } = await import('../control/http/open-control.js');
-    // Its token must not come from the seed.
+    // The control server starts outside virtual time, so that its token is not drawn from the seed.
     return await outsideVirtualTime(() => openControl(handle, options));
   },
 };
 
 const START_ATTEMPTS = 3;
 
-/** A real server binds its own ports, so one that was free when it was chosen can be taken by then. */
+/**
+ * Starts a deployment, and retries after a port conflict. A real server binds its own ports, so one that was
+ * free when it was chosen can be taken by then.
+ */
 export async function launch<Handle extends Deployment>(
   options: ResolvedClusterOptions,
   how: Launch<Handle>,
@@ -64,7 +67,8 @@ async function launchOnce<Handle extends Deployment>(
   how: Launch<Handle>,
 ): Promise<Handle> {
   const log = new EventLog();
-  // Fixed before forming, so that the run does not depend on how long that takes in real time.
+  // The start time is fixed before the nodes form, so that the run does not depend on how long that takes in
+  // real time.
   const readyAtMs = startTimeOf(options);
   const backend = await openBackend(options, how, readyAtMs, observerOf(log, options.onLog));
   let handle: Handle | undefined;
@@ -118,7 +122,10 @@ export function foundationOf(
   };
 }
 
-/** Longer than a failover, and than most tests take in real time. */
+/**
+ * The virtual time after which the code cache counts a run as a use of advance(). It is longer than a
+ * failover, and than most tests take in real time.
+ */
 const LONG_RUN_MS = 60_000;
 
 /** Saves the code cache at the end, with what the deployment was used for. */
@@ -162,13 +169,14 @@ async function openBackend(
 
 function startClock({ pump, time }: Kit, { clock, startTimeMs }: ResolvedClusterOptions): void {
   if (clock === 'skipping') time.skip();
-  // Exactly on the wall clock: clients compute the deadlines of EXPIREAT from their own Date.now().
+  // Follow the wall clock exactly, because clients compute the deadlines of EXPIREAT from their own
+  // Date.now().
   else if (clock === 'flowing' && startTimeMs === null) pump.flowWithRealTime();
   else if (clock === 'follow') pump.followDate(startTimeMs === null);
   else if (clock !== 'manual') pump.setMode(clock);
 }
 
-/** Without the option `startTime` the nodes are ready now, however long forming took. */
+/** The time at which the nodes are ready: the option `startTime`, or else now, however long forming took. */
 function startTimeOf({ startTimeMs, clock }: ResolvedClusterOptions): number {
   return (
     startTimeMs ?? Math.max(EARLIEST_START_MS, Math.floor(clock === 'follow' ? currentNowMs() : realNowMs()))

@@ -7,7 +7,10 @@ import type { ResolvedClusterOptions } from './cluster-options.js';
 const IRRELEVANT = new Set(['onLog', 'report', 'port']);
 const LONGEST_VALUE = 500;
 
-/** Options with secrets, files or functions cannot be printed: `...options` stands for them. */
+/**
+ * The line of code that repeats this start. Options with secrets, files or functions cannot be printed:
+ * `...options` stands for them.
+ */
 export function repeatLine(topology: TopologyKind, options: ResolvedClusterOptions): string {
   const { given, seed, startTimeMs, clock, engine, bus, strict } = options;
   const { hasClusterMode, startFunction } = TOPOLOGIES[topology];
@@ -39,7 +42,7 @@ export function hasSecrets(config: object = {}): boolean {
   return lines.some((line) => redactDirective(line) !== line);
 }
 
-/** Undefined for a function. */
+/** A value as JavaScript source; undefined for a function. */
 function codeOf(value: unknown): string | undefined {
   if (typeof value === 'string' && /^[\w.-]*$/.test(value)) return `'${value}'`;
   return JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? String(part) : part));

@@ -18,7 +18,11 @@ export interface Reservation {
   readonly options: Pick<ServerOptions, 'version'>;
 }
 
-/** @returns null if the start has to be awaited, or could fail: the user must learn of a wrong option before the first test. */
+/**
+ * Reserves a port and a seed for a server that starts at its first use.
+ * @returns null if the start has to be awaited, or could fail: the user must learn of a wrong option before
+ * the first test.
+ */
 export async function reserveServer(options: ServerOptions): Promise<Reservation | null> {
   const isPlain = Object.entries(options).every(
     ([name, value]) => value === undefined || (name === 'version' && servingVersion(value) !== undefined),

@@ -3,7 +3,10 @@ import { RedisTestClusterError } from '../../base/error.js';
 import { isPortInUse } from '../../runtime/internals/sockets.js';
 import type { Kit } from '../testkit/kit.js';
 
-/** Only Linux refuses to bind ::1 beside a server at `::`, which is where Docker publishes ports. */
+/**
+ * The IPv6 addresses to check for another server. Only Linux refuses to bind ::1 beside a server at `::`,
+ * which is where Docker publishes ports.
+ */
 const ADDRESSES = process.platform === 'linux' ? ['::1'] : ['::1', '::'];
 
 /** @throws RedisTestClusterError PORT_IN_USE */

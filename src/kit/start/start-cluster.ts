@@ -41,7 +41,10 @@ export function startCluster(
   );
 }
 
-/** A cluster without sockets, for this process alone: its nodes have the same addresses each time. For the test kit's own parts. */
+/**
+ * A cluster without sockets, for this process alone: its nodes have the same addresses each time. Only the
+ * test kit itself uses it.
+ */
 export function startClusterInMemory(options: ClusterOptions): Promise<Cluster> {
   return start(options, false);
 }

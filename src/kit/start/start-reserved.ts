@@ -9,7 +9,11 @@ import { resolveClusterOptions } from './cluster-options.js';
 import { foundationOf, keepCompiledCode, observerOf, SERVICES } from './launch.js';
 import type { Reservation } from './reservation.js';
 
-/** @param clock that of a file in virtual time, which stays in charge of it. Without one, the server's clock flows. */
+/**
+ * Starts a server on its reserved port.
+ * @param clock the clock of a file in virtual time, which that file keeps driving. Without one, the server's
+ * clock follows real time.
+ */
 export function startReserved({ port, seed, strict, options }: Reservation, clock?: VirtualClock): Server {
   // A test may have named an engine in the environment since the port was reserved.
   const given = { ...options, masters: 1, replicas: 0 };

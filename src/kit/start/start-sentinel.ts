@@ -1,4 +1,4 @@
-/** startSentinel(). Everything behind it is loaded by the first call. */
+/** startSentinel(). Its implementation is loaded by the first call. */
 
 import { tracedAsync } from '../../base/call-site.js';
 import { callingFile } from '../../runners/calling-file.js';

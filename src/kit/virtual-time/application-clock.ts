@@ -1,24 +1,30 @@
-/** The time that code inside sees. It is the nodes' time, except while it is frozen. */
+/** The time that code in virtual time sees. It is the nodes' time, except while it is frozen. */
 import { Offset } from '../../runtime/clocks/offset.js';
 import { realMonotonicMs, realNowMs } from '../../runtime/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
 
 /** A loop that waits by reading the clock gets one millisecond for this many reads, which is about real speed. */
 const READS_PER_MS = 10_000;
-/** Code that reads the clock less often than this in a real millisecond spends its time on something else. */
+/** Below this many clock reads per real millisecond, code counts as computing instead of busy-waiting. */
 const WAITING_READS_PER_MS = 100;
 
 /**
- * A loop that does work between its reads would need too long for that. After this many reads in one turn of the event loop, and
- * this much real time, the clock follows real time until the turn ends. Such a run does not repeat exactly, so both are generous.
+ * A fallback for a busy-wait that works between its reads, for which READS_PER_MS would be too slow. After
+ * this many reads in one turn of the event loop, and PATIENCE_MS of real time, the clock follows real time
+ * until the turn ends. Such a run does not repeat exactly, so both are generous.
  */
 const MIN_READS = 32;
 const PATIENCE_MS = 400;
-/** How much slower than real time the count may make the clock. */
+/** How many times slower than real time the clock may run while it is moved by the count of its reads. */
 const SLOWDOWN = 20;
-/** And how far behind it, so that a long loop does not take a multiple of its time. */
+/**
+ * How far the clock may fall behind real time in a busy-wait, so that a long loop does not take a multiple of
+ * its time.
+ */
 const MAX_LAG_MS = 1000;
-/** The patience once it has run out, when the run is no longer repeatable anyway. */
+/**
+ * Replaces PATIENCE_MS after the first fallback to real time, when the run is no longer repeatable anyway.
+ */
 const SHORT_PATIENCE_MS = 2;
 /** Where performance.now() starts if it must be the same in every run. It is later than any value read before the call. */
 const FIXED_START_MS = 86_400_000;
@@ -26,50 +32,72 @@ const FIXED_START_MS = 86_400_000;
 /** keepRealTime() makes up a lag below this, which comes from the start of the nodes. A larger one was asked for. */
 const MAX_CAUGHT_UP_MS = 1000;
 
-/** At real speed, a step of this size means that the thread was busy. Smaller ones are the ordinary time between two looks. */
+/**
+ * At real speed, a step of this size means that the thread was busy. Smaller ones are the ordinary time
+ * between two reads of real time.
+ */
 const MIN_GAP_MS = 10;
 
-/** Two readings of one moment. */
+/** The real and the virtual monotonic time at the moment when the clock began to follow real time. */
 interface RealTimeOrigin {
   readonly realMs: number;
   readonly monotonicMs: number;
 }
 
-/** performance.now() never goes back from one scope to the next. */
+/**
+ * The highest monotonic time so far, so that performance.now() never goes back between inVirtualTime() calls.
+ */
 let latestMonotonicMs = 0;
 
 export class ApplicationClock {
-  /** Its monotonic time is the same in every run. */
+  /** Whether the monotonic time is the same in every run. */
   isFixed = false;
   /** The option `strict`: each read of the monotonic time takes a microsecond. */
   isStrict = false;
-  /** Neither real speed nor a synchronous wait moves it. A loop that reads it still does, or that loop would never end. */
+  /**
+   * While set, neither real time nor a synchronous wait moves the clock. A loop that reads it still does, or
+   * that loop would never end.
+   */
   ignoresRealTime = false;
-  /** The sum of its jumps. */
+  /** The total time that the clock has skipped by jumping. */
   skippedMs = 0;
-  /** How far it has moved in each turn of the event loop that a synchronous wait or a busy loop has blocked. */
+  /**
+   * How far the clock has moved in each turn of the event loop that a synchronous wait or a busy loop has
+   * blocked.
+   */
   readonly blocksMs: number[] = [];
-  /** Called before it moves on from `sinceMs` within a turn of the event loop, for a synchronous wait or a busy loop. */
+  /**
+   * Called before the clock moves on from `sinceMs` within a turn of the event loop, for a synchronous wait
+   * or a busy loop.
+   */
   onBlocked: ((sinceMs: number) => void) | undefined;
-  /** Called before it makes up for real time that has passed unseen since `sinceMs`, as in a computation. */
+  /**
+   * Called before the clock makes up for real time that has passed unseen since `sinceMs`, as in a
+   * computation.
+   */
   onGap: ((sinceMs: number) => void) | undefined;
   /** Called after each jump. */
   onSkipped: ((durationMs: number) => void) | undefined;
-  /** The monotonic times since the real time `sinceMs`. */
+  /**
+   * The history of the virtual monotonic time since the real time `sinceMs`, for converting real timestamps.
+   */
   #history = { sinceMs: 0, times: new Offset(0, realMonotonicMs) };
   #nodes: VirtualClock | null = null;
   /** The monotonic time minus the nodes' steady time. */
   #offsetMs = 0;
-  /** The nodes' date minus the application's: time that has passed while it was frozen. */
+  /** The nodes' date minus the application's: time that has passed while this clock was frozen. */
   #lagMs = 0;
-  /** The time while it is frozen, or has no nodes. */
+  /** The time that the clock shows while it is frozen, or is attached to no nodes. */
   #still = { monotonicMs: 0, dateMs: 0 };
   #freezes = 0;
   #reads = 0;
   #wasRead = false;
-  /** What those reads have added since their last whole millisecond. A jump keeps it, or a sleep would measure less than its delay. */
+  /**
+   * The microseconds that reads under `strict` have added since the last whole millisecond. A jump keeps it,
+   * or a sleep would measure less than its delay.
+   */
   #fractionUs = 0;
-  /** The real time at which they last completed a millisecond. */
+  /** The real time at which #fractionUs last added up to a millisecond. */
   #carriedAtMs = 0;
   /** The monotonic time from which this turn of the event loop has been blocked. */
   #blockedSinceMs: number | null = null;
@@ -78,11 +106,14 @@ export class ApplicationClock {
   /** The monotonic time at which the latest synchronous wait ended. */
   #waitedUntilMs = 0;
   #followed: RealTimeOrigin | null = null;
-  /** It follows real time only for a busy loop. */
+  /** Whether the clock follows real time only because of a busy loop. */
   #isLooping = false;
-  /** While it keeps real time: the monotonic time minus the real date. */
+  /** The monotonic time minus the real date while keepRealTime() is on; otherwise null. */
   #keptOffsetMs: number | null = null;
-  /** In real time. Null if no loop has begun in this turn, or the clock was following real time already. */
+  /**
+   * The real time at which a busy loop began to read the clock. Null if no loop has begun in this turn, or
+   * the clock was following real time already.
+   */
   #loopStartMs: number | null = null;
   #patienceMs = PATIENCE_MS;
 
@@ -126,8 +157,10 @@ export class ApplicationClock {
   }
 
   /**
+   * Records a move of the nodes' clock.
    * @param skippedMs the part of the nodes' move that took no real time.
-   * @param aheadMs how far this clock was ahead of them. The thread was blocked for that time, so it is no jump of this clock.
+   * @param aheadMs how far this clock was ahead of them. The thread was blocked for that time, so it is no
+   * jump of this clock.
    */
   onMoved(skippedMs: number, aheadMs = 0): void {
     const { times } = this.#history;
@@ -136,7 +169,7 @@ export class ApplicationClock {
     if (skippedMs > 0) this.onSkipped?.(skippedMs);
   }
 
-  /** A synchronous call has blocked the thread until then. */
+  /** Moves the clock to the time until which a synchronous call has blocked the thread. */
   waitUntil(monotonicMs: number): void {
     if (!this.isRunning || this.ignoresRealTime) return;
     this.#noteBlock();
@@ -145,7 +178,10 @@ export class ApplicationClock {
     this.onMoved(0);
   }
 
-  /** The nodes have yet to follow such a call, so they must not get the commands that came after it. */
+  /**
+   * Whether the nodes have yet to catch up with a synchronous wait. Until then they must not get the commands
+   * that came after it.
+   */
   get areNodesBehindWait(): boolean {
     return this.#waitedUntilMs > 0 && this.isRunning && this.#baseMs < this.#waitedUntilMs;
   }
@@ -157,12 +193,12 @@ export class ApplicationClock {
       : realMonotonicMs() - this.#loopStartMs;
   }
 
-  /** Whether most of that time went into work between the reads. */
+  /** Whether most of `busyWaitMs` went into work between the reads. */
   get isComputing(): boolean {
     return this.#reads < this.busyWaitMs * WAITING_READS_PER_MS;
   }
 
-  /** Whether code has read it since the last call. */
+  /** Whether code has read the clock since the last call. */
   takeWasRead(): boolean {
     const wasRead = this.#wasRead;
     this.#wasRead = false;
@@ -194,7 +230,10 @@ export class ApplicationClock {
     return this.#keptOffsetMs !== null;
   }
 
-  /** While set, it follows real time without a break, so that it agrees with the clocks of other processes. */
+  /**
+   * While set, the clock follows real time without a break, so that it agrees with the clocks of other
+   * processes.
+   */
   keepRealTime(isKept: boolean): void {
     if (isKept === (this.#keptOffsetMs !== null)) return;
     this.leaveRealTime();
@@ -213,7 +252,7 @@ export class ApplicationClock {
     this.#isLooping = false;
   }
 
-  /** Moves to the real time, if it follows that. */
+  /** Adds the elapsed real time, if the clock is following real time. */
   syncWithRealTime(): void {
     if (this.#followed === null) return;
     const { realMs, monotonicMs } = this.#followed;
@@ -226,6 +265,7 @@ export class ApplicationClock {
   }
 
   /**
+   * Ties this clock to the nodes' clock.
    * @param continues true: timers are pending, so the monotonic time goes on from where it stopped.
    * @param fixedStartMs the date from which the monotonic time counts; null: it goes on from the real one.
    */
@@ -290,7 +330,10 @@ export class ApplicationClock {
     this.onBlocked?.(this.monotonicMs);
   }
 
-  /** The date, the timers and the nodes get that millisecond too, so that the clocks never drift apart. */
+  /**
+   * Turns 1,000 microseconds of reads into a millisecond of the date, the timers and the nodes, so that the
+   * clocks never drift apart.
+   */
   #carryFraction(): void {
     this.#fractionUs = 0;
     if (this.isRunning) this.#noteBlock();
@@ -314,7 +357,7 @@ export class ApplicationClock {
     const nowMs = realMonotonicMs();
     this.#loopStartMs ??= nowMs;
     const countedMs = reads / READS_PER_MS;
-    // A loop that only reads keeps up by the count, and stays repeatable.
+    // A loop that does nothing but read moves the clock fast enough by its reads, and stays repeatable.
     if (nowMs - this.#loopStartMs < this.#patienceMs + Math.min(SLOWDOWN * countedMs, countedMs + MAX_LAG_MS))
       return;
     this.#patienceMs = SHORT_PATIENCE_MS;

@@ -8,12 +8,13 @@ import { warn } from '../../runtime/warning.js';
 import { current } from './context.js';
 
 /**
- * Real time counts in whole steps of this length, so that a quick call takes none and its run repeats. Once the quick calls of a test
- * add up to a step, it may be polling with them, and further calls count in full.
+ * The real time of a blocking call counts in whole steps of this length, so that a quick call takes none and
+ * its run repeats. Once the quick calls of a test add up to a step, it may be polling with them, and further
+ * calls count in full.
  */
 const STEP_MS = 1000;
 const COMPILERS = filesWith('compiler');
-/** From our handler through node:child_process to the caller. */
+/** The number of stack frames that reach from our handler through node:child_process to the caller. */
 const FRAMES = 10;
 
 export function patchBlockingWaits(patches: Patches): void {
@@ -29,7 +30,7 @@ export function patchBlockingWaits(patches: Patches): void {
     const isCompiler = (site: NodeJS.CallSite): boolean => COMPILERS.test(site.getFileName() ?? '');
     if (captureCallSites(counting, FRAMES).some(isCompiler)) return outcome;
     const stepMs = application.shortBlocksMs < STEP_MS ? STEP_MS : 1;
-    // Atomics.wait() as a sleep takes what it has asked for.
+    // An Atomics.wait() that times out is a sleep, and takes exactly its timeout.
     const tookMs =
       outcome === 'timed-out' ? Math.floor(Number(args[3])) : Math.floor(realMs / stepMs) * stepMs;
     if (outcome === 'timed-out') application.slowClock.blockingSleepsMs += realMs;

@@ -5,12 +5,15 @@ import {
   sendBufferBytes,
 } from '../../server/virtual-network/socket-buffers.js';
 
-/** The way between a client and its node. */
+/** The state of the network path between a client and its node. */
 export interface ClientPath {
   steadyMs(): number;
   losesPackets(): boolean;
   isFrozen(): boolean;
-  /** Calls `onChange` when a loss may have begun or ended, and after a pause. @returns a function that ends this. */
+  /**
+   * Calls `onChange` when packet loss may have begun or ended, and after a pause.
+   * @returns a function that ends this.
+   */
   watch(onChange: () => void): () => void;
 }
 
@@ -20,10 +23,13 @@ export class ClientBuffers {
   readonly #path: ClientPath;
   #largestRead = 0;
   #awaitsRetransmission = false;
-  /** Since the node has stopped taking the client's data. */
+  /** The bytes written since the node stopped reading. */
   #stalledBytes = 0;
   #onRoom: (() => void) | null = null;
-  /** Since the client has begun to read a backlog while the node cannot send. */
+  /**
+   * How much buffered data the client can still read while the node cannot send; null unless it is reading
+   * such data.
+   */
   #backlog: { bytesLeft: number; readonly onMore: () => void } | null = null;
   #unwatch: (() => void) | null = null;
 
@@ -31,14 +37,19 @@ export class ClientBuffers {
     this.#path = path;
   }
 
-  /** Lost data keep their place in the buffer after a heal, until they have been sent again. */
+  /**
+   * Sets whether lost data awaits retransmission. It occupies the send buffer until then, even after a heal.
+   */
   setAwaitsRetransmission(awaits: boolean): void {
     if (awaits === this.#awaitsRetransmission) return;
     this.#awaitsRetransmission = awaits;
     this.#onChange();
   }
 
-  /** @param onRoom is called when the rest may fit, if there is one. @returns how many of the bytes the buffers take now. */
+  /**
+   * Returns how many of the written bytes fit into the buffers now.
+   * @param onRoom is called when the remaining bytes, if any, may fit.
+   */
   write(bytes: number, onRoom: () => void): number {
     if (!this.#isStalled) {
       this.largestWrite = Math.max(this.largestWrite, bytes);
@@ -53,7 +64,8 @@ export class ClientBuffers {
   }
 
   /**
-   * The client reads again, and bytes have waited for that. From a frozen or dark node it gets only what the kernels had taken.
+   * Called when the client resumes reading and bytes are waiting. From a frozen or blackholed node it gets
+   * only what the kernels had buffered.
    * @param onMore is called when the rest can follow.
    */
   onBacklog(onMore: () => void): void {

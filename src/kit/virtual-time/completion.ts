@@ -9,20 +9,25 @@ import type { Connections } from './connections.js';
 import type { DriverState } from './driver-state.js';
 import type { NodeClocks } from './node-clocks.js';
 
-/** Two rounds make a round trip. The manual promises this number, and seeded runs depend on it. */
+/**
+ * How many rounds of the driver commands get to complete at the end of a wait. Two rounds make a round trip.
+ * The manual promises this number, and seeded runs depend on it.
+ */
 const COMPLETING_ROUNDS = 200;
 
 export class Completion implements CommandCompletion {
   readonly #nodes: NodeClocks;
   readonly #connections: Connections;
   readonly #driver: DriverState;
-  /** Unlike the driver's count of busy rounds, this one never restarts. */
+  /** The total number of busy rounds. Unlike the driver's count, it never restarts. */
   #round = 0;
-  /** The latest timer of the application or advance(0), on the steady clock. */
+  /**
+   * The latest fired timer or advance(0): its time on the steady clock, and the last round for its commands.
+   */
   #event: { readonly atMs: number; readonly lastRound: number } | null = null;
-  /** Set while the commands of an event are being completed. */
+  /** The round at which the completion for a timer or advance(0) ends; null if none is running. */
   #lastRound: number | null = null;
-  /** The waits that are ending without such an event. */
+  /** The number of waits that are completing commands without a preceding timer or advance(0). */
   #otherWaits = 0;
 
   constructor(nodes: NodeClocks, connections: Connections, driver: DriverState) {
@@ -50,7 +55,7 @@ export class Completion implements CommandCompletion {
     this.#event = { atMs: this.#driver.steadyMs, lastRound: this.#round + COMPLETING_ROUNDS };
   }
 
-  /** @returns how far the completion for an event has got. */
+  /** Counts a round, and returns the state of the completion for a timer or advance(0). */
   onBusyRound(): 'none' | 'running' | 'used-up' {
     this.#round++;
     if (this.#lastRound === null) return 'none';

@@ -50,27 +50,27 @@ export interface Destination {
    * @returns a function that gives up.
    */
   reach(dialed: string, done: (outcome: 'reached' | 'timeout') => void): () => void;
-  /** Those of the node that the address leads to now; null: nothing listens. */
+  /** The ports of the node that the address leads to now; null: nothing listens. */
   ports(): NodePorts | null;
   /** The port that the client has chosen for its own end. */
   readonly localPort?: number;
   nextClientPort(): number;
-  /** The way to the node that has just accepted the connection. */
+  /** The network path to the node that has just accepted the connection. */
   path(): ClientPath;
-  /** Ends a jump of the clock. */
+  /** Interrupts a jump of the clock, so that the client can react. */
   wake(): void;
 }
 
 interface Scheduler {
-  /** Runs a callback in a later turn, inside the application. */
+  /** Runs a callback in a later turn of the event loop, in the application's async context. */
   later(context: SavedContext, run: () => void): void;
-  /** The same, but after the immediates of the present turn's timers and replies. */
+  /** Like later(), but after the immediates of the present turn's timers and replies. */
   last(context: SavedContext, run: () => void): void;
-  /** The end has something to receive. */
+  /** Called when one end of a connection has something to receive. */
   onReady(end: End): void;
   onWrite(): void;
   onClientRead(): void;
-  /** A client begins or ceases to keep the process alive. */
+  /** Called when a client begins or ceases to keep the process alive. */
   onHold(socket: Socket, holds: boolean): void;
 }
 
@@ -78,11 +78,13 @@ export class Connections {
   readonly transit: Transit;
   /** Counts the calls of connect(). */
   attempts = 0;
-  /** Counts the attempts that a rule has decided on. One that the rule refuses never gets to connect(). */
+  /**
+   * Counts the connection attempts that a routing rule has decided on. A refused one never gets to connect().
+   */
   routed = 0;
   /** An attempt has failed or a connection has closed, so `count` stays below `attempts` for good. */
   hasLostOne = false;
-  /** Counts what is written in either direction. */
+  /** Counts the writes in either direction. */
   writes = 0;
   /** The clients that keep the process alive. */
   readonly referenced = new Set<Socket>();
@@ -91,11 +93,14 @@ export class Connections {
   readonly #inside: (run: () => void) => void;
   readonly #onReady: () => void;
   readonly #phases: EarlyPhases;
-  /** The ends that have something to receive, and when the first of it was sent. What follows travels with it. */
+  /**
+   * The connection ends that have something to receive, and when the first of it was sent. Later bytes arrive
+   * together with it.
+   */
   readonly #ready = new Map<End, number>();
   readonly #open = new Set<Socket>();
   #nextId = 0;
-  /** Those of the latest exchange, whose bytes may have yet to reach their sockets. */
+  /** The receiving ends of the latest exchange(), whose bytes may have yet to reach their sockets. */
   #exchanged: readonly End[] = [];
   readonly #scheduler: Scheduler = {
     later: (context, run) => {
@@ -125,7 +130,7 @@ export class Connections {
     this.#onReady = onReady;
   }
 
-  /** Includes the attempts that a rule has refused. */
+  /** The count of connection attempts, including those that a routing rule has refused. */
   get allAttempts(): number {
     return this.attempts + this.routed;
   }
@@ -134,7 +139,10 @@ export class Connections {
     return this.#ready.size > 0;
   }
 
-  /** Unlike `hasPending`, it leaves out closes, and includes bytes that reach their socket in the next turn. */
+  /**
+   * Whether data is in flight. Unlike `hasPending`, it leaves out closes, and includes bytes that reach their
+   * socket in the next turn.
+   */
   get hasBytesInTransit(): boolean {
     return [...this.#ready.keys(), ...this.#exchanged].some((end) => end.expectsBytes);
   }
@@ -143,7 +151,7 @@ export class Connections {
     return this.#setAside.length > 0;
   }
 
-  /** Call it only with something pending. */
+  /** The time until the next bytes arrive. Read it only while `hasPending` is true. */
   get msToNextArrival(): number {
     const [first] = this.#byArrival();
     return this.transit.msToArrival(first?.[1] ?? 0);
@@ -154,17 +162,17 @@ export class Connections {
     return varies ? [...this.#ready].sort((one, other) => one[1] - other[1]) : this.#ready;
   }
 
-  /** The connections that a node has accepted and not closed. */
+  /** The number of connections that a node has accepted and not closed. */
   get count(): number {
     return this.#open.size;
   }
 
-  /** Whether one of those leads to this port. */
+  /** Whether an open connection leads to this port. */
   leadsTo(port: number): boolean {
     return [...this.#open].some(({ localPort }) => localPort === port);
   }
 
-  /** Whether the client's end of one of those has this port. */
+  /** Whether the client's end of an open connection has this port. */
   comesFrom(port: number): boolean {
     return [...this.#open].some(({ remotePort }) => remotePort === port);
   }
@@ -178,7 +186,7 @@ export class Connections {
     markConnecting(socket);
     client.holdProcess(!wasUnreferenced(socket));
     const shakeHands = (): void => this.#shakeHands(client, destination, dialed);
-    // Where bytes take time, the node's answer takes as long as the request.
+    // With a `roundTrip`, the handshake needs a second delivery, for the node's answer.
     client.beforeData = () => {
       if (this.transit.roundTripMs === 0) return shakeHands();
       client.beforeData = shakeHands;
@@ -193,7 +201,10 @@ export class Connections {
     } else this.#scheduler.onReady(client);
   }
 
-  /** A real server works while the client's thread is blocked, so what has been sent must not travel with what follows. */
+  /**
+   * Separates the bytes sent so far from later ones, because a real server would run them while the client's
+   * thread is blocked.
+   */
   setAsideSent(sentMs: number): void {
     for (const end of this.#ready.keys()) {
       const receive = this.#open.has(end.socket) ? end.setAside() : null;
@@ -223,7 +234,7 @@ export class Connections {
 
   /**
    * Delivers, in the next turn, everything that has arrived.
-   * @param shuffled these are ordered by connection instead of by arrival, so that the run repeats.
+   * @param shuffled which writes are ordered by connection instead of by arrival, so that the run repeats.
    */
   exchange(shuffled: Shuffled): void {
     this.deliverSetAside();
@@ -313,7 +324,7 @@ export class Connections {
   }
 }
 
-/** One end of a connection, with what is on its way to it. */
+/** One end of an in-memory connection, with the bytes that are in flight to it. */
 class End implements SocketDriver, ClientSocket {
   readonly socket: Socket;
   readonly id: number;
@@ -321,12 +332,14 @@ class End implements SocketDriver, ClientSocket {
   bytesWritten = 0;
   closure: ClientSocket['closure'] = null;
   readAtMs = Number.NEGATIVE_INFINITY;
-  /** Completes the connection, or ends it after a timeout. */
+  /**
+   * A callback that runs before the next delivery. It completes the connection, or ends it after a timeout.
+   */
   beforeData: (() => void) | null = null;
   readonly #scheduler: Scheduler;
   readonly #context = new SavedContext();
   #peer: End | null = null;
-  /** What was written, or ended, before the connection was complete. */
+  /** A write() or end() that waits for the connection to be established. */
   #early: (() => void) | null = null;
   #chunks: Buffer[] = [];
   #queuedBytes = 0;
@@ -341,11 +354,11 @@ class End implements SocketDriver, ClientSocket {
   /** Completes a write of the peer that did not fit into the buffer. */
   #onDrained: (() => void) | null = null;
   #releaseProcess: (() => void) | null = null;
-  /** Only the client's end has these two. */
+  /** The network path to the node. Like #buffers, it is null on the node's end. */
   #path: ClientPath | null = null;
   #buffers: ClientBuffers | null = null;
   readonly #keepAlive = new KeepAliveSetting();
-  /** From the first fault on. */
+  /** The client's simulated TCP state; null until the first fault affects the connection. */
   #tcp: ClientTcp | null = null;
   #wake = (): void => undefined;
 
@@ -373,12 +386,15 @@ class End implements SocketDriver, ClientSocket {
     return this.#buffers !== null;
   }
 
-  /** The node's end has a peer from its start. */
+  /**
+   * Whether this is the client's end. One without a peer is, because the node's end has a peer from its
+   * start.
+   */
   get #isClient(): boolean {
     return this.#buffers !== null || this.#peer === null;
   }
 
-  /** A client that has read the node's close, and has kept its own side open. */
+  /** Whether this is a client that has read the node's close, and has kept its own side open. */
   get #onlyWrites(): boolean {
     const { readableEnded, allowHalfOpen } = readerOf(this.socket);
     return this.#buffers !== null && readableEnded && allowHalfOpen;
@@ -436,7 +452,10 @@ class End implements SocketDriver, ClientSocket {
     this.#buffers?.setAwaitsRetransmission(client.awaitsRetransmission);
   }
 
-  /** Like a socket of the operating system, it keeps the process alive until it is closed, has ended or is unref()ed. */
+  /**
+   * Sets whether the socket keeps the process alive. Like a real one, it does so until it is closed, has
+   * ended or is unref()ed.
+   */
   holdProcess(holds: boolean): void {
     if (!holds) {
       if (this.#releaseProcess !== null) this.#scheduler.onHold(this.socket, false);
@@ -502,7 +521,10 @@ class End implements SocketDriver, ClientSocket {
     else done();
   }
 
-  /** Goes on with a write that a frozen or dark node has held up. If the socket was closed meanwhile, the rest is lost. */
+  /**
+   * Goes on with a write that a frozen or blackholed node has held up. If the socket was closed meanwhile,
+   * the rest is lost.
+   */
   #writeRest(rest: Buffer, done: (error?: Error) => void): void {
     this.#wake();
     this.#scheduler.later(this.#context, () => {
@@ -545,7 +567,7 @@ class End implements SocketDriver, ClientSocket {
     this.#scheduler[this.#isClient ? 'last' : 'later'](this.#context, done);
   }
 
-  /** @returns a function that receives the bytes which are on their way now; null if there are none to read. */
+  /** Takes the queued bytes, and returns a function that delivers them; null if there are none to read. */
   setAside(): (() => void) | null {
     if (!this.#isReading || this.#queuedBytes === 0) return null;
     const bytes = this.#take();
@@ -572,7 +594,7 @@ class End implements SocketDriver, ClientSocket {
     return () => this.#deliverParts(bytes.subarray(READ_BYTES), ending);
   }
 
-  /** A client's parser has to cope with a reply that comes in parts. */
+  /** Delivers bytes in chunks of one read each, because a client's parser has to cope with a split reply. */
   #deliverParts(bytes: Buffer, ending: 'end' | 'reset' | null): void {
     const { socket } = this;
     for (let at = 0; at < bytes.length; at += READ_BYTES) {
@@ -618,7 +640,10 @@ class End implements SocketDriver, ClientSocket {
     }
   }
 
-  /** A paused client reads once more, and leaves the rest where a fault can still keep it back. */
+  /**
+   * Takes the bytes that the socket can read now. A paused client reads once more, and leaves the rest where
+   * a fault can still keep it back.
+   */
   #takeReadable(): Buffer {
     if (this.#buffers === null) return this.#take();
     const reader = readerOf(this.socket);

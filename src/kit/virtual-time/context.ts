@@ -1,4 +1,7 @@
-/** Tells whether the running code is inside virtual time. Its hooks are enabled only while some application is active or lingers. */
+/**
+ * Tells whether the running code is inside virtual time. Its async hooks are enabled only while some
+ * application is in a scope of virtual time, or between two.
+ */
 import { AsyncLocalStorage, AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 import { socketOfHttp2Request } from '../../runtime/internals/http.js';
@@ -16,7 +19,7 @@ import type { SeededRandomness } from './seeded-randomness.js';
 import type { Timers } from './timers.js';
 import type { WokenClients } from './woken-clients.js';
 
-/** What the hooks and the replaced functions need from an Application. */
+/** What the async hooks and the replaced functions need from an Application. */
 export interface ApplicationParts {
   readonly isActive: boolean;
   readonly policy: Policy;
@@ -43,19 +46,28 @@ export interface ApplicationParts {
   refuse(reason: string): void;
 }
 
-/** Null: outside, also in a whole file. */
+/**
+ * The application that owns the running code. Null means real time, even if the whole file is in virtual
+ * time.
+ */
 const storage = new AsyncLocalStorage<ApplicationParts | null>();
-/** The applications of whole files. Code that is neither inside another one nor explicitly outside belongs to the last. */
+/**
+ * The applications of files that run wholly in virtual time. The last one owns all code that has no other
+ * application and has not explicitly left virtual time.
+ */
 export const ambients: ApplicationParts[] = [];
 /** The applications that are on a virtual clock now. */
 export const active = new Set<ApplicationParts>();
-/** Those, and the ones that linger between two scopes. */
+/** The applications that are on a virtual clock now, or between two scopes of virtual time. */
 export const present = new Set<ApplicationParts>();
-/** The ports of channels that were created inside. A listener ref()s its port, which says nothing about another thread. */
+/**
+ * The MessagePorts that were created in virtual time. A listener ref()s its port, which says nothing about
+ * another thread.
+ */
 export const ownPorts = new WeakSet<object>();
-/** The other port of each such channel. */
+/** For each MessagePort that was created in virtual time, the other port of its channel. */
 export const siblingPorts = new WeakMap<object, object>();
-/** A channel makes its two ports one after the other. */
+/** The latest MessagePort without a sibling. A channel creates its two ports one after the other. */
 let firstPort: { readonly id: number; readonly port: WeakRef<object> } | undefined;
 /** The application that called AsyncResource.runInAsyncScope(), for the duration of that call. */
 let caller: ApplicationParts | undefined;
@@ -66,7 +78,7 @@ export function current(): ApplicationParts | undefined {
   return application?.isActive === true ? application : ambients.at(-1);
 }
 
-/** Between two scopes: the application that started the running code. */
+/** The application that started the running code, if it is between two scopes of virtual time. */
 export function lingering(): ApplicationParts | undefined {
   const application = storage.getStore();
   return application?.isLingering === true ? application : undefined;
@@ -77,7 +89,7 @@ export function hasNoContext(): boolean {
   return storage.getStore() === undefined && ambients.length === 0;
 }
 
-/** Puts the rest of the running callback inside. */
+/** Puts the rest of the running callback in virtual time. */
 export function enterCallback(application: ApplicationParts): void {
   storage.enterWith(application);
 }
@@ -107,7 +119,8 @@ function outside<Result>(run: () => Result): Result {
 function onInit(id: number, type: string, _trigger: number, resource: object): void {
   if (type === 'PROMISE' || type === 'TickObject') return;
   const application = type === 'Timeout' ? (caller ?? current()) : current();
-  // For a call on other nodes, the code of a whole file is outside too.
+  // For an inVirtualTime() call on other nodes, code on a whole file's clock also counts as outside of that
+  // call.
   if (application === undefined ? hasNoContext() : application.policy.ownsThread && active.size > 1)
     for (const { wokenClients } of active) {
       if (type === 'Timeout') wokenClients.onOutsideTimer(resource, onInit, application?.timers);
@@ -140,7 +153,7 @@ function onPort(id: number, port: object): void {
 
 const callbacks: HookCallbacks & { trackPromises: boolean } = { trackPromises: false, init: onInit };
 
-/** HTTP/2 writes to its socket in native code. */
+/** Reports an HTTP/2 request as a write to its socket, because HTTP/2 writes in native code. */
 function onHttp2Stream(application: ApplicationParts, stream: object): void {
   const socket = socketOfHttp2Request(stream);
   if (socket !== null) application.onRealWrite(socket);
@@ -162,7 +175,7 @@ export function trackAsyncResources(patches: Patches): void {
   patches.onUndo(() => {
     hook.disable();
     setVirtualTimeExit(null);
-    // Before Node.js 24 it slows down every promise of the process.
+    // Before Node.js 24, an enabled AsyncLocalStorage slows down every promise of the process.
     storage.disable();
   });
 }

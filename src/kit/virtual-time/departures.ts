@@ -1,6 +1,7 @@
 /**
- * A real server runs a command while its sender goes on, but the nodes share the sender's thread. So that no message to another
- * process or thread overtakes a command, they get their turn first. Writes to sockets and blocking calls do the same in their own handlers.
+ * A real server runs a command while its sender goes on, but the nodes share the sender's thread. So that no
+ * message to another process or thread overtakes a command, the nodes run the pending commands first. Writes
+ * to sockets and blocking calls do the same in their own handlers.
  */
 import type { ChildProcess } from 'node:child_process';
 import type { Patches } from '../../runtime/patches.js';

@@ -10,11 +10,20 @@ export interface DriverOptions {
   /** The user has set `outsidePeers`, so advance() follows it too. */
   readonly hasChosenPeers: boolean;
   readonly roundTripMs: number;
-  /** Child processes and workers do not stop the clock, and at real speed it also moves within a turn of the event loop. */
+  /**
+   * Whether a whole file is in virtual time. Child processes and workers then do not stop the clock, and at
+   * real speed it also moves within a turn of the event loop.
+   */
   readonly isWholeFile: boolean;
-  /** Bytes move only in rounds, whose order the replay strings record. */
+  /**
+   * Whether explore() is running. Bytes then move only in the driver's rounds, whose order the replay strings
+   * record.
+   */
   readonly isExploration: boolean;
-  /** `strict: 'latest'`, except in an exploration, whose stored replay strings need the earlier timing. */
+  /**
+   * Whether `strict: 'latest'` applies. It never does in an exploration, whose stored replay strings need the
+   * earlier timing.
+   */
   readonly isLatest: boolean;
 }
 
@@ -41,7 +50,7 @@ export function withOptions(
   };
 }
 
-/** Other durations are rounded to whole milliseconds. */
+/** Parses `roundTrip`, keeping fractions of a millisecond, unlike other durations. */
 function roundTripMsOf(roundTrip: Duration): number {
   const wholeMs = toMilliseconds(roundTrip, 'roundTrip');
   const exactMs = Number.parseFloat(String(roundTrip));

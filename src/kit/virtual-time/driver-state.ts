@@ -6,26 +6,29 @@ import type { SlowCause, SlowKind } from './speed/causes.js';
 export interface DriverState {
   readonly options: DriverOptions;
   readonly steadyMs: number;
-  /** Since the application was last quiet. */
+  /** The number of the driver's rounds since the application was last idle. */
   readonly rounds: number;
-  /** The application has not been quiet for so long that the test's waits end regardless. */
+  /** Whether the application has been busy for so long that the test's waits end without it becoming idle. */
   readonly isRestless: boolean;
   /** The clock runs at real speed. */
   readonly isFlowing: boolean;
-  /** Whether a slow clock delays anyone. */
+  /** Whether a timer, a wait of the test or a blocked client needs time to pass. */
   readonly isTimeAwaited: boolean;
-  /** Until the next timer is due or a wait of the test ends. */
+  /** The time until the next timer is due or a wait of the test ends. */
   readonly msToNextWakeUp: number;
 }
 
 /** What keeps the clock from jumping in one round. */
 export interface Obstacles {
   readonly work: readonly Work<SlowKind>[];
-  /** The part of the work that stops the clock, until `maxHold` is used up. The rest means real speed. */
+  /**
+   * The part of the work that stops the clock, until `maxHold` is used up. Other work makes it run at real
+   * speed.
+   */
   readonly holding: readonly Work<SlowKind>[];
-  /** They can act at any time, which means real speed. */
+  /** The peers that can act at any time, and so make the clock run at real speed. */
   readonly peers: readonly SlowCause[];
-  /** Why the scope wants real speed, whatever the application does. */
+  /** Why the clock must run at real speed, whatever the application does. */
   readonly demand: SlowCause | null;
   /** The clock stands still. */
   readonly isHeld: boolean;

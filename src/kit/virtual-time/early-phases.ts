@@ -9,7 +9,7 @@ export class EarlyPhases {
   #hasImmediates = false;
   readonly #postponements: (() => void)[] = [];
 
-  /** A timer fires, or a client gets bytes. */
+  /** Called when a timer fires, or a client gets bytes. */
   begin(): void {
     if (this.#state === 'none') this.#state = 'running';
   }

@@ -1,4 +1,7 @@
-/** Puts a whole test file in virtual time: all code of this thread is inside, except the timers of the test runner. */
+/**
+ * Puts a whole test file in virtual time: that covers all code of this thread, except the timers of the test
+ * runner.
+ */
 
 import type { VirtualTimeOptions } from '../../api/types/time.js';
 import { toMilliseconds } from '../../base/duration.js';
@@ -26,23 +29,34 @@ import { type ComingNodes, type FileClockPolicy, Scope, type ScopeOptions, SPARE
 import { INNER_SUITE, OUTSIDE_TESTS, type SlowCause, USED_UP_TIMEOUT } from './speed/causes.js';
 import { StillImports } from './still-imports.js';
 
-/** Long enough for two timestamps around a command to differ, which suites assume. */
+/**
+ * The default `roundTrip`. It is long enough for two timestamps around a command to differ, which suites
+ * assume.
+ */
 const ROUND_TRIP_MS = 1;
 /** Real time after which a test that hangs is reported, in case the runner has no timeout. It is above their defaults. */
 const WARN_AFTER_MS = 10_000;
-/** The start of the nodes can be a large part of a timeout up to this long. */
+/** A runner's timeout up to this long gets a hint that the start of the nodes may have used much of it. */
 const SHORT_TIMEOUT_MS = 1000;
 /** Real work that has stopped the clock for less than this does not explain a timeout. */
 const NOTABLE_HOLDS_MS = 100;
-/** Neither does a clock that was slow for less than this. */
+/** A clock that was slow for less real time than this does not explain a timeout. */
 const NOTABLE_SLOW_MS = 400;
-/** A key that expires within fewer round trips could expire on a real server too. */
+/**
+ * The total round-trip time under fake timers from which an expiring key causes a warning. A key that expires
+ * sooner could expire on a real server too.
+ */
 const NOTABLE_FAKED_TRANSIT_MS = 100;
-/** In real time. A command this shortly before a timeout shows that the test was not idle. */
+/** A command within this much real time before a timeout shows that the test was not idle. */
 const RECENT_TRANSIT_MS = 50;
-/** A single command after a long computation is no loop. */
+/**
+ * How many deliveries in a row count as a polling loop. A single command after a long computation must not.
+ */
 const POLLING_TRANSITS = 10;
-/** A large pipeline also takes many rounds, but few round trips. */
+/**
+ * The total round-trip time from which a hint blames polling. A large pipeline also takes many rounds, but
+ * few round trips.
+ */
 const NOTABLE_POLLING_MS = 100;
 const IGNORES_FOLLOW =
   "clock: 'follow' has no effect while a file is in virtual time, so fake timers do not move the nodes' clock. Set virtualTime: false, or move both clocks with advance(duration, { timers }).";
@@ -57,7 +71,10 @@ export interface FileScopeOptions extends Omit<VirtualTimeOptions, 'seed'> {
   readonly timeouts?: 'real' | 'both';
 }
 
-/** The application of a file, which is on no clock until it enters a scope with these options, or until end(). */
+/**
+ * A file's application and options, handed to an exploration. The application is on no clock until it enters
+ * a scope with these options, or until end().
+ */
 export interface LentClock extends ScopeOptions {
   readonly application: Application;
   end(): Promise<void>;
@@ -74,9 +91,12 @@ export class FileScope implements FileClockPolicy {
   onTimeoutStarted: (() => void) | undefined;
   /** Called once for a test that hangs, with an explanation. */
   onHang: ((text: string) => void) | undefined;
-  /** Empty from openAhead() until join(). */
+  /** The file's deployments. Empty from openAhead() until join(). */
   readonly #kits: Kit[];
-  /** Set until catchUpDate(), if the imports take no time. */
+  /**
+   * Stops the clock during the file's imports under `strict: 'latest'`. Null otherwise, and after
+   * catchUpDate().
+   */
   #stillImports: StillImports | null = null;
   readonly #followers = new Followers();
   readonly #budgetMs: number | undefined;
@@ -87,33 +107,49 @@ export class FileScope implements FileClockPolicy {
   /** The time that has passed without the test asking for it with advance(), waitFor() or inVirtualTime(). */
   #passedMs = 0;
   #testStartMs = 0;
-  /** The same moment on the application's clock, which also counts the time that the test has asked for. */
+  /**
+   * The start of the present test on the application's clock, which also counts the time that the test has
+   * asked for.
+   */
   #testStartedAtMs = 0;
-  /** They are compared with #passedMs. */
+  /** The test runner's timeouts, which are compared with #passedMs. */
   readonly #timeouts: RunnerTimeouts;
   /** The round trips of the present test: their time, the part under fake timers, and whether a key has expired during one. */
   #transit = { tookMs: 0, fakedMs: 0, hasExpiredKey: false };
-  /** The same for the hooks between the tests, whose keys any later test may miss. */
+  /** The round trips of the hooks between the tests, whose keys any later test may miss. */
   readonly #hookTransit = { tookMs: 0, hasExpiredKey: false };
   #runningTests = 0;
-  /** In real time. */
+  /** The real time at which bytes were last in flight between clients and nodes. */
   #lastTransitMs = Number.NEGATIVE_INFINITY;
   #transitsInRow = 0;
   /** The time that an inner suite has skipped on its own clock in the present test. Null once that has been reported. */
   #missedMs: number | null = 0;
-  /** False once the warning is given, and if the user has chosen `roundTrip`. */
+  /**
+   * Whether to warn of keys that expire under fake timers. False once the warning is given, and if the user
+   * has chosen `roundTrip`.
+   */
   #watchesFakeTimers: boolean;
-  /** Set if round trips have used up much of the timeout that has ended the present test or hook. */
+  /**
+   * A hint for the error, set if round trips have used up much of the timeout that has ended the present test
+   * or hook.
+   */
   #slowTransit: string | null = null;
-  /** How long the present test had waited when its time was up. The hooks list what it was waiting for. */
+  /**
+   * The note for a test that has timed out, which says how long it had waited. The hooks add what it was
+   * waiting for.
+   */
   #hang: string | null = null;
-  /** In real time: since when it has been stuck or out of time. Infinite once that is reported. */
+  /** The real time since which the test has been stuck or out of time. Infinite once that is reported. */
   #hangsSinceMs: number | null = null;
-  /** By timeout of the runner that virtual time has passed: what gives the keys the TTLs that they had then. */
+  /**
+   * For each runner's timeout that virtual time has passed, the functions that restore the keys' TTLs as of
+   * that moment.
+   */
   readonly #savedKeys = new WeakMap<object, (() => void)[]>();
 
   /**
-   * Until beginTests() the clock runs at real speed, or with `strict: 'latest'` stands still.
+   * Puts the file in virtual time. Until beginTests() the clock runs at real speed, or with `strict:
+   * 'latest'` stands still.
    * @param kits independent deployments, which share the clock of the first.
    * @throws RedisTestClusterError UNSUPPORTED, FAKED_TIMERS, STOPPED, IN_USE, INVALID_ARGUMENT
    */
@@ -174,14 +210,17 @@ export class FileScope implements FileClockPolicy {
     return this;
   }
 
-  /** @param kit has just started, with the clock and the seed that openAhead() was given. */
+  /** Adds the deployment that has just started with the clock and the seed that openAhead() was given. */
   join(kit: Kit): void {
     this.#kits.push(kit);
     this.#scope?.join(kit);
     this.run.dates.join(kit);
   }
 
-  /** @param kit has just been started by the file's own code, with a clock that flows. */
+  /**
+   * Makes a deployment that the file's own code has just started, with a flowing clock, skip what the file's
+   * clock skips.
+   */
   lead(kit: Kit): void {
     if (this.#scope !== undefined)
       this.#followers.add(kit, this.application.clock.dateMs, this.run.dates.replayedAnchorMs !== null);
@@ -201,13 +240,19 @@ export class FileScope implements FileClockPolicy {
     this.#restartBudget();
   }
 
-  /** Under the setup entry, lets the date make up for imports that took no time. Only the first call counts. */
+  /**
+   * Under the setup entry, moves the date forward by the real duration of the imports. Only the first call
+   * counts.
+   */
   catchUpDate(): void {
     if (this.#stillImports !== null) this.run.endImports();
     this.#stillImports = null;
   }
 
-  /** Await it after beginTests(). How far a client from the imports has got with its handshake depends on real time. */
+  /**
+   * Lets the clients from the imports finish their handshakes, whose progress depends on real time. Await it
+   * after beginTests().
+   */
   async finishImports(): Promise<void> {
     if (!this.run.isExact || this.#kits.length === 0) return;
     await this.#scope?.run(() => this.#settle(), undefined, { roundTrip: 0 });
@@ -215,7 +260,7 @@ export class FileScope implements FileClockPolicy {
     for (const kit of this.#kits) if (!kit.isStopped) kit.restartUnusedRun();
   }
 
-  /** @param name with its file. */
+  /** Resets the state that belongs to one test. `name` includes the test's file. */
   beginTest(name: string): void {
     this.run.beginTest(name);
     this.#hang = null;
@@ -230,7 +275,10 @@ export class FileScope implements FileClockPolicy {
     this.#restartBudget();
   }
 
-  /** The test's own hooks come next. @param isPrepared a reset or a flush has let the clients settle since beginTest(). */
+  /**
+   * Sets the test's date and random values, just before its own hooks run.
+   * @param isPrepared a reset or a flush has let the clients settle since beginTest().
+   */
   async handOver(name: string, isPrepared: boolean): Promise<void> {
     if (this.run.isExact && !isPrepared && this.#runningTests === 1) await this.#settle();
     this.run.handOver(name);
@@ -246,7 +294,7 @@ export class FileScope implements FileClockPolicy {
     this.#runningTests--;
   }
 
-  /** The clock runs at real speed again. */
+  /** Called after the last test. The clock then runs at real speed again. */
   endTests(): void {
     this.#areTestsRunning = false;
     this.#timeouts.endTests();
@@ -279,7 +327,7 @@ export class FileScope implements FileClockPolicy {
       .join('\n');
   }
 
-  /** Says whose the timeout is that the runner has just started. */
+  /** Names the test or hook whose timeout the runner has just started. */
   nameLatestTimeout(subject: Overrun['subject'], isMoot?: () => boolean): void {
     this.#timeouts.nameLatest(subject, isMoot);
   }
@@ -321,7 +369,7 @@ export class FileScope implements FileClockPolicy {
     };
   }
 
-  /** Pending timers run out in real time. The deployments keep running. */
+  /** Ends the file's virtual time. Pending timers run out in real time. The deployments keep running. */
   async close(): Promise<void> {
     this.#timeouts.endTests();
     const scope = this.#scope;
@@ -333,7 +381,7 @@ export class FileScope implements FileClockPolicy {
     await scope.closed;
   }
 
-  // For the scope
+  // The implementation of FileClockPolicy, which the scope calls
 
   get demandForRealSpeed(): SlowCause | null {
     if (!this.#areTestsRunning) return OUTSIDE_TESTS;
@@ -365,7 +413,10 @@ export class FileScope implements FileClockPolicy {
       this.#beforeFakedTransit(durationMs);
   }
 
-  /** Fake timers that send commands move the nodes' clock by round trips, so they seem to expire keys, and a test can pass wrongly. */
+  /**
+   * Warns if a key expires under fake timers. Fake timers that send commands move the nodes' clock by round
+   * trips, so they seem to expire keys, and a test can pass wrongly.
+   */
   #beforeFakedTransit(durationMs: number): void {
     this.#transit.fakedMs += durationMs;
     if (this.#transit.fakedMs < NOTABLE_FAKED_TRANSIT_MS) return;
@@ -374,7 +425,10 @@ export class FileScope implements FileClockPolicy {
     warn(`Fake timers do not move the clock of a Redis server. ${this.#noteOnRoundTrips()}`);
   }
 
-  /** These nodes run at real speed while an inner suite has a clock of its own, so a test can find a key that should have expired. */
+  /**
+   * Warns if a key would have expired in the time that a nested suite has skipped. These nodes run at real
+   * speed while that suite has a clock of its own.
+   */
   #onMissed(durationMs: number): void {
     if (this.#missedMs === null) return;
     const missedMs = this.#missedMs + durationMs;
@@ -419,7 +473,11 @@ export class FileScope implements FileClockPolicy {
     if (this.#scope !== undefined) this.application.timers.known = new KnownCallbacks();
   }
 
-  /** In real time a hung test ends at its timeout. Here the clock jumps on, since the test may only be sleeping. */
+  /**
+   * Saves the keys with TTLs before the clock passes a runner's timeout, to restore them if that timeout
+   * fires. In real time a hung test ends at its timeout. Here the clock jumps on, since the test may only be
+   * sleeping.
+   */
   #saveKeys(durationMs: number): void {
     for (const { timeout, inMs } of this.#timeouts.dueWithin(this.#passedMs, durationMs)) {
       this.#savedKeys.set(
@@ -450,9 +508,9 @@ export class FileScope implements FileClockPolicy {
       const blamesStart = this.#kits.length > earlierKits && timeout.delayMs <= SHORT_TIMEOUT_MS;
       this.#hang ??= blamesStart ? `${this.#explain()}\n${LATE_START}` : this.#explain();
       this.onTimeout?.(this.#slowTransit === null ? waiting : `${waiting}\n${this.#slowTransit}`);
-      // A concurrent test may rely on the time that has passed.
+      // The keys are not restored during a concurrent test, which may rely on the time that has passed.
       if (this.#runningTests <= 1) for (const restore of this.#savedKeys.get(timeout) ?? []) restore();
-      // The hooks that clean up need the clock.
+      // Restart the budget of virtual time, so that the clock jumps again in the cleanup hooks.
       this.#restartBudget();
     });
     this.#timeouts.add(timeout);
@@ -479,7 +537,8 @@ export class FileScope implements FileClockPolicy {
       this.#budgetLeftMs <= 0
         ? ' The clock stopped jumping then. If that wait is expected, use advance() or raise the option timeout.'
         : '';
-    // The lists that follow are empty between a command and its reply.
+    // Polling needs a note of its own, because the lists of pending work are empty between a command and its
+    // reply.
     const isPolling =
       this.#transitsInRow >= POLLING_TRANSITS && realMonotonicMs() - this.#lastTransitMs < RECENT_TRANSIT_MS;
     const polling = isPolling ? ' Its clients were still sending commands, as in a loop that polls.' : '';
@@ -487,7 +546,10 @@ export class FileScope implements FileClockPolicy {
     return `The test was still waiting after ${waitedMs} ms of virtual time.${advice}${polling}${faked}${this.#noteOnHolds(waitedMs) || this.#noteOnSlowClock() || this.#noteOnBusyWaits()}`;
   }
 
-  /** The timeout can fire right after the loop, before the driver has counted it. */
+  /**
+   * A hint about busy-wait loops. It includes the current turn, because the timeout can fire before the
+   * driver has counted the loop.
+   */
   #noteOnBusyWaits(): string {
     const { slowClock, clock } = this.application;
     const tookMs = Math.floor(slowClock.busyWaitsMs + (clock.isComputing ? 0 : clock.busyWaitMs));
@@ -495,7 +557,10 @@ export class FileScope implements FileClockPolicy {
     return ` Loops around Date.now() or performance.now() took ${tookMs} ms of real time, because the clock moves by the number of their reads. Let them sleep with setTimeout(), or set outsidePeers: 'always-real-time'.`;
   }
 
-  /** A timeout can come before the warning, which is also given only once. */
+  /**
+   * A hint about a slow clock. The warning is not enough: it is given only once, and the timeout can come
+   * first.
+   */
   #noteOnSlowClock(): string {
     const { slowMs, cause } = this.application.slowClock;
     if (slowMs < NOTABLE_SLOW_MS) return '';
@@ -509,7 +574,10 @@ export class FileScope implements FileClockPolicy {
     return ` Waiting for the clock took at least ${Math.floor(slowMs)} ms of real time, mostly because of ${cause.what}. That figure includes all computing while a timer was pending, so the test may also just have too much work for its timeout.${trips}`;
   }
 
-  /** Many short holds never reach `maxHold`, but together they can make the clock much slower than real time. */
+  /**
+   * A hint about real work that has stopped the clock. Many short holds never reach `maxHold`, but together
+   * they can make the clock much slower than real time.
+   */
   #noteOnHolds(waitedMs: number): string {
     const heldMs = Math.round(this.application.heldTime.totalMs);
     if (heldMs < Math.max(waitedMs, NOTABLE_HOLDS_MS)) return '';

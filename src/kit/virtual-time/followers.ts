@@ -1,4 +1,7 @@
-/** The deployments that the code of a file has started by itself. Their clocks flow, and skip what the file's clock skips. */
+/**
+ * The deployments that the code of a file has started by itself. Their clocks follow real time, and skip what
+ * the file's clock skips.
+ */
 import { realNowMs } from '../../runtime/natives.js';
 import type { Kit } from '../testkit/kit.js';
 
@@ -6,7 +9,8 @@ export class Followers {
   readonly #kits = new Set<Kit>();
 
   /**
-   * @param dateMs of the file, from which its clients compute the deadlines of EXPIREAT.
+   * Adds a deployment, and moves it to the file's date.
+   * @param dateMs the file's date, from which its clients compute the deadlines of EXPIREAT.
    * @param isReplayed that date is the one of an earlier run.
    */
   add(kit: Kit, dateMs: number, isReplayed: boolean): void {
@@ -23,7 +27,8 @@ export class Followers {
     for (const kit of this.#kits) {
       const { pump, calls } = kit;
       if (kit.isStopped) this.#kits.delete(kit);
-      // The file's clock also jumps while the test awaits a call of that handle, which is no sleep.
+      // A deployment with a pending call is not moved: the file's clock also jumps while the test awaits that
+      // call, which is not a sleep.
       if (kit.isStopped || pump.mode !== 'flowing' || calls.count > 0) continue;
       const { leadMs, clock } = pump;
       const targetMs = clock.nowMs() + durationMs;

@@ -28,13 +28,16 @@ export function describePending(kits: readonly Kit[], application: Application):
   ].join('\n');
 }
 
-/** @returns null if no timer keeps the process alive. */
+/** Lists the timers that keep the process alive; null if there are none. */
 export function describeLeftTimers({ timers }: Application): string | null {
   const left = timers.pending.filter(({ hasRef }) => hasRef);
   return left.length === 0 ? null : section('pending timers', left.map(describeTimer));
 }
 
-/** Names the frame that set it, and the first one in the user's own code if that is another. */
+/**
+ * Describes a timer with the stack frame that set it, and the first one in the user's own code if that is
+ * another.
+ */
 function describeTimer({ remainingMs, delayMs, repeats, hasRef, stack }: PendingTimer): string {
   const frames = stack
     .replace(SERVER_EMIT, '')

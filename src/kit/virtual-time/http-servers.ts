@@ -1,4 +1,7 @@
-/** An HTTP server of this thread handles the requests of code inside virtual time inside, wherever it began to listen. */
+/**
+ * Makes an HTTP server of this thread handle a request in virtual time if its client runs in virtual time,
+ * wherever the server began to listen.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
@@ -17,9 +20,9 @@ const REQUESTS = new Set<unknown>([
   'checkExpectation',
 ]);
 
-/** The sockets to which code inside has written. */
+/** The sockets to which code in virtual time has written. */
 const clients = new Map<Socket, ApplicationParts>();
-/** Set in the handlers of servers that listen outside. */
+/** True in the request handlers of servers that began to listen outside virtual time. */
 const visiting = new AsyncLocalStorage<boolean>();
 
 export function noteClient(socket: Socket, application: ApplicationParts): void {
@@ -27,7 +30,10 @@ export function noteClient(socket: Socket, application: ApplicationParts): void 
   clients.set(socket, application);
 }
 
-/** Such a handler has always been free to use the clients of its application, which connected outside too. */
+/**
+ * Whether the running code handles a request of a server that was started outside virtual time. Such a
+ * handler may use Redis clients that connected there too.
+ */
 export function isHandlerOfOutsideServer(): boolean {
   return visiting.getStore() === true;
 }
@@ -44,7 +50,8 @@ export function patchServers(patches: Patches): void {
     if (isOutside) application.sockets.add(socket, true);
     const enter = (run: () => unknown): unknown =>
       inside(application, isOutside ? () => visiting.run(true, run) : run);
-    // The request, the response, the stream or the upgraded socket. Their events come from native code, in another context.
+    // The arguments are the request, the response, the stream or the upgraded socket. Their events come from
+    // native code, in another context.
     for (const emitter of args.slice(1)) if (isEmitter(emitter)) emitInside(emitter, application, enter);
     return enter(() => real.apply(self, args));
   });
@@ -61,7 +68,7 @@ export function patchServers(patches: Patches): void {
   });
 }
 
-/** Makes the listeners of an emitter run inside while the application is active. */
+/** Makes the listeners of an emitter run in virtual time while the application is active. */
 export function emitInside(
   emitter: EventEmitter,
   application: ApplicationParts,
@@ -83,7 +90,7 @@ function isEmitter(value: unknown): value is EventEmitter {
   return typeof (value as Partial<EventEmitter> | null | undefined)?.emit === 'function';
 }
 
-/** Takes the server's end of a connection. */
+/** Finds the application that opened a connection, given the server's end of it. */
 function applicationBehind({
   localPort,
   remotePort,

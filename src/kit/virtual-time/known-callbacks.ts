@@ -8,15 +8,24 @@ import { type CallSites, detached, isOutsideNode } from '../../runtime/call-site
 const KNOWN_AFTER = 100;
 /** This many timers in a row with one callback, delay and place are a loop, once their delay has passed. */
 const LOOP_AFTER = 20;
-/** One in this many timers of a loop is compared with it. A prime does not keep missing a second loop that takes turns with the first. */
+/**
+ * One in this many timers of a loop has its stack captured and compared with the loop's. It is a prime, so
+ * that a second loop that alternates with the first is not always missed.
+ */
 const CHECK_EVERY = 61;
-/** Random delays would fill the table of loops. */
+/** The most delays that are tracked per callback, because random delays would fill the table of loops. */
 const MAX_DELAYS = 1000;
-/** Sleeps cannot be told apart by their callbacks. Beyond this many at one instant, they name no place. */
+/**
+ * Sleeps cannot be told apart by their callbacks. Beyond this many at one instant, their stacks are not
+ * captured.
+ */
 const SLEEPS_AT_ONCE = 1000;
 
 interface NewTimer {
-  /** The text of its callback, since each timer may have a closure of its own. */
+  /**
+   * The source text of the timer's callback, which identifies it, since each timer may have a closure of its
+   * own.
+   */
   readonly source: string;
   readonly delayMs: number;
   readonly nowMs: number;
@@ -30,9 +39,12 @@ interface Loop {
 }
 
 interface Callback {
-  /** All bound functions, and those that resolve a promise, have the same text. */
+  /**
+   * Whether the callback is native code. All bound functions, and those that resolve a promise, have the same
+   * text.
+   */
   readonly isNative: boolean;
-  /** By delay. Null: the runner uses that delay. */
+  /** The loops that set this callback, by delay. Null marks a delay that the test runner uses. */
   readonly loops: Map<number, Loop | null>;
   count: number;
   setter?: CallSites;
@@ -42,7 +54,11 @@ export class KnownCallbacks {
   readonly #callbacks = new Map<string, Callback>();
   #sleeps = { atMs: 0, count: 0 };
 
-  /** @param needsSetter the timer must not be taken for a sleep from another line. @returns undefined if the stack is needed. */
+  /**
+   * Returns a cached stack for a new timer.
+   * @param needsSetter the timer must not be taken for a sleep from another line.
+   * @returns undefined if the stack has to be captured.
+   */
   sitesOf({ source, delayMs, nowMs }: NewTimer, needsSetter: boolean): CallSites | undefined {
     const callback = this.#callbackOf(source);
     const loop = needsSetter ? null : callback.loops.get(delayMs);

@@ -1,13 +1,17 @@
 /**
- * Beside a loop that never rests, the clock creeps by the count of rounds, so that the run repeats. With slow turns, as when React renders,
- * that outlasts the test. So in a whole file, once waiting has cost PATIENCE_MS, a timer fires as soon as it would have in real time.
+ * While the application is never idle, the clock advances slowly by the count of the driver's rounds, so that
+ * the run repeats. With slow turns, as when React renders, that outlasts the test. So in a whole file, once
+ * waiting has cost PATIENCE_MS, a timer fires as soon as it would have in real time.
  */
 import type { Application } from './application.js';
 import type { DriverState } from './driver-state.js';
 
-/** In real time. With half, fewer runs repeat on a busy machine. With double, the default timeout of Jest and vitest comes first. */
+/**
+ * The real time of waiting after which late timers fire as they would in real time. With half this value,
+ * fewer runs repeat on a busy machine. With double, the default timeout of Jest and vitest comes first.
+ */
 const PATIENCE_MS = 2500;
-/** After this many busy rounds without a command, the application is taken to be in a loop that never rests. */
+/** After this many busy rounds without a command, the application is taken to be in a busy loop. */
 const SPINNING_ROUNDS = 4;
 
 export class LateTimers {
@@ -17,7 +21,7 @@ export class LateTimers {
   /** The busy rounds in a row that have exchanged nothing with the nodes. */
   #spinningRounds = 0;
 
-  /** @param turnsPerRound beside such a loop. */
+  /** @param turnsPerRound the turns of the event loop in one round of the driver, during a busy loop. */
   constructor(application: Application, driver: DriverState, turnsPerRound: number) {
     this.#application = application;
     this.#driver = driver;
@@ -29,7 +33,8 @@ export class LateTimers {
   }
 
   /**
-   * Measures the waits that end without a jump: for a timer that is late or at real speed, and in or beside a loop that never rests.
+   * Measures the waits that end without a jump: for a timer that is late or at real speed, and during a busy
+   * loop.
    * @returns whether the next timer must wait no longer.
    */
   onRound(hasFired: boolean, isSpinning: boolean): boolean {
@@ -47,7 +52,7 @@ export class LateTimers {
     return isLoopWaiting && isLate && slowClock.isOutOfPatience;
   }
 
-  /** The application needs time to pass. */
+  /** Records that the application is waiting for time to pass. */
   onWait(): void {
     const { slowClock } = this.#application;
     slowClock.onWait(this.#driver.steadyMs, this.isSpinning ? this.#turnsPerRound : 1);

@@ -11,7 +11,7 @@ import { joinRouter } from '../routing/router.js';
 import { type ApplicationParts, inside } from './context.js';
 import type { NodeClocks } from './node-clocks.js';
 
-/** The driver goes on after this many markers in a row, because some socket may never stop sending. */
+/** The driver goes on after this many marker packets in a row, because some socket may never stop sending. */
 const MAX_MARKERS = 8;
 
 export class LoopbackWait {

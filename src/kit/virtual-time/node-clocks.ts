@@ -6,14 +6,18 @@ import type { Kit } from '../testkit/kit.js';
 import { Waits } from './waits.js';
 
 /**
- * Instants of the nodes after which the event loop gets a turn: a few milliseconds of CPU. More would delay the runner's timeout
- * and real sockets by as much, and fewer would add turns to a long advance. No run depends on it.
+ * The number of steps of the nodes' clock after which the event loop gets a turn: a few milliseconds of CPU.
+ * More would delay the runner's timeout and real sockets by as much, and fewer would add turns to a long
+ * advance. No run depends on it.
  */
 const MAX_INSTANTS = 2000;
-/** Flowing clocks stop one after the other, which takes a while on a busy machine. A larger difference between their dates is intended. */
+/**
+ * The largest difference between the dates of deployments that is evened out. Their clocks are stopped one
+ * after the other, which takes a while on a busy machine. A larger difference is intended.
+ */
 const MAX_DRIFT_MS = 1000;
 
-/** A script that has called TIME this often is taken to be waiting for it. */
+/** A script that has called TIME this often is taken to be waiting for time to pass. */
 const POLLING_READS = 1000;
 
 interface Part {
@@ -22,14 +26,14 @@ interface Part {
 }
 
 export class NodeClocks {
-  /** That of the first deployment. The application sees its date. */
+  /** The clock of the first deployment. The application sees its date. */
   readonly clock: VirtualClock;
   readonly #parts: Part[];
   readonly #returns: (() => void)[] = [];
   readonly #skipsEagerly: boolean;
 
   /**
-   * @param kits or the clock of a deployment that is going to join().
+   * @param kits the deployments, or the clock of a deployment that is going to join().
    * @param skipsEagerly see IdleTime.stepBetweenCommands().
    */
   constructor(kits: readonly [Kit, ...Kit[]] | VirtualClock, skipsEagerly: boolean) {
@@ -53,14 +57,20 @@ export class NodeClocks {
     };
   }
 
-  /** After takeOver(): adds the deployment that has started on `clock`. Its time flows once the clock is given back. */
+  /**
+   * Adds a deployment that has started on `clock` after takeOver(). It follows real time once the clock is
+   * given back.
+   */
   join(kit: Kit): void {
     const part = partOf(kit);
     this.#parts.push(part);
     this.#returns.push(kit.time.handOver(part.waits, 'flowing'));
   }
 
-  /** In the order of the kits. An owner that lets the clocks flow hands them to these itself, in place of takeOver(). */
+  /**
+   * The waits of each deployment, in the order of `kits`. An owner that does not call takeOver() hands the
+   * clocks to them itself.
+   */
   get waits(): Waits[] {
     return this.#parts.map(({ waits }) => waits);
   }
@@ -103,7 +113,9 @@ export class NodeClocks {
     return state;
   }
 
-  /** Infinite if no advance(), waitFor() or other wait of a handle is running. */
+  /**
+   * The time until the next advance(), waitFor() or other wait of a handle ends; infinite if none is running.
+   */
   get msToNextWait(): number {
     let ms = Number.POSITIVE_INFINITY;
     for (const { waits } of this.#parts) ms = Math.min(ms, waits.msToNext);
@@ -115,7 +127,7 @@ export class NodeClocks {
     return this.#parts.reduce((sum, { waits }) => sum + waits.askedMs, 0);
   }
 
-  /** An advance() with `suspend` is between its first and its last minute. */
+  /** Whether an advance() with `suspend` is between its first and its last minute. */
   get isSuspending(): boolean {
     return this.#parts.some(({ waits }) => waits.isSuspending);
   }
@@ -129,7 +141,7 @@ export class NodeClocks {
     for (const { waits } of this.#parts) waits.prolongSettling(durationMs, limitMs);
   }
 
-  /** @returns whether there were any. */
+  /** Ends the waits that are due, and returns whether there were any. */
   endDueWaits(): boolean {
     let hasEnded = false;
     for (const { waits } of this.#parts) hasEnded = waits.endDue() || hasEnded;
@@ -146,7 +158,7 @@ export class NodeClocks {
     return this.#parts.some(({ kit }) => isHeld(kit));
   }
 
-  /** Infinite if no key or hash field is going to expire. */
+  /** The time until the next key or hash field expires; infinite if none will. */
   get msToNextExpiry(): number {
     let ms = Number.POSITIVE_INFINITY;
     for (const { kit } of this.#parts)
@@ -190,7 +202,10 @@ export class NodeClocks {
     for (const { waits } of this.#parts) waits.onInstant();
   }
 
-  /** No clock can go back, so each step ends where the first of the deployments may have something to say. */
+  /**
+   * Advances several deployments in lockstep. No clock can go back, so each step ends when the first of them
+   * may send something to a client.
+   */
   #runTogether(durationMs: number, isRunning: boolean, mustStop: () => boolean): void {
     let leftMs = durationMs;
     do {
@@ -201,7 +216,9 @@ export class NodeClocks {
   }
 }
 
-/** A client is blocked, as by BLPOP, WAIT or CLIENT PAUSE, or may be listening for a key to expire. */
+/**
+ * Whether a client is blocked, as by BLPOP, WAIT or CLIENT PAUSE, or may be listening for a key to expire.
+ */
 export function hasWaitingClient({ sessions, config, pubSub, cron }: Node): boolean {
   for (const { blocked } of sessions.values()) if (blocked !== null) return true;
   return (
@@ -236,7 +253,7 @@ function run(
   }, isRunning);
 }
 
-/** How long no client can hear from these nodes. */
+/** For how long these nodes are certain to send nothing to a client. */
 function silentMsOf({ kit, waits }: Part, limitMs: number): number {
   const { clock } = kit.pump;
   const nextMs = Math.max(1, (clock.nextDueAtMs() ?? Number.POSITIVE_INFINITY) - clock.nowMs());

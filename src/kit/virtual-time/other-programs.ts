@@ -17,16 +17,19 @@ export class OtherPrograms {
     this.#application = application;
   }
 
-  /** The application's real work and its peers outside, except dormant ones and those that advance() has waited out. */
+  /**
+   * The application's real work and external peers, except those unused since a fixture's set-up, and those
+   * for which advance() has waited `maxHold`.
+   */
   inspect({ maxHoldMs, hasChosenPeers, isExploration }: DriverOptions): SocketWork {
     const sockets = this.#application.sockets.inspect();
     const found: SocketWork = {
       work: [...sockets.work, ...this.#application.work.pending],
       peers: sockets.peers.filter(({ isDormant }) => hasChosenPeers || isDormant !== true),
     };
-    // An exploration calls advance() by itself.
+    // An exploration never stops waiting for other programs, because its advance() calls are not the user's.
     if (found.work.length + found.peers.length === 0 || isExploration) return found;
-    // A child that a timer starts during the call gets its own time.
+    // A child process that a timer starts during advance() gets a `maxHold` of its own.
     const work = found.work.filter(
       (one) => !((one.kind === 'child' || one.kind === 'pipe') && this.#advances.hasLasted(one, maxHoldMs)),
     );

@@ -1,5 +1,5 @@
 /**
- * Explains a failure after the clock has jumped beside a socket that a fixture's set-up has left open. The
+ * Explains a failure after the clock has jumped despite a socket that a fixture's set-up has left open. The
  * other program may have been about to send a message, and its own clock has not jumped.
  */
 import type { Socket } from 'node:net';

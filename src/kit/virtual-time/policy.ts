@@ -1,10 +1,19 @@
-/** How the application of a call, of an exploration and of a whole file differ. */
+/** How virtual time differs between an inVirtualTime() call, an exploration and a whole file. */
 export interface Policy {
-  /** Code that is neither inside another application nor explicitly outside belongs to it, so no handler has to be led inside. */
+  /**
+   * Whether the application owns all code of the thread that has no other application and has not explicitly
+   * left virtual time. Handlers then need no wrapping.
+   */
   readonly ownsThread: boolean;
-  /** Connections to the nodes belong to it wherever they are opened, also by a client that was created outside. */
+  /**
+   * Whether the application owns all new connections to the nodes, even those of a client that was created
+   * outside virtual time.
+   */
   readonly adoptsConnections: boolean;
-  /** A client that connected to the nodes outside must not be used. Otherwise the nodes are a peer outside for that client. */
+  /**
+   * Whether it is an error to use a client that connected outside virtual time. Otherwise the nodes count as
+   * an external peer for that client.
+   */
   readonly refusesEarlierClients: boolean;
 }
 

@@ -1,19 +1,25 @@
-/** The clock jumps although a service outside may still be working on a request, so that runs repeat. A failed test is told of that. */
+/**
+ * The clock jumps although an external service may still be working on a request, so that runs repeat. This
+ * file adds a hint about that to a failed test.
+ */
 import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Contact } from '../waiting/socket-end.js';
 
-/** A test that waits for a service waits for longer than this. */
+/** The least skipped time that gets a hint. A test that waits for a service waits longer than this. */
 export const NOTABLE_SKIP_MS = 20;
 /** Only the latest contacts are kept while the clock does not jump. */
 const MAX_CONTACTS = 100;
 
 interface Connection {
-  /** A server inside may accept it a moment after it has looked like a contact. */
+  /**
+   * Whether the peer has turned out to be a server in virtual time, which may accept a moment after the
+   * connection looked external.
+   */
   readonly isPaired: boolean;
 }
 
 export class RecentContacts {
-  /** Oldest first. */
+  /** The latest contact on each connection to an external service, oldest first. */
   readonly #contacts = new Map<Connection, Contact>();
   #skipped = { ms: 0, address: '' };
 

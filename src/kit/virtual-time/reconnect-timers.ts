@@ -5,18 +5,22 @@
 import { type CallSites, isOutsideNode } from '../../runtime/call-sites.js';
 
 /**
- * The time for an attempt of a client that does not pause, since one costs about a millisecond of CPU. With half, an outage beside
- * such a client costs twice the CPU. With double, that client is back twice as late.
+ * The virtual time for each connection attempt of a client that does not pause, since one costs about a
+ * millisecond of CPU. With half this value, an outage beside such a client costs twice the CPU. With double,
+ * that client is back twice as late.
  */
 export const RECONNECT_MS = 10;
-/** About half a second of CPU time, so that a test which opens a few connections keeps its times. */
+/**
+ * How many connection attempts in a row are not delayed. They take about half a second of CPU time, so that a
+ * test which opens a few connections keeps its times.
+ */
 const FREE_ATTEMPTS = 500;
 /** Node.js raises a delay of 0 to this. */
 const SHORTEST_MS = 1;
 
 export class ReconnectTimers {
   readonly #attempts: () => number;
-  /** By line of code, how many of its timers in a row have led to an attempt. */
+  /** By line of code, how many of its timers in a row have led to a connection attempt. */
   readonly #streaks = new Map<string, number>();
   #latest: { readonly sites: CallSites; readonly attempts: number } | null = null;
 
@@ -25,7 +29,7 @@ export class ReconnectTimers {
     this.#attempts = attempts;
   }
 
-  /** Call it before each timer fires. */
+  /** Notes whether the previous timer has led to a connection attempt. Call it before each timer fires. */
   onFire(sites: CallSites, delayMs: number): void {
     const [latest, attempts] = [this.#latest, this.#attempts()];
     this.#latest = delayMs <= SHORTEST_MS ? { sites, attempts } : null;
@@ -35,7 +39,7 @@ export class ReconnectTimers {
     else this.#streaks.set(line, (this.#streaks.get(line) ?? 0) + 1);
   }
 
-  /** Whether the line of code decides when a new timer fires. */
+  /** Whether a new timer with this delay may be postponed, depending on the line of code that sets it. */
   mayPostpone(delayMs: number): boolean {
     return delayMs <= SHORTEST_MS && this.#streaks.size > 0;
   }

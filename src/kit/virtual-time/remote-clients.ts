@@ -2,7 +2,10 @@
 import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 
-/** The start of a child takes about as long, so a smaller gap between the clocks rarely explains a failure. */
+/**
+ * The smallest gap between virtual and real time that gets a hint. The start of a child takes about as long,
+ * so a smaller one rarely explains a failure.
+ */
 const NOTABLE_GAP_MS = 250;
 
 export class RemoteClients {
@@ -11,10 +14,13 @@ export class RemoteClients {
   readonly #started = new Set<EventEmitter>();
   /** The nodes' ends of the connections that are not in memory. */
   readonly #accepted = new Set<Socket>();
-  /** The largest gap in this test while one was connected. */
+  /** The largest gap between virtual and real time in this test while a child or a worker was connected. */
   #gapMs = 0;
 
-  /** A socket does not tell who has opened it, so any counts for as long as a child or a worker is running. */
+  /**
+   * Whether a child or a worker may be connected. A socket does not tell who opened it, so any real
+   * connection counts while one of them is running.
+   */
   get areConnected(): boolean {
     return this.#started.size > 0 && this.#accepted.size > 0;
   }
@@ -25,7 +31,7 @@ export class RemoteClients {
       this.#noteGap();
       this.#started.delete(started);
     };
-    // A child that cannot be spawned emits only the second.
+    // A child that cannot be spawned emits only 'close'.
     this.#started.add(started.once('exit', forget).once('close', forget));
   }
 

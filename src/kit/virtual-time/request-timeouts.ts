@@ -7,7 +7,7 @@ import type { ApplicationClock } from './application-clock.js';
 /** A request that has not arrived completely. */
 interface Arrival {
   readonly startMs: number;
-  /** Null until its headers have arrived. */
+  /** The request; null until its headers have arrived. */
   request: Parser['incoming'];
   hasExpired: boolean;
 }
@@ -16,9 +16,12 @@ type Parsers = NonNullable<ReturnType<typeof parsersOf>>;
 
 export class RequestTimeouts {
   readonly #clock: ApplicationClock;
-  /** By socket, since Node.js reuses a parser for other connections. */
+  /**
+   * The incomplete requests of each server. They are keyed by socket, since Node.js reuses a parser for other
+   * connections.
+   */
   readonly #arrivals = new WeakMap<Parsers, Map<Socket | undefined, Arrival>>();
-  /** Those of the servers that may have connections. */
+  /** The HTTP parser lists of the servers that may have connections. */
   readonly #busy = new Set<Parsers>();
   readonly #onConnection: () => void;
 
@@ -39,7 +42,7 @@ export class RequestTimeouts {
     this.#onConnection();
     if (this.#arrivals.has(parsers)) return;
     this.#arrivals.set(parsers, new Map());
-    // It ends with the server.
+    // This patch is never undone, because it goes away with the server.
     new Patches().intercept(
       'ConnectionsList.expired',
       (real, self, args) => [
@@ -75,7 +78,7 @@ export class RequestTimeouts {
 
   #takeExpired(parsers: Parsers, [headersMs = 0, requestMs = 0]: readonly number[]): Parser[] {
     if (!this.#clock.isRunning) return [];
-    // Node.js takes the shorter one for the headers.
+    // Node.js takes the shorter of the two timeouts for the headers.
     const limits = requestMs > 0 && headersMs > requestMs ? [requestMs, headersMs] : [headersMs, requestMs];
     const expired = this.#update(parsers).filter(([, { startMs, request, hasExpired }]) => {
       const isOver = (limitMs: number): boolean => limitMs > 0 && this.#clock.monotonicMs - startMs > limitMs;

@@ -6,7 +6,10 @@ import { nextTurn } from '../../runtime/natives.js';
 
 /** A test or a hook has taken at least as much virtual time as its timeout. */
 export interface Overrun extends Timing {
-  /** Set if it is not the hook or test that has just ended. @returns the start of a sentence; null if it has failed anyway. */
+  /**
+   * Names what has overrun, if that is not the hook or test that has just ended.
+   * @returns the start of a sentence; null if it has failed anyway.
+   */
   readonly subject?: (() => string | null) | undefined;
 }
 
@@ -16,7 +19,7 @@ interface Deadline {
   readonly timeout: Timeout;
   subject?: Overrun['subject'];
   readonly startMs: number;
-  /** The latest time at which it was still pending. */
+  /** The latest virtual time at which the timeout was still pending. */
   seenMs: number;
   transitMs: number;
 }
@@ -24,7 +27,10 @@ interface Deadline {
 /** Round trips below this share of a timeout are not named as its cause, since nearly every test has a few. */
 const NOTABLE_TRANSIT_SHARE = 0.1;
 
-/** @returns null unless round trips, which are quicker on a local server, can be why the timeout was reached. */
+/**
+ * A hint if round trips, which are quicker on a local server, can be why the timeout was reached; otherwise
+ * null.
+ */
 export function noteOnTransit({ timeoutMs, tookMs, transitMs }: Timing): string | null {
   if (tookMs - transitMs > timeoutMs || transitMs < timeoutMs * NOTABLE_TRANSIT_SHARE) return null;
   return `Round trips to the nodes took ${transitMs} ms of virtual time. A local server answers sooner. To match it, lower the option roundTrip, for example to 0.1 (milliseconds).`;
@@ -89,11 +95,11 @@ export class RunnerTimeouts implements Stopwatch {
     const { nowMs } = this;
     const deadline = { timeout, startMs: nowMs, seenMs: nowMs, transitMs: 0 };
     this.#pending.push(deadline);
-    // The runner reports this one itself.
+    // A timeout that really fires is reported by the runner itself.
     timeout.beforeFiring(() => this.#drop(deadline));
   }
 
-  /** Says whose the timeout is that has just been added. */
+  /** Names the test or hook whose timeout has just been added. */
   nameLatest(subject: Overrun['subject'], isMoot?: () => boolean): void {
     const latest = this.#pending.at(-1);
     if (latest === undefined || latest.subject !== undefined) return;
@@ -101,7 +107,10 @@ export class RunnerTimeouts implements Stopwatch {
     if (isMoot !== undefined) this.#mootChecks.set(latest.timeout, isMoot);
   }
 
-  /** node:test leaves the timer of a test running during the hooks after it, but ignores it there. */
+  /**
+   * Whether a pending timeout no longer applies. node:test leaves the timer of a test running during the
+   * hooks after it, but ignores it there.
+   */
   isMoot(timeout: Timeout): boolean {
     return this.#mootChecks.get(timeout)?.() === true;
   }
@@ -110,13 +119,16 @@ export class RunnerTimeouts implements Stopwatch {
     return timeout.isPending && !this.isMoot(timeout);
   }
 
-  /** Infinite if none is pending. */
+  /** The virtual time at which the earliest timeout is due; infinite if none is pending. */
   get nextDueAtMs(): number {
     const next = this.#next;
     return next === undefined ? Number.POSITIVE_INFINITY : dueAtMsOf(next);
   }
 
-  /** Fires the earliest one in the next turn of the event loop. @returns false if none is pending. */
+  /**
+   * Fires the earliest timeout in the next turn of the event loop.
+   * @returns false if none is pending.
+   */
   fireNext(): boolean {
     const next = this.#next;
     if (next === undefined) return false;
@@ -131,7 +143,7 @@ export class RunnerTimeouts implements Stopwatch {
     for (const deadline of this.#pending) if (this.#applies(deadline)) deadline.transitMs += durationMs;
   }
 
-  /** Those that are due after `nowMs` and within `durationMs`, each with the time until then. */
+  /** The timeouts that are due after `nowMs` and within `durationMs`, each with the time until then. */
   dueWithin(nowMs: number, durationMs: number): { readonly timeout: object; readonly inMs: number }[] {
     return this.#pending
       .filter((one) => dueAtMsOf(one) > nowMs && dueAtMsOf(one) <= nowMs + durationMs && this.#applies(one))
@@ -142,12 +154,13 @@ export class RunnerTimeouts implements Stopwatch {
     for (const deadline of this.#pending) {
       if (!this.#applies(deadline)) continue;
       deadline.seenMs = nowMs;
-      // In real time it would have fired by now. If the process ran out of work first, node:test would cancel all later tests.
+      // Keep the process alive for a timeout that would have fired by now in real time. If the process ran
+      // out of work first, node:test would cancel all later tests.
       if (nowMs >= dueAtMsOf(deadline)) deadline.timeout.ref?.();
     }
   }
 
-  /** Those of the tests and hooks that have ended since the last call. */
+  /** The exceeded timeouts of the tests and hooks that have ended since the last call. */
   takeOverruns(): Overrun[] {
     this.#sweep();
     return this.#overruns.splice(0);

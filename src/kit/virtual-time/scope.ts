@@ -1,4 +1,7 @@
-/** The time for which an application runs on the clock of a deployment. Calls that overlap share it, and so does a whole file. */
+/**
+ * A scope is a period in which the user's code runs on the clock of a deployment. Overlapping inVirtualTime()
+ * calls share one scope, and so does a whole file.
+ */
 
 import { assertNotCancelled, onCancel, refuseCallsOf } from '../../api/calls/cancellation.js';
 import type { VirtualTime, VirtualTimeOptions } from '../../api/types/time.js';
@@ -31,13 +34,19 @@ const GLIDE =
 /** The default timeout, in addition to the longest timer and to all advances. */
 export const SPARE_MS = 3_600_000;
 
-/** Decides about the clock of a whole file while no action and no wait of a handle is running. */
+/**
+ * Decides about the clock of a whole file while no inVirtualTime(), advance() or other wait of a handle is
+ * running.
+ */
 export interface FileClockPolicy {
   readonly demandForRealSpeed: SlowCause | null;
   readonly msToLimit: number;
   onAdvanced(durationMs: number): void;
   beforeTransit(durationMs: number): void;
-  /** Called when all is quiet. @returns true if it has ended a test. */
+  /**
+   * Called when the application is idle.
+   * @returns true if it has ended a test.
+   */
   check(): boolean;
   /** Fires a timeout of the runner that virtual time has reached. @returns false if there is none. */
   fireDueTimeout(): boolean;
@@ -45,12 +54,17 @@ export interface FileClockPolicy {
 }
 
 export interface ScopeOptions extends Omit<VirtualTimeOptions, 'timeout'> {
-  /** Default: the one of the deployment, so that its clients can be used in its next scope. */
+  /**
+   * The application to run. Default: the deployment's own, so that its clients can be used in its next scope.
+   */
   readonly application?: Application;
   /** Further deployments on the same clock. */
   readonly others?: readonly Kit[];
   readonly background?: FileClockPolicy;
-  /** The reset or the set-up of a fixture, which brings its own `seed` and leaves the nodes' next one to the test. */
+  /**
+   * Whether the scope is for the reset or the set-up of a fixture, which brings its own `seed` and leaves the
+   * nodes' next seed to the test.
+   */
   readonly isAroundTest?: boolean;
 }
 
@@ -63,9 +77,9 @@ export interface ComingNodes {
 
 interface Action {
   readonly startMs: number;
-  /** Undefined: the default. */
+  /** The call's timeout in virtual time; undefined for the default. */
   readonly timeoutMs: number | undefined;
-  /** They replace those of the scope while it runs. */
+  /** The call's options, which replace those of the scope while it runs. */
   readonly options: ScopeOptions;
   fail(error: unknown): void;
 }
@@ -90,14 +104,15 @@ export async function inVirtualTime<Result>(
       scope.beginCall();
       return await scope.run(action, timeoutMs, options);
     } catch (error) {
-      // The error is the user's, who may compare it.
+      // The hint is printed instead of added to the error, because the user may compare the error's message.
       const hint =
         scope.isOutermostCall && !isCancellation(error) ? repeatHint(kit, scope.application.random) : null;
       // biome-ignore lint/suspicious/noConsole: runners show it beside the failed test.
       if (hint !== null) console.error(`${CALL} failed. ${hint}`);
       throw error;
     } finally {
-      // Otherwise the code after two calls with one seed would draw the same UUIDs.
+      // Return to the outer random sequence, or the code after two calls with one seed would draw the same
+      // UUIDs.
       if (outerRandom !== undefined && random !== undefined) random.successor = outerRandom;
       const { application } = scope;
       while (application.random.successor !== null) application.random = application.random.successor;
@@ -125,9 +140,12 @@ export class Scope implements DriverHost {
   /** While this returns true, only advance() and the other waits of the handle move the clock. */
   isBusy: () => boolean = () => false;
   isOverdue = false;
-  /** After close(): resolves when the nodes serve a refused client again. */
+  /**
+   * Set by close() if a client was refused for having connected in real time. Resolves when the nodes serve
+   * it again.
+   */
   closed: Promise<void> | undefined;
-  /** Empty from openAhead() until join(). */
+  /** The scope's deployments. Empty from openAhead() until join(). */
   readonly #kits: Kit[];
   readonly #rules: Rule[] = [];
   readonly #nodes: NodeClocks;
@@ -143,7 +161,10 @@ export class Scope implements DriverHost {
   #checkedTraffic = -1;
   #hasGlideClient = false;
 
-  /** Each call needs one close(). @throws RedisTestClusterError UNSUPPORTED, FAKED_TIMERS, STOPPED, IN_USE */
+  /**
+   * Opens the deployment's scope of virtual time, or joins the open one. Each call needs one close().
+   * @throws RedisTestClusterError UNSUPPORTED, FAKED_TIMERS, STOPPED, IN_USE
+   */
   static async open(kit: Kit, options: ScopeOptions = {}): Promise<Scope> {
     const kits = [kit, ...(options.others ?? [])];
     assertKnownRuntime();
@@ -153,7 +174,8 @@ export class Scope implements DriverHost {
         `${CALL}: the nodes of a simulation have no ports to connect to. Use sim.newClient(), or startCluster().`,
       );
     assertRealTimers();
-    // A client that is still connecting outside finishes first, so that its use inside is noticed.
+    // A client that is still connecting in real time finishes first, so that its use in virtual time is
+    // noticed.
     for (const one of kits) if (!scopes.has(one)) await one.time.settle();
     for (const one of kits) one.assertRunning();
     if (hasGlideClient(kit)) throw new RedisTestClusterError('UNSUPPORTED', `${CALL}: ${GLIDE}`);
@@ -225,9 +247,9 @@ export class Scope implements DriverHost {
     });
   }
 
-  /** @param kit has just started, with the clock and the seed that openAhead() was given. */
+  /** Adds the deployment that has just started with the clock and the seed that openAhead() was given. */
   join(kit: Kit): void {
-    // The application's seed was its first number.
+    // Skip the deployment's first random number, which the application has already used as its seed.
     kit.faults.random.nextUint32();
     this.#kits.push(kit);
     this.#nodes.join(kit);
@@ -244,7 +266,7 @@ export class Scope implements DriverHost {
     kit.calls.describeVirtualTime = () => this.describePending();
   }
 
-  /** Actions and refused clients come only after the nodes. */
+  /** The first deployment. It exists whenever an action runs or a client is refused. */
   get #kit(): Kit {
     return this.#kits[0] as Kit;
   }
@@ -277,7 +299,8 @@ export class Scope implements DriverHost {
   }
 
   /**
-   * Runs an action inside. The clock jumps by itself only while one is running, or in the tests of a whole file.
+   * Runs an action in virtual time. The clock jumps by itself only while one is running, or in the tests of a
+   * whole file.
    * @param timeoutMs virtual time, without the time for which the application was frozen.
    * @throws RedisTestClusterError TIMEOUT, UNSUPPORTED; or what the action throws.
    */
@@ -328,7 +351,7 @@ export class Scope implements DriverHost {
     return describePending(this.#kits, this.application);
   }
 
-  /** No other call and no whole file shares the scope. */
+  /** Whether no other call and no whole file shares the scope. */
   get isOutermostCall(): boolean {
     return this.#users === 1;
   }
@@ -364,7 +387,7 @@ export class Scope implements DriverHost {
     this.#driver.beginTest();
   }
 
-  // For the driver
+  // The implementation of DriverHost, which the driver calls
 
   get isOpen(): boolean {
     return this.#users > 0;
@@ -428,7 +451,7 @@ export class Scope implements DriverHost {
     );
   }
 
-  /** The background, unless the test has asked for time to pass. */
+  /** The file's clock policy, unless the test has asked for time to pass. */
   get #ruler(): FileClockPolicy | undefined {
     const isAsked = this.#actions.size > 0 || this.#nodes.msToNextWait !== Number.POSITIVE_INFINITY;
     return isAsked ? undefined : this.#background;
@@ -474,7 +497,7 @@ export class Scope implements DriverHost {
     for (const action of this.#actions) action.fail(error);
   }
 
-  /** The refused commands are still on their way. */
+  /** Stops rejecting the refused clients, once their commands in flight have arrived. */
   async #endRejections(): Promise<void> {
     await this.#kit.time.settle();
     for (const rejection of this.#rejections) rejection.dispose();

@@ -6,7 +6,10 @@ import { hintForRuns, runOf } from '../testkit/repeat/repeat-hint.js';
 /** For each deployment without the option `seed`: how often each seed was drawn. */
 const drawn = new WeakMap<Kit, Map<number, number>>();
 
-/** reset() makes the nodes draw the same again. Unless a seed asks for that, the next test must not get the same ids. */
+/**
+ * The seed for the next inVirtualTime(). reset() restarts the nodes' random sequence, so a repeated seed is
+ * varied: without the option `seed`, the next test must not get the same ids.
+ */
 export function nextSeedOf(kit: Kit): number {
   const seed = kit.faults.random.nextUint32();
   if (kit.foundation.isSeedGiven === true) return seed;
@@ -16,11 +19,14 @@ export function nextSeedOf(kit: Kit): number {
   return count === 0 ? seed : seedOfText(`${seed} ${count}`);
 }
 
-/** @returns null if the test has drawn nothing, or will draw the same in its next run anyway. */
+/**
+ * A hint on how to repeat a failed test's random values.
+ * @returns null if the test has drawn none, or will draw the same in its next run anyway.
+ */
 export function repeatHint(kit: Kit, { hasDrawn, seed }: SeededRandomness): string | null {
   const { foundation, calls } = kit;
   if (!hasDrawn || foundation.isSeedGiven === true) return null;
-  // With hooks and fixtures, the test's error has these lines.
+  // With hooks and fixtures, the test's error already has the hint for the whole file.
   const ofFile = calls.owners.size > 0 ? '' : `\n${hintForRuns([runOf(kit)])}`;
   return `To repeat its random values, start the nodes with { seed: ${foundation.seed} }, and give inVirtualTime() or virtualTime the option { seed: ${seed} }.${ofFile}`;
 }
@@ -29,7 +35,7 @@ export function repeatHint(kit: Kit, { hasDrawn, seed }: SeededRandomness): stri
 export class SeededRandomness {
   readonly seed: number;
   hasDrawn = false;
-  /** Set when the call that it belongs to has ended: the sequence that was in force before that call. */
+  /** The sequence to return to, set when the inVirtualTime() call that owns this one has ended. */
   successor: SeededRandomness | null = null;
   readonly #numbers: Random;
   readonly #bytes: Random;
@@ -49,7 +55,7 @@ export class SeededRandomness {
     return this.#delays.below(limit);
   }
 
-  /** With 53 bits. */
+  /** A random number from 0 to below 1, with 53 bits. */
   fraction(): number {
     this.hasDrawn = true;
     return ((this.#numbers.nextUint32() >>> 5) * 2 ** 26 + (this.#numbers.nextUint32() >>> 6)) / 2 ** 53;
@@ -63,7 +69,7 @@ export class SeededRandomness {
     }
   }
 
-  /** Version 7, which starts with the date. */
+  /** A UUID of version 7, which starts with the date. */
   timedUuid(dateMs: number): string {
     const time = dateMs.toString(16).padStart(12, '0');
     return `${time.slice(0, 8)}-${time.slice(8, 12)}-7${this.uuid().slice(15)}`;

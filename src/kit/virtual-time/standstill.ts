@@ -1,4 +1,7 @@
-/** Keeps the real time around a fixture's test off the nodes' clock, until some code turns out to wait for time. */
+/**
+ * Stops the nodes' clock before and after a fixture's test, until some code turns out to wait for time to
+ * pass.
+ */
 import { createHook, type HookCallbacks } from 'node:async_hooks';
 import { runnerTimerOf } from '../../runners/runners.js';
 import { captureCallSites } from '../../runtime/call-sites.js';
@@ -6,20 +9,23 @@ import { isOwnTimer, type RealTimer, realMonotonicMs, startRealTimer } from '../
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
 
 /**
- * A wait without a timer, such as a blocking command, is recognised after this many naps without traffic.
+ * A wait without a timer, such as a blocking command, is recognised after this many polls without traffic.
  * They are counted and not timed, so that a computation or a stall of the process is only one of them.
  */
 const IDLE_NAPS = 20;
-/** Code that keeps sending commands for this long may be polling until a key has expired. */
+/**
+ * The clock restarts after this many polls in any case, because code that keeps sending commands may be
+ * waiting for a key to expire.
+ */
 const MAX_NAPS = 200;
 const NAP_MS = 5;
-/** Enough to recognise a timer of the runner. */
+/** Enough stack frames to recognise a timer of the runner. */
 const FRAMES = 16;
 
 export class Standstill {
   readonly #pump: RealTimePump;
   readonly #onEnd: () => void;
-  /** By async id, the timers and child processes that were started during the watch. */
+  /** By async id, the timers and child processes that were started since watch(). */
   readonly #waits = new Map<number, { readonly resource: object; readonly startMs: number }>();
   readonly #hook;
   #nap: RealTimer | undefined;
@@ -41,7 +47,7 @@ export class Standstill {
     pump.hold();
   }
 
-  /** From now on, a wait ends it. */
+  /** Begins to watch for code that waits for time, which restarts the clock. */
   watch(): void {
     this.unwatch();
     const startMs = realMonotonicMs();
@@ -56,14 +62,14 @@ export class Standstill {
     this.#hook.enable();
   }
 
-  /** Virtual time is about to move the clock. */
+  /** Stops watching for waits, because virtual time is about to move the clock. */
   unwatch(): void {
     this.#nap?.cancel();
     this.#hook.disable();
     this.#waits.clear();
   }
 
-  /** @param waitedMs the real time that the clock makes up for. */
+  /** Restarts the clock, and adds `waitedMs` of real time to it. */
   end(waitedMs = 0): void {
     this.unwatch();
     this.#pump.release(waitedMs);

@@ -3,8 +3,9 @@ import { isVitestImporting } from '../../runners/vitest-worker.js';
 import type { Application } from './application.js';
 
 /**
- * A sleep at the top of a file looks like a background timer beside the runner's work. It is recognised after as many
- * idle rounds as it has milliseconds, within these limits. Each round naps for 1 ms, and a stall is only one of them.
+ * A sleep at the top of a file looks like a background timer beside the runner's work. It is recognised after
+ * as many idle rounds as it has milliseconds, between MIN_ROUNDS and MAX_ROUNDS. Each round sleeps for 1 ms,
+ * and a stall is only one of them.
  */
 const MIN_ROUNDS = 100;
 const MAX_ROUNDS = 1000;
@@ -19,7 +20,10 @@ export class StillImports {
     application.clock.ignoresRealTime = true;
   }
 
-  /** Call it in each round in which the clock would have moved. */
+  /**
+   * Restarts the clock if the imports turn out to sleep. Call it in each round in which the clock would have
+   * moved.
+   */
   onIdleRound(): void {
     const { clock, timers } = this.#application;
     if (!clock.ignoresRealTime || isVitestImporting()) return;

@@ -21,7 +21,10 @@ export function hasSubscribed(socket: Socket): boolean {
   return subscribed.has(socket);
 }
 
-/** @returns whether the write uses a database's clock, or invites it to send, as a session timeout does. */
+/**
+ * Notes a subscription in a write.
+ * @returns whether the write uses a database's clock, or lets it send unasked, as a session timeout does.
+ */
 export function noteWrite(socket: Socket, write: readonly unknown[]): boolean {
   const texts = bytesOfWrite(write).map((bytes) => bytes.toString('latin1', 0, SEARCHED_BYTES));
   if (texts.some(subscribes)) subscribed.add(socket);

@@ -1,4 +1,7 @@
-/** Notes when code inside virtual time waits for another thread or process, also one that was started outside. */
+/**
+ * Notes when code inside virtual time waits for another thread or process, also one that was started in real
+ * time.
+ */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { EventEmitter } from 'node:events';
 import { vitestWorker } from '../../runners/vitest-worker.js';
@@ -45,7 +48,10 @@ export function patchThreads(patches: Patches): void {
   });
 }
 
-/** Its timeout is real. A wait without one is how a thread idles, as in the runtime of Emscripten, so that holds nothing. */
+/**
+ * Keeps the clock from jumping during Atomics.waitAsync(), whose timeout is real. A wait without a timeout is
+ * ignored, because that is how a thread idles, as in the runtime of Emscripten.
+ */
 const holdDuringWait: Handler = (real, self, args) => {
   const result = real.apply(self, args) as { readonly async: boolean; readonly value: Promise<string> };
   const work = current()?.work;
@@ -75,7 +81,7 @@ function onChildStarted(message: unknown): void {
 /** Each message to a worker is taken for a request, until the worker has answered, has ended or is unref()ed. */
 function countReplies(patches: Patches): void {
   const awaited = new Map<unknown, { count: number }>();
-  /** The worker that the running code has just asked. */
+  /** The worker that the running code has just sent a message to. */
   let latest: unknown;
   const forgetLatest = (): void => {
     latest = undefined;
@@ -117,14 +123,17 @@ function countReplies(patches: Patches): void {
     reduce(self, Number.POSITIVE_INFINITY);
     return real.apply(self, args);
   });
-  // Later replies would be missed.
+  // Stop waiting for replies when the patches are undone, because they could no longer be seen.
   patches.onUndo(() => {
     for (const replies of awaited.values()) replies.count = 0;
     awaited.clear();
   });
 }
 
-/** vi.importActual(), file snapshots and annotations wait for vitest's main process, which no async resource shows. */
+/**
+ * Holds the clock during vitest's RPC calls. vi.importActual(), file snapshots and annotations wait for
+ * vitest's main process, which no async resource shows.
+ */
 export function patchVitest(patches: Patches): void {
   const worker = vitestWorker();
   if (worker?.rpc === undefined) return;

@@ -3,7 +3,7 @@ import type { ApplicationClock } from './application-clock.js';
 
 export class Transit {
   roundTripMs = 0;
-  /** Draws a whole number below the limit. Null: round trips do not vary. */
+  /** Draws a random extra delay, in whole microseconds below the limit. Null: round trips do not vary. */
   drawDelay: ((limitUs: number) => number) | null = null;
   readonly #clock: ApplicationClock;
   /** The latest arrival, in microseconds of the monotonic clock. */
@@ -24,12 +24,18 @@ export class Transit {
     return this.#clock.keepsRealTime;
   }
 
-  /** With `strict`, a scope or a test does not inherit the fraction of the one before, so that it repeats when it runs alone. */
+  /**
+   * With `strict`, a scope or a test does not inherit the fraction of a millisecond of the one before, so
+   * that it repeats when it runs alone.
+   */
   restart(): void {
     if (this.#clock.isStrict) this.#arrivedUs = 0;
   }
 
-  /** At real speed, bytes that follow a computation must not get the time from before it. */
+  /**
+   * Updates a clock that runs at real speed, so that bytes sent after a computation do not get the time from
+   * before it.
+   */
   beforeSend(): void {
     this.#clock.syncWithRealTime();
   }
@@ -43,7 +49,7 @@ export class Transit {
     return this.nowUs + this.drawDelay(Math.ceil(this.roundTripMs * 1000));
   }
 
-  /** Whole milliseconds until the arrival of what was sent then. */
+  /** Whole milliseconds until the arrival of what was sent at `sentUs`. */
   msToArrival(sentUs: number): number {
     if (this.roundTripMs === 0) return 0;
     return Math.max(0, Math.floor(this.#arrivalUs(sentUs) / 1000) - this.#clock.monotonicMs);

@@ -2,7 +2,7 @@
 import type { Server, Socket } from 'node:net';
 
 export class UnixSockets {
-  /** The clients that no server inside has accepted, with their paths, oldest first. */
+  /** The clients that no server in virtual time has accepted, with their paths, oldest first. */
   readonly #waiting = new Map<Socket, string>();
 
   onConnect(client: Socket, path: string): void {
@@ -11,8 +11,9 @@ export class UnixSockets {
   }
 
   /**
-   * A server accepts connections in the order in which they were made. If a client from outside gets in between, one accepted socket
-   * is left without a client, and so keeps the clock at real speed.
+   * Finds the client of an accepted socket. A server accepts connections in the order in which they were
+   * made. If an external client gets in between, one accepted socket is left without a client, and so keeps
+   * the clock at real speed.
    */
   takeClientOf(accepted: Socket & { server?: Server | null }): Socket | undefined {
     for (const [client, path] of this.#waiting) {

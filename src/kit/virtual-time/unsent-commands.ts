@@ -1,6 +1,7 @@
 /**
- * A client from before the call that has lost its connection keeps a command in its offline queue, and reconnects on a real timer.
- * Neither touches a socket or a timer inside, so the command is recognised by its promise. The clock waits for the reply.
+ * A client from before inVirtualTime() that has lost its connection keeps a command in its offline queue, and
+ * reconnects on a real timer. Neither touches a socket or a timer in virtual time, so the command is
+ * recognised by its promise. The clock waits for the reply.
  */
 import { promiseHooks } from 'node:v8';
 import { isCreatingCommand } from '../../runtime/command-promises.js';
@@ -12,7 +13,10 @@ import { current } from './context.js';
 export class UnsentCommands {
   readonly #kit: Kit;
   readonly #application: Application;
-  /** The commands that have no reply yet. Those that are still to be judged have the count of #moves at their creation. */
+  /**
+   * The commands that have no reply yet. Those that check() has yet to examine map to the value of #moves at
+   * their creation.
+   */
   readonly #pending = new Map<object, number | null>();
   #stopWatching: (() => void) | null = null;
 
@@ -22,11 +26,14 @@ export class UnsentCommands {
     this.#watchIfNeeded();
   }
 
-  /** Call it when all is quiet. @returns whether it has found a command that the clock has to wait for. */
+  /**
+   * Looks for commands in an offline queue. Call it when the application is idle.
+   * @returns whether it has found a command that the clock has to wait for.
+   */
   check(): boolean {
     this.#watchIfNeeded();
     const { connections, work } = this.#application;
-    // A client inside may be waiting to reconnect too, and needs the clock for that.
+    // A client in virtual time may be waiting to reconnect too, and needs the clock for that.
     const areAllConnected = connections.attempts === connections.count;
     let hasFound = false;
     for (const [command, moves] of this.#pending) {
@@ -54,14 +61,18 @@ export class UnsentCommands {
     this.#pending.clear();
   }
 
-  /** Grows when a command is sent, or a client inside connects in order to send it. */
+  /** Grows when a command is sent, or a client in virtual time connects in order to send it. */
   get #moves(): number {
     return this.#application.connections.attempts + this.#application.connections.writes;
   }
 
-  /** A stack for each promise is expensive, so this begins only when such a client can exist. */
+  /**
+   * Watches new promises for commands, but only while a client in real time has lost its connection, because
+   * a stack for each promise is expensive.
+   */
   #watchIfNeeded(): void {
-    // From then on check() drops every command that it has not judged yet.
+    // Once a connection in virtual time has been lost, check() drops every new command, so watching is
+    // useless.
     if (this.#application.connections.hasLostOne && this.#pending.size === 0) {
       this.#stopWatching?.();
       this.#stopWatching = null;

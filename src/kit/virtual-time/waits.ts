@@ -4,19 +4,22 @@ import { unlessCancelled } from '../../api/calls/cancellation.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
 import type { ClockOwner } from '../testkit/time/time-control.js';
 
-/** What the nodes may leave out: idle time, nothing, or not even a look at the condition after each instant. */
+/**
+ * How the clock moves during a wait: it skips idle time, runs every heartbeat, or also stops after each event
+ * so that a condition can be checked.
+ */
 type Pace = 'skipping' | 'heartbeat' | 'instant';
 
 interface Wait {
   readonly durationMs: number;
-  /** On the steady clock. */
+  /** When the wait ends, on the steady clock. */
   dueAtMs: number;
   /** The start of a wait of 0 ms, which only lets the sockets settle. Null for any other wait. */
   readonly settlesSinceMs: number | null;
   readonly pace: Pace;
-  /** The pump's count. The wait ends early when that changes. */
+  /** The nodes' traffic count at the start of the wait, which ends early when that count changes. */
   readonly traffic?: number;
-  /** Only the nodes run until it ends. */
+  /** The application is suspended, and only the nodes run, until the wait ends. */
   readonly suspends?: true;
   readonly end: () => void;
 }
@@ -91,7 +94,7 @@ export class Waits implements ClockOwner {
         wait.dueAtMs = Math.min(this.#pump.clock.steadyMs() + durationMs, wait.settlesSinceMs + limitMs);
   }
 
-  /** @param all also those that are not due. @returns whether there were any. */
+  /** Ends the waits that are due, or with `all` every wait. Returns whether there were any. */
   endDue(all = false): boolean {
     const { size } = this.#waits;
     for (const wait of this.#waits) {
@@ -107,7 +110,7 @@ export class Waits implements ClockOwner {
     const settlesSinceMs = durationMs === 0 && pace !== 'instant' ? dueAtMs : null;
     const wait: Wait = { durationMs, dueAtMs, settlesSinceMs, pace, end: () => undefined, ...extras };
     const ended = new Promise<void>((end) => this.#waits.add(Object.assign(wait, { end })));
-    // A cleanup may still let the sockets settle.
+    // A wait of 0 ms cannot be cancelled, so that a cleanup can still let the sockets settle.
     return durationMs === 0 ? ended : unlessCancelled(ended, () => this.#waits.delete(wait));
   }
 }

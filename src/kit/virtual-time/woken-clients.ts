@@ -1,6 +1,7 @@
 /**
- * A consumer that was blocked or subscribed before the call handles what code inside sends it outside, with real timers. The clock
- * waits for the timers and the real work that it starts meanwhile. Nothing ties those to a client, so all that start outside count.
+ * A consumer that was blocked or subscribed before inVirtualTime() handles its messages with real timers,
+ * even those sent in virtual time. The clock waits for the timers and the real work that it starts meanwhile.
+ * Nothing ties those to a client, so all that start outside virtual time count.
  */
 import { runnerTimerOf } from '../../runners/runners.js';
 import { captureCallSites } from '../../runtime/call-sites.js';
@@ -12,7 +13,7 @@ import type { Timers } from './timers.js';
 
 /** Real time that a consumer gets for one message. Without a limit, the timers of an idle worker would end all jumps. */
 const REACTION_MS = 2000;
-/** Enough to tell the timers of a test runner. */
+/** Enough stack frames to recognise the timers of a test runner. */
 const FRAMES = 8;
 /** The replies of a blocking command that has timed out, in RESP2 and RESP3. */
 const NOTHING = /^([*$]-1|_)\r\n$/;
@@ -25,7 +26,7 @@ export class WokenClients {
     this.#work = work;
   }
 
-  /** A node sends this to a client outside because of something that happened inside. */
+  /** Called when code in virtual time has caused a node to send these bytes to a client in real time. */
   onMessage([first]: readonly Buffer[]): void {
     if (!NOTHING.test(first?.toString('latin1', 0, 8) ?? ''))
       this.#reactsUntilMs = realMonotonicMs() + REACTION_MS;
@@ -35,7 +36,12 @@ export class WokenClients {
     if (realMonotonicMs() < this.#reactsUntilMs && isRequest(type)) this.#work.add(id, type, resource);
   }
 
-  /** @param hook the async hook that has seen the timer. @param ofFile takes it over, and runs it at real speed meanwhile. */
+  /**
+   * Holds the clock for a timer that a woken consumer may have set.
+   * @param hook the async hook that has seen the timer.
+   * @param ofFile the timers of a file in virtual time, which take this one over and run it at real speed
+   * meanwhile.
+   */
   onOutsideTimer(resource: object, hook: (...args: never[]) => void, ofFile?: Timers): void {
     const timeout = new RunningTimeout(resource);
     const untilMs = this.#reactsUntilMs;

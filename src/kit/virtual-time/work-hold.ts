@@ -3,24 +3,33 @@ import { realNowMs } from '../../runtime/natives.js';
 import type { Work } from '../waiting/real-work.js';
 import type { SlowKind } from './speed/causes.js';
 
-/** A hold ends after this many busy rounds without work. Otherwise an endless loop around setImmediate() would join unrelated work. */
+/**
+ * A stop of the clock ends after this many busy rounds without work. Otherwise an endless loop around
+ * setImmediate() would join unrelated work.
+ */
 const GAP_ROUNDS = 20;
-/** Once `maxHold` is used up, a gap also ends after this real time. Those rounds can span many synchronous tests. */
+/**
+ * Once `maxHold` is used up, this much real time without work also ends the stop of the clock, because
+ * GAP_ROUNDS can span many synchronous tests.
+ */
 const OVERDUE_GAP_MS = 500;
-/** Most file operations end within this real time, and the shortest sleep would take several times as long as they do. */
+/**
+ * For this much real time the driver polls for work to end instead of sleeping. Most file operations end
+ * within it, and the shortest sleep would take several times as long.
+ */
 const BRIEF_MS = 1;
 const NONE: readonly Work<SlowKind>[] = [];
 
 export class WorkHold {
-  /** The latest work, once `maxHold` is used up. It stays set during a gap. */
+  /** The latest work, once `maxHold` is used up. It stays set in a short gap between two pieces of work. */
   overdueWork = NONE;
-  /** In real time. */
+  /** The real time at which work began to stop the clock; null if no such stop is in progress. */
   #sinceMs: number | null = null;
   #gapRounds = 0;
-  /** In real time. */
+  /** The real time of the last round that had work. */
   #lastWorkMs = 0;
 
-  /** False between two holds, and true in a gap within one. */
+  /** Whether a stop of the clock is in progress, including the short gaps between its pieces of work. */
   get isOpen(): boolean {
     return this.#sinceMs !== null;
   }

@@ -6,7 +6,10 @@ import type { Shuffled } from '../waiting/real-work.js';
 import type { Application } from './application.js';
 import type { NodeClocks } from './node-clocks.js';
 
-/** One readFile() takes four steps. With fewer, a node's reply could also be ready for one step in one run, and for the next in another. */
+/**
+ * Bytes are delivered once in this many file system requests. One readFile() takes four such steps. With
+ * fewer, a node's reply could also be ready for one step in one run, and for the next in another.
+ */
 const STEPS_PER_EXCHANGE = 5;
 
 export class WorkSeries {
@@ -19,7 +22,8 @@ export class WorkSeries {
     this.#nodes = nodes;
     this.#application = application;
     const { connections, sockets, work } = application;
-    // Bytes that were set aside have a time of their own, which only a round can reach.
+    // Bytes sent before a blocking call have their own delivery time, to which only the driver can move the
+    // clock.
     const areWaiting = (): boolean => connections.hasPending && !connections.hasSetAside;
     sockets.onRequest = () => {
       if (areWaiting() && sockets.isBetweenRequests) ifAllowed(() => this.#roundTrip());
@@ -30,13 +34,16 @@ export class WorkSeries {
     };
   }
 
-  /** The driver is free to deliver. */
+  /** Called when a gap in the work lets the driver deliver bytes itself. */
   onGap(): void {
     this.#steps = 0;
     if (!this.#application.connections.hasPending) this.#application.sockets.hasResponded = false;
   }
 
-  /** A local Redis answers in less time than an HTTP request takes. */
+  /**
+   * Completes one Redis round trip before the next HTTP request, because a local Redis answers sooner than
+   * that takes.
+   */
   #roundTrip(): void {
     const { connections, work } = this.#application;
     this.#exchange(work.takeShuffled());
@@ -47,7 +54,7 @@ export class WorkSeries {
 
   #exchange(shuffled: Shuffled): void {
     const { connections } = this.#application;
-    // The clock stands still.
+    // The bytes take no time, because the clock stands still.
     connections.transit.roundTripMs = 0;
     connections.exchange(shuffled);
   }

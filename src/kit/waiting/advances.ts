@@ -1,6 +1,6 @@
 /**
- * A sleep may be a wait for another program, but advance() asks for time to pass. So it gives other programs and idle sockets some
- * real time, and then skips the rest beside them.
+ * Limits how long advance() waits for other programs. A sleep may be a wait for such a program, but advance()
+ * asks for time to pass. So other programs and idle sockets get some real time, and the rest is skipped.
  */
 import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Kit } from '../testkit/kit.js';
@@ -12,10 +12,10 @@ export const MAX_HOLD_MS = 2000;
 export class Advances {
   /** The real time at which each call and each program was first seen. */
   readonly #seenMs = new WeakMap<object, number>();
-  /** Watches them from the start of the latest call. */
+  /** Watches the clients that run in real time, from the start of the latest advance(). */
   #clients: OutsideClients | null = null;
 
-  /** Whether the user's advance() or advanceTo() has been pending for that long. Call it in each round. */
+  /** Whether the user's advance() or advanceTo() has been pending for `maxHoldMs`. Call it in each round. */
   isOverdue(kits: readonly Kit[], maxHoldMs: number): boolean {
     return kits.some(({ calls }) =>
       calls.some((call) => {
@@ -26,7 +26,7 @@ export class Advances {
     );
   }
 
-  /** Whether a client that is not on the clock has sent commands during the overdue call. */
+  /** Whether a client that is not in virtual time has sent commands during the overdue call. */
   leavesClientBehind(isOnClock: (port: number) => boolean): boolean {
     return this.#clients?.haveSent(isOnClock) === true;
   }

@@ -1,4 +1,7 @@
-/** Notes when code inside virtual time waits for a UDP datagram. A socket that only sends, or only listens, holds nothing. */
+/**
+ * Notes when code inside virtual time waits for a UDP datagram. A socket that only sends, or only listens,
+ * does not hold the clock.
+ */
 import type { Socket } from 'node:dgram';
 import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Patches, Source } from '../../runtime/patches.js';
@@ -18,7 +21,7 @@ export function patchDatagrams(
     const [socket, application] = [self as Socket, senderOf()];
     const result = real.apply(self, args);
     if (application === undefined) return result;
-    // A receiver in this thread reads it in the next turn of the event loop.
+    // A receiver in this thread reads the datagram in the next turn of the event loop.
     application.activity++;
     if (socket === answering) return result;
     const endMs = realMonotonicMs() + REPLY_MS;

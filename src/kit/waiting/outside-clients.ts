@@ -1,4 +1,4 @@
-/** Notices a client that sends commands in real time while advance() waits for its program, and then skips past it. */
+/** Notices a real-time client that is still sending commands when advance() stops waiting and skips time. */
 import { selectConnections } from '../testkit/clients/connections.js';
 import type { Kit } from '../testkit/kit.js';
 
@@ -6,7 +6,7 @@ export const SKIPPED_PAST_CLIENT =
   'advance() has waited for maxHold, and now skips time beside a program that is still sending commands. Its timers are real, so keys that it renews, such as a lock, can expire. To wait at real speed, sleep with setTimeout() instead.';
 
 export class OutsideClients {
-  /** By session, the bytes that its node had read when the call began. */
+  /** By session, the bytes that its node had read when advance() began. */
   readonly #bytes = new WeakMap<object, number>();
   readonly #kits: readonly Kit[];
 
@@ -15,7 +15,10 @@ export class OutsideClients {
     for (const session of this.#sessions) this.#bytes.set(session, session.bytesIn);
   }
 
-  /** @param isOnClock takes the port of a client's own end. */
+  /**
+   * Whether a client outside virtual time has sent commands since advance() began.
+   * @param isOnClock tells from a client's local port whether it runs in virtual time.
+   */
   haveSent(isOnClock: (port: number) => boolean): boolean {
     return this.#sessions.some((session) => {
       if (session.bytesIn <= (this.#bytes.get(session) ?? 0)) return false;

@@ -15,19 +15,25 @@ import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Cause, WorkKind } from './cause.js';
 
 export interface Work<Kind extends string = WorkKind> extends Cause<Kind> {
-  /** It ends without help from the nodes, so their replies can wait for it. Then its speed cannot change the order of events. */
+  /**
+   * Whether the work ends without help from the nodes, so their replies can wait for it. Then its speed
+   * cannot change the order of events.
+   */
   readonly isSelfContained: boolean;
-  /** It is a process or a thread, with timers of its own. */
+  /** Whether the work is a process or a thread, with timers of its own. */
   readonly hasOwnClock?: boolean;
-  /** The test has asked for it, so its real speed deserves no warning. */
+  /** Whether the test has asked for this work, so that running at real speed causes no warning. */
   readonly isIntended?: boolean;
 }
 
 interface Tracked extends Work {
   isBusy(): boolean;
-  /** It can become busy again. */
+  /** Whether the resource can become busy again, and so must stay tracked. */
   isReusable?(): boolean;
-  /** Set if Node.js may have dropped it without starting it: real times at which it was created, and is next looked for. */
+  /**
+   * Set for a request that Node.js may have dropped without starting it: the real times of its creation and
+   * of the next check.
+   */
   readonly doubt?: { readonly sinceMs: number; checkAtMs: number };
 }
 
@@ -41,14 +47,14 @@ const CRYPTO_JOB = /^(?!HTTP)[A-Z0-9]*REQUEST$/;
 
 interface HandleKind extends Work {
   isBusy(handle: object): boolean;
-  /** False once it cannot become busy again. Every round looks at those that can. */
+  /** Whether the handle can still become busy. The driver checks such handles in every round. */
   isOpen(handle: object): boolean;
 }
 
 export const CHILD_PROCESS: Cause<'child'> = { kind: 'child', what: 'a child process' };
 const REFERENCED = { isSelfContained: false, isBusy: keepsProcessAlive };
 const HANDLES: Readonly<Record<string, HandleKind>> = {
-  // threads.ts sees a later ref().
+  // An unref()ed child is no longer tracked. threads.ts tracks it again after a later ref().
   PROCESSWRAP: { ...CHILD_PROCESS, ...REFERENCED, hasOwnClock: true, isOpen: keepsProcessAlive },
   PIPEWRAP: { kind: 'pipe', what: 'an open pipe', ...REFERENCED, hasOwnClock: true, isOpen: isPipeOpen },
   ZLIB: {
@@ -59,10 +65,10 @@ const HANDLES: Readonly<Record<string, HandleKind>> = {
     isOpen: isZlibOpen,
   },
 };
-/** The types of Node.js itself. Any other comes from a native addon. */
+/** Matches the async resource types of Node.js itself. Any other comes from a native addon. */
 const OWN_TYPE = /^([A-Z0-9_]+|Microtask)$/;
 
-/** Every addon that is built with napi-rs creates this one when it is loaded, and may never call it. */
+/** An async resource type that every napi-rs addon creates when it is loaded, and may never call. */
 const IDLE_ADDON_TYPE = 'CustomGC';
 
 /**
@@ -84,15 +90,21 @@ export type Shuffled = 'nothing' | 'replies' | 'all';
 export class RealWork {
   /** Counts the attempts of real sockets to connect. */
   connects = 0;
-  /** Called when a request has ended, if no work has raced since takeShuffled(). That moment does not depend on the speed of the work. */
+  /**
+   * Called when a request has ended, if no work has run concurrently since takeShuffled(). That moment does
+   * not depend on the speed of the work.
+   */
   onStepOfSeries: (() => void) | undefined;
   readonly #tracked = new Map<unknown, Tracked>();
-  /** Their async ids, each with that of the callback which has begun it. */
+  /** The async ids of the pending requests, each with the id of the callback that started it. */
   readonly #requests = new Map<number, number>();
-  /** Those of native addons. */
+  /** The async ids of the pending requests of native addons. */
   readonly #addons = new Set<number>();
   readonly #enterCallback: (() => void) | null;
-  /** Enabled only while there are requests, because it runs after every callback of the process. */
+  /**
+   * The async hook that sees requests end. It is enabled only while there are requests, because it runs after
+   * every callback of the process.
+   */
   readonly #callbacks = createHook({
     trackPromises: false,
     // From Node.js 24 on, the callback of an addon has no async context.
@@ -102,7 +114,10 @@ export class RealWork {
   #hasRun = false;
   #hasRaced = false;
 
-  /** @param enterCallback puts the running callback inside. Null: the owner has an async hook, and calls onCallback() from it. */
+  /**
+   * @param enterCallback puts the running callback in virtual time. Null: the owner has an async hook, and
+   * calls onCallback() from it.
+   */
   constructor(enterCallback: (() => void) | null) {
     this.#enterCallback = enterCallback;
   }
@@ -137,7 +152,10 @@ export class RealWork {
     return this.#during(promise, { kind: 'work', what, isSelfContained });
   }
 
-  /** For the user's hold(), which must not slow down what follows its call of inVirtualTime(). */
+  /**
+   * Implements the user's hold(). It ends with its inVirtualTime() call, so that it cannot slow down later
+   * code.
+   */
   holdForCall<Result>(promise: Result, isRunning: () => boolean): Promise<Awaited<Result>> {
     return this.#during(
       promise,
@@ -175,7 +193,10 @@ export class RealWork {
     return shuffled;
   }
 
-  /** An immediate begins or a request ends. Any pending request races with it. @param endedId what its callback has begun comes later. */
+  /**
+   * Notes whether a pending request races with an immediate that begins, or with a request that ends.
+   * @param endedId the request that has ended. Those that its callback has started do not race with it.
+   */
   checkForRace(endedId?: number): void {
     if (this.#hasRaced || this.#requests.size === 0) return;
     for (const [id, begunIn] of this.#requests) {
@@ -211,17 +232,23 @@ export class RealWork {
     for (const id of this.#requests.keys()) this.#remove(id);
   }
 
-  /** A Unix socket counts as an open pipe, unless its protocol tells when it is idle. */
+  /** Stops counting a Unix socket as an open pipe, for when its protocol tells whether it is idle. */
   forgetPipeOf(socket: object): void {
     this.#remove(asyncIdOfSocket(socket));
   }
 
-  /** What an addon creates while it is imported is a callback for later, not work. */
+  /**
+   * Stops tracking the resources of native addons. Those created during an import are callbacks for later,
+   * not work.
+   */
   forgetAddons(): void {
     for (const id of this.#addons) this.#remove(id);
   }
 
-  /** It must come before any deref() of this turn, which keeps its target alive. */
+  /**
+   * Runs a garbage collection to find requests that Node.js has dropped. It must come before any deref() of
+   * this turn, which keeps its target alive.
+   */
   #collectDropped(): void {
     if (this.#requests.size === 0) return;
     const doubts = [...this.#tracked.values()].flatMap(({ doubt }) => doubt ?? []);
@@ -275,7 +302,7 @@ export function mayBeWork(type: string): boolean {
   return isRequest(type) || type in HANDLES || isOfAddon(type);
 }
 
-/** Whether it is work of Node.js that ends with one callback. */
+/** Whether an async resource of this type is work of Node.js that ends with one callback. */
 export function isRequest(type: string): boolean {
   return REQUESTS.some(([pattern]) => pattern.test(type)) || CRYPTO_JOB.test(type);
 }

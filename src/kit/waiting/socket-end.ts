@@ -5,26 +5,32 @@ import { readerOf, type WireState } from '../../runtime/internals/sockets.js';
 import type { Cause, SocketKind } from './cause.js';
 
 export interface SocketEnd {
-  /** `local port>remote port`. That of a Unix socket is unique, and has no counterpart. */
+  /**
+   * Identifies the end as `local port>remote port`. A Unix socket gets a unique key, which matches no other
+   * end.
+   */
   readonly key: string;
   readonly written: number;
   readonly read: number;
   readonly isReading: boolean;
-  /** It will notice the end of the stream at once. */
+  /** Whether the socket will notice the end of the stream at once. */
   readonly awaitsEnd: boolean;
   readonly hasEnded: boolean;
   readonly isClosed: boolean;
-  /** It keeps its process alive. */
+  /** Whether the socket keeps its process alive. */
   readonly hasRef: boolean;
-  /** It has connected, and has written since its last read. */
+  /** Whether a reply is expected: the socket is a client, and has written since its last read. */
   readonly isOwed: boolean;
   /** What is known of the other end: it shares the clock, or is a Redis server with its own clock, or a database. */
   readonly peer: 'inside' | 'redis' | 'database' | 'unknown';
-  /** Such as "127.0.0.1:8025", or "a client of port 3000". */
+  /** The peer's name for messages, such as "127.0.0.1:8025", or "a client of port 3000". */
   readonly name: string;
 }
 
-/** A service outside may go on working after its reply, as a mail catcher or a search index does. It gets this much real time. */
+/**
+ * An external service may go on working after its reply, as a mail catcher or a search index does. It gets
+ * this much real time.
+ */
 const AFTER_CONTACT_MS = 5000;
 
 export const IN_FLIGHT: Cause<'in-flight'> = { kind: 'in-flight', what: 'bytes on a socket' };
@@ -35,7 +41,8 @@ export function openEnd(
   { key, name, peer, isOwed }: Pick<SocketEnd, 'key' | 'name' | 'peer' | 'isOwed'>,
 ): SocketEnd {
   const reader = readerOf(socket);
-  // Every round looks at every socket, and a spread takes several times as long.
+  // The fields are listed one by one: this runs for every socket in every round, and a spread is several
+  // times slower.
   return {
     key,
     name,
@@ -63,12 +70,18 @@ export function closedEnd(end: SocketEnd): SocketEnd {
   };
 }
 
-/** For two ends that share the clock. A reader that has paused may be waiting for a timer. */
+/**
+ * Whether bytes or a close are in flight between two ends that share the clock. A paused reader does not
+ * count, because it may be waiting for a timer.
+ */
 export function hasUnread(reader: SocketEnd, writer: SocketEnd): boolean {
   return (reader.isReading && reader.read < writer.written) || (writer.hasEnded && reader.awaitsEnd);
 }
 
-/** For an end whose peer is outside. An unref()ed socket that is owed nothing is idle in a pool, as those of fetch() are. */
+/**
+ * Why a connection to a peer outside virtual time prevents a jump; null if it does not. An unref()ed socket
+ * that is owed nothing is idle in a pool, as those of fetch() are.
+ */
 export function causeOutside(
   { peer, name: what, hasRef, isOwed }: SocketEnd,
   rule: OutsidePeers,
@@ -78,13 +91,16 @@ export function causeOutside(
   return isOwed ? { kind: 'reply', what } : null;
 }
 
-/** It outlasts its connection. */
+/** Recent traffic with an external service, which still counts after its connection has closed. */
 export interface Contact extends Cause<SocketKind> {
-  /** In real time. */
+  /** The real time until which the service may still be working. */
   readonly untilMs: number;
 }
 
-/** @param atMs the real time at which an end whose peer is outside was opened, or last carried bytes. */
+/**
+ * Describes traffic with a peer outside virtual time.
+ * @param atMs the real time at which the connection was opened, or last carried bytes.
+ */
 export function contactOf({ peer, name: what }: SocketEnd, rule: OutsidePeers, atMs: number): Contact {
   if (peer === 'redis') return { kind: 'redis', what, untilMs: Number.POSITIVE_INFINITY };
   return { kind: 'recent-contact', what, untilMs: rule === 'replies-only' ? 0 : atMs + AFTER_CONTACT_MS };

@@ -1,17 +1,22 @@
-/** Knows whether fs.watchFile() has something to report. libuv polls in real time, which no jump reaches. */
+/**
+ * Knows whether fs.watchFile() has something to report. libuv polls in real time, regardless of clock jumps.
+ */
 import { type Stats, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isPolling } from '../../runtime/internals/handles.js';
 import { Patches } from '../../runtime/patches.js';
 
-// By value, since a test may replace it.
+// The function is captured here, because a test may mock fs.statSync.
 const stat = statSync;
-/** That of fs.watchFile(). */
+/** The default polling interval of fs.watchFile(). */
 const DEFAULT_INTERVAL_MS = 5007;
 /** Real time in which another thread takes the first look at a file. A change before that is never reported. */
 const FIRST_POLL_MS = 50;
-/** A change that has not been reported after two intervals and this long is one that the poll does not see. */
+/**
+ * A grace period after two polling intervals. A change that is still unreported then is one that libuv does
+ * not see.
+ */
 const LATE_MS = 1000;
 
 export const NEXT_POLL = 'the next poll of fs.watchFile(), whose interval can be shortened';
@@ -22,7 +27,7 @@ interface Polled {
   readonly startMs: number;
   /** The state of the file that the listeners know. */
   reported: string;
-  /** When the file was first seen to differ from that. */
+  /** When the file was first seen to differ from `reported`. */
   changeMs: number | null;
 }
 
@@ -64,12 +69,12 @@ export class WatchedFiles {
     });
   }
 
-  /** As of the last look at `pending`. */
+  /** Whether any file is being polled, as of the last read of `pending`. */
   get hasPolls(): boolean {
     return this.#polled.size > 0;
   }
 
-  /** Null if no event is on its way. */
+  /** Describes the poll that is about to report a change; null if there is none. */
   get pending(): string | null {
     for (const [watcher, polled] of this.#polled) {
       if (!isPolling(watcher)) this.#polled.delete(watcher);
@@ -98,7 +103,10 @@ function stateAt(path: string): string {
   }
 }
 
-/** The listeners get zeros for a file that is missing, and bigints if they have asked for them. */
+/**
+ * A comparable summary of a file's stats. The listeners get zeros for a file that is missing, and bigints if
+ * they have asked for them.
+ */
 function stateOf(stats: Stats | undefined): string {
   const { ino = 0, size = 0, mode = 0, mtimeMs = 0, ctimeMs = 0 } = stats ?? {};
   return [ino, size, mode, mtimeMs, ctimeMs].map((field) => Math.floor(Number(field))).join();

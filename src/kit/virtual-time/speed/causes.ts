@@ -12,7 +12,7 @@ type OwnKind =
   | 'intended';
 
 export type SlowKind = WorkKind | SocketKind | LoopKind | OwnKind;
-/** Its text completes "because of". */
+/** A reason for a slow clock. Its text completes "because of". */
 export type SlowCause = Cause<SlowKind>;
 
 function cause<Kind extends SlowKind>(kind: Kind, what: string): Cause<Kind> {
@@ -88,7 +88,9 @@ export function describeRealSpeed({ kind, what }: SlowCause, outsidePeers: Outsi
   return `time passes at real speed because of ${what}.${advice === null ? '' : ` ${advice}`}`;
 }
 
-/** Causes that differ only in a port or a count are added up and reported together. */
+/**
+ * A cause's text without digits, so that causes that differ only in a port or a count are reported together.
+ */
 export function topicOf({ what }: SlowCause): string {
   return what.replace(/\d+/g, '');
 }

@@ -1,9 +1,12 @@
 /** Recognises a loop that sends commands without sleeping until a key expires. Its round trips are all that moves the clock. */
 import { realMonotonicMs } from '../../../runtime/natives.js';
 
-/** The nodes are looked at once in this many exchanges, which are ten commands in a row. */
+/** The nodes are checked once in this many exchanges of bytes, which are ten commands in a row. */
 const EXCHANGES_PER_LOOK = 20;
-/** A test that sends fewer commands between long computations is no loop. */
+/**
+ * How many unchanged checks make a polling loop. A test that sends fewer commands between long computations
+ * is not one.
+ */
 const MIN_LOOKS = 5;
 
 interface Keys {
@@ -24,7 +27,8 @@ export class ExpiryPolls {
   #stretch: Stretch | null = null;
 
   /**
-   * A test that fills a server changes the number of keys, and one that renews a TTL moves the deadline.
+   * Measures how long a loop has polled for an expiry. A test that fills a server changes the number of keys,
+   * and one that renews a TTL moves the deadline.
    * @returns for how many real milliseconds neither has changed; 0 if that is not known yet.
    */
   onExchange(nodes: Keys): number {
@@ -37,7 +41,7 @@ export class ExpiryPolls {
     return isPolling ? realMonotonicMs() - this.#stretch.startMs : 0;
   }
 
-  /** The code has slept, or another test begins. */
+  /** Restarts the measurement, when the code has slept or another test begins. */
   clear(): void {
     this.#stretch = null;
   }

@@ -24,7 +24,10 @@ import {
 } from './causes.js';
 import { HeldTime, Restlessness, SlowReplies, SlowSleeps, Stalls } from './totals.js';
 
-/** A runner's timeout says nothing about the cause, so a long stretch at real speed is reported before it. */
+/**
+ * The real time after which a slow clock is reported. It comes before a runner's timeout, which says nothing
+ * about the cause.
+ */
 const WARN_AFTER_MS = 2500;
 /** A stretch at real speed up to this long, such as a query, can be one pass of a loop. A longer one is a wait of its own. */
 const MAX_PASS_MS = 250;
@@ -32,10 +35,12 @@ const MAX_PASS_MS = 250;
 const LOOPING_ROUNDS = 20;
 /** Commands count as endless traffic after this many busy rounds, which a burst such as a reconnect does not reach. */
 const TRAFFIC_ROUNDS = 2000;
-/** Whether a restless loop delays anyone takes a look at every client, so it is asked once in this many rounds. */
+/**
+ * How many rounds lie between two checks whether a busy loop delays anyone. Each check visits every client.
+ */
 const ROUNDS_PER_LOOK = 200;
 
-/** The topics that this process has reported. */
+/** The causes that this process has already warned of, as topicOf() gives them. */
 const warnedOf = new Set<string>();
 
 export class SpeedObserver {
@@ -51,17 +56,20 @@ export class SpeedObserver {
   readonly #stalls = new Stalls();
   readonly #slowSleeps = new SlowSleeps(this.#report);
   readonly #slowReplies = new SlowReplies(this.#report);
-  /** A loop around exec() that polls for a key to expire has neither a timer nor a blocked client. */
+  /**
+   * Adds up the real time spent waiting for expiries. A loop around exec() that polls for a key to expire has
+   * neither a timer nor a blocked client.
+   */
   readonly #slowExpiries = new SlowSleeps(this.#report);
   /** Why the clock runs at real speed in this round although the test has not asked for that. */
   #cause: SlowCause | undefined;
-  /** In real time: since when there has been such a cause. */
+  /** The real time since which the clock has run at real speed without the test asking for that. */
   #slowSinceMs: number | null = null;
-  /** In real time: since when messages have moved the clock. */
+  /** The real time since which postMessage() calls have moved the clock. */
   #messagingSinceMs: number | null = null;
   #seenMessages = 0;
   #restlessness: Restlessness | null = null;
-  /** Before the present move of the clock. */
+  /** Whether no bytes were in flight before the present move of the clock. */
   #wasSilent = false;
   #toExpiryMs: number | null = null;
   /** The latest line for NODE_DEBUG, which is not repeated in every round. */
@@ -76,14 +84,16 @@ export class SpeedObserver {
   }
 
   warnOf(cause: SlowCause): void {
-    // No test has asked for that wait, and it has a limit of its own.
+    // The wait for an outage to end between tests gets no warning: no test has asked for it, and it has its
+    // own limit.
     if (this.#nodes.kits.some(({ life }) => life.isEndingOutage)) return;
     this.#application.slowClock.isExplained = true;
     const topic = topicOf(cause);
     if (warnedOf.has(topic)) return;
     warnedOf.add(topic);
     const { isWholeFile, outsidePeers } = this.#driver.options;
-    // What makes the clock follow real time has a remedy of its own, and would outlast a suspension.
+    // At real speed, remedies such as `suspend` are not offered: the cause has advice of its own, and would
+    // outlast a suspension.
     const remedies = this.#driver.isFlowing ? [] : remediesFor(this.#nodes.kits);
     const text = [describeRealSpeed(cause, outsidePeers), ...remedies].join(' ');
     warn(`${isWholeFile ? 'virtual time' : 'inVirtualTime()'}: ${text}`);
@@ -103,7 +113,10 @@ export class SpeedObserver {
     slowClock.blockingSleepsMs = 0;
   }
 
-  /** The driver has set the speed for a round. @param isSpinning the application is in a loop that never rests. */
+  /**
+   * Called when the driver has set the speed for a round.
+   * @param isSpinning the application is in a busy loop.
+   */
   onRound(obstacles: Obstacles, isSpinning: boolean): void {
     this.#cause = blame(obstacles);
     this.#watchHold(obstacles);
@@ -117,7 +130,7 @@ export class SpeedObserver {
     this.#stalls.end();
   }
 
-  /** The clock has run at real speed for that long. */
+  /** Called in each round at real speed, with the time for which the clock has run at that speed. */
   onFlow(realMs: number): void {
     if (realMs > MAX_PASS_MS) this.#application.expiryPolls.clear();
   }
@@ -136,7 +149,9 @@ export class SpeedObserver {
     this.#report(TRAFFIC_LOOP, this.#traffic.count(isLooping && Number.isFinite(this.#nodes.msToNextWait)));
   }
 
-  /** The waits of a whole file have been measured anew. */
+  /**
+   * Warns if a whole file has spent too much real time waiting for the clock. Called after each measurement.
+   */
   onWaited(): void {
     const { slowClock } = this.#application;
     if (slowClock.isExplained || !slowClock.isOutOfPatience) return;
@@ -145,7 +160,10 @@ export class SpeedObserver {
       this.#report(cause, Math.max(slowMs, lateMs));
   }
 
-  /** @param isCreeping only the count of rounds moves the clock. */
+  /**
+   * Called for each round in which the application was busy.
+   * @param isCreeping only the count of rounds moves the clock.
+   */
   onBusyRound(isCreeping: boolean, hasExchanged: boolean): void {
     this.#restlessness = isCreeping ? (this.#restlessness ?? new Restlessness()) : null;
     if (this.#restlessness === null) return;
@@ -154,7 +172,7 @@ export class SpeedObserver {
       this.#report(RESTLESS_LOOP, this.#restlessness.realMs);
   }
 
-  /** The count of messages moves the clock. */
+  /** Called when a loop of postMessage() calls moves the clock. */
   onMessageTime(): void {
     this.#messagingSinceMs ??= realNowMs();
     if (this.#driver.isTimeAwaited) this.#report(MESSAGE_LOOP, realNowMs() - this.#messagingSinceMs);
@@ -165,7 +183,7 @@ export class SpeedObserver {
     this.#traffic.clear();
   }
 
-  /** @param toWakeUpMs and @param toWaitMs as they were before the jump. */
+  /** Called after a jump of the clock. `toWakeUpMs` and `toWaitMs` are the values from before the jump. */
   onJumped(durationMs: number, toWakeUpMs: number, toWaitMs: number): void {
     this.#application.expiryPolls.clear();
     this.#application.sockets.contacts.onJumped(durationMs);
@@ -205,7 +223,8 @@ export class SpeedObserver {
       (connections.hasPending || this.#driver.msToNextWakeUp < maxHoldMs)
     )
       this.#report(WORK_LOOP, this.#stalls.onDelay(holding, isHeld));
-    // Holds with Redis commands or sleeps between them stay exact however many there are, so they only get a warning.
+    // Short stops of the clock with Redis commands or sleeps between them never reach `maxHold`, so they only
+    // get a warning.
     if (isHeld && holding.some(({ kind, isIntended }) => isIntended !== true && kind !== 'earlier-timer'))
       this.#report(WORK_LOOP, heldTime.lagMs - maxHoldMs);
     heldTime.count(isHeld);
@@ -227,7 +246,7 @@ export class SpeedObserver {
     this.#slowSinceMs = null;
   }
 
-  /** Says what takes the real time from now on. */
+  /** Attributes the real time from now on to a cause. */
   #attributeRound({ isHeld }: Obstacles, isSpinning: boolean): void {
     const { slowClock, messages } = this.#application;
     if (this.#cause !== undefined) slowClock.onRound(this.#cause);

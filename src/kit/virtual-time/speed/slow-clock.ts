@@ -1,10 +1,13 @@
-/** Measures the real time that a test spends waiting for the clock. It needs no known cause, so it finds what the other watches miss. */
+/**
+ * Measures the real time that a test spends waiting for the clock. It needs no known cause, so it finds what
+ * the other checks miss.
+ */
 import { realMonotonicMs } from '../../../runtime/natives.js';
 import { CROWDED_TIMERS, type SlowCause } from './causes.js';
 
 /** One long computation, such as an import, takes as long with a real server, so only this much counts of each pass of a loop. */
 const MAX_PASS_MS = 250;
-/** A clock that is this many times faster than real time is doing its job. */
+/** A clock that is this many times faster than real time does not count as slow. */
 const ENOUGH_SPEED = 2;
 
 export class SlowClock {
@@ -14,26 +17,26 @@ export class SlowClock {
   busyWaitsMs = 0;
   /** The real time that calls of Atomics.wait() have slept since the driver last reported them. */
   blockingSleepsMs = 0;
-  /** How much longer than in real time all tests of the file have waited for timers beside loops that never rest. */
+  /** How much longer than in real time all tests of the file have waited for timers during busy loops. */
   lateMs = 0;
   /** A warning has named a cause in this test. */
   isExplained = false;
-  /** This test has waited so long that late timers no longer wait for a loop that never rests. */
+  /** Whether this test has waited so long that late timers fire even during a busy loop. */
   isOutOfPatience = false;
   #start: { readonly realMs: number; readonly steadyMs: number } | null = null;
-  /** In real time. */
+  /** The real time of the last call of onWait(). */
   #lastWaitMs = 0;
   #round: { readonly cause: SlowCause; readonly realMs: number } | null = null;
   /** When the next timer is due, and when it would be at real speed. */
   #next: { readonly dueAtMs: number; readonly realMs: number } | null = null;
   readonly #msByCause = new Map<string, { readonly cause: SlowCause; ms: number }>();
 
-  /** What has taken the largest part of that time. */
+  /** The cause that has taken the largest part of `slowMs`. */
   get cause(): SlowCause {
     return [...this.#msByCause.values()].sort((one, other) => other.ms - one.ms)[0]?.cause ?? CROWDED_TIMERS;
   }
 
-  /** @param cause what takes the real time from now on. */
+  /** Attributes the real time from now on to `cause`. */
   onRound(cause: SlowCause, realMs = realMonotonicMs()): void {
     const last = this.#round;
     if (this.#start === null) return;
@@ -52,12 +55,15 @@ export class SlowClock {
     return realMs > this.#next.realMs;
   }
 
-  /** The timer of the last call of isLate() has fired beside a loop that never rests. */
+  /** Records how late the timer of the last isLate() call has fired during a busy loop. */
   onFiredInLoop(): void {
     this.lateMs += Math.max(0, realMonotonicMs() - (this.#next?.realMs ?? Number.POSITIVE_INFINITY));
   }
 
-  /** The application needs time to pass. @param passes those that its loop has made since the last call. */
+  /**
+   * Records that the application is waiting for time to pass.
+   * @param passes the iterations of its loop since the last call.
+   */
   onWait(steadyMs: number, passes: number, realMs = realMonotonicMs()): void {
     const start = this.#start;
     if (start === null || steadyMs - start.steadyMs > ENOUGH_SPEED * (realMs - start.realMs)) {

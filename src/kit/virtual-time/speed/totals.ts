@@ -2,10 +2,13 @@
 import { realMonotonicMs } from '../../../runtime/natives.js';
 import { type SlowCause, topicOf } from './causes.js';
 
-/** A loop counts as restless if fewer than one in this many of its rounds exchange bytes with the nodes. Otherwise it is a busy client. */
+/**
+ * A loop counts as a busy loop if fewer than one in this many of its rounds exchange bytes with the nodes.
+ * Otherwise it is a busy client.
+ */
 const ROUNDS_PER_EXCHANGE = 10;
 
-/** Adds up the real time of short holds. */
+/** Adds up the real time for which the clock was stopped, over many short stops. */
 export class HeldTime {
   #totalMs = 0;
   #lagMs = 0;
@@ -24,7 +27,10 @@ export class HeldTime {
     this.#lagMs = Math.max(0, this.#lagMs - durationMs);
   }
 
-  /** Call it in each round. @returns the sum; 0 while nothing holds. */
+  /**
+   * Adds the time since the last call if the clock was stopped. Call it in each round.
+   * @returns the sum; 0 while the clock is not stopped.
+   */
   count(isHeld: boolean): number {
     const heldMs = this.#seenMs === null ? 0 : realMonotonicMs() - this.#seenMs;
     this.#totalMs += heldMs;
@@ -40,13 +46,19 @@ export class HeldTime {
   }
 }
 
-/** Adds up the holds that delay bytes or a timer until `maxHold` is used up, as a loop does that polls for their effect. */
+/**
+ * Adds up the stops of the clock that delay bytes or a timer for a whole `maxHold`, as when a loop of real
+ * work polls for their effect.
+ */
 export class Stalls {
-  /** In real time. */
+  /** The real time at which the current stop of the clock began to delay something. */
   #sinceMs: number | null = null;
   #totalMs = 0;
 
-  /** Call it in each round in which work delays them. @returns the sum at the end of such a hold; otherwise 0. */
+  /**
+   * Call it in each round in which work delays bytes or a timer.
+   * @returns the sum when `maxHold` is used up; otherwise 0.
+   */
   onDelay(
     work: readonly { readonly isSelfContained: boolean }[],
     isHeld: boolean,
@@ -60,13 +72,13 @@ export class Stalls {
     return this.#totalMs;
   }
 
-  /** The hold has ended in time. */
+  /** Called when the work has ended before `maxHold`, so that this stop does not count. */
   end(): void {
     this.#sinceMs = null;
   }
 }
 
-/** @returns the new total for its topic. */
+/** Adds time to the total of a cause, and returns the new total. */
 function addTo(totals: Map<string, number>, cause: SlowCause, tookMs: number): number {
   const topic = topicOf(cause);
   const totalMs = (totals.get(topic) ?? 0) + tookMs;
@@ -74,7 +86,7 @@ function addTo(totals: Map<string, number>, cause: SlowCause, tookMs: number): n
   return totalMs;
 }
 
-/** Time at real speed on the way to a timer. */
+/** A period at real speed during which a timer was pending. */
 interface Stretch {
   readonly cause: SlowCause;
   readonly dueAtMs: number;
@@ -88,7 +100,7 @@ interface Stretch {
 export class SlowSleeps {
   readonly #report: (cause: SlowCause, totalMs: number) => void;
   readonly #totals = new Map<string, number>();
-  /** The last one is due first. */
+  /** The periods at real speed whose timers are still pending. The last one is due first. */
   readonly #stretches: Stretch[] = [];
   #running: Stretch | undefined;
   #seenMs = 0;
@@ -101,7 +113,10 @@ export class SlowSleeps {
     return this.#stretches.length === 0;
   }
 
-  /** Call it before timers fire. @param cause why the clock runs at real speed from now on, if it does. */
+  /**
+   * Updates the totals. Call it before timers fire.
+   * @param cause why the clock runs at real speed from now on, if it does.
+   */
   onRound(cause: SlowCause | undefined, nowMs: number, msToNext: number): void {
     if (this.#running !== undefined) this.#running.tookMs += nowMs - this.#seenMs;
     this.#running = undefined;
@@ -150,7 +165,10 @@ export class SlowReplies {
   }
 }
 
-/** A stretch in which the application is never quiet, so that the clock creeps by the count of rounds. */
+/**
+ * A period in which the application is never idle, so that only the count of the driver's rounds moves the
+ * clock.
+ */
 export class Restlessness {
   readonly #startMs = realMonotonicMs();
   #rounds = 0;
@@ -161,7 +179,7 @@ export class Restlessness {
     if (hasExchanged) this.#exchanges++;
   }
 
-  /** 0 for a busy client. */
+  /** The real duration of the period; 0 if the application is a busy Redis client instead of a busy loop. */
   get realMs(): number {
     return this.#exchanges * ROUNDS_PER_EXCHANGE < this.#rounds ? realMonotonicMs() - this.#startMs : 0;
   }

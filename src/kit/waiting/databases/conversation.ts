@@ -8,7 +8,10 @@ export type Direction = 'requests' | 'replies';
 
 export class Conversation {
   readonly #onStatement: OnStatement;
-  /** Undefined before the first bytes; null if those were not of a database. */
+  /**
+   * The parser of the database's protocol. Undefined before the first bytes; null if those were not of a
+   * database.
+   */
   #protocol: Protocol | null | undefined;
   #doubt: string | null = null;
 
@@ -16,7 +19,7 @@ export class Conversation {
     this.#onStatement = onStatement;
   }
 
-  /** Null unless the peer is known to be a database. */
+  /** The database product, such as "PostgreSQL"; null unless the peer is known to be a database. */
   get product(): string | null {
     return this.#protocol?.name ?? null;
   }
@@ -36,7 +39,8 @@ export class Conversation {
     try {
       this.#protocol?.[direction].add(bytes);
     } catch (error) {
-      // The driver gets the same bytes, and reports what is wrong with them.
+      // The error is not rethrown: the database driver gets the same bytes, and reports what is wrong with
+      // them.
       this.#doubt = error instanceof CannotFollow ? error.message : 'has exchanged a malformed message';
     }
   }

@@ -1,4 +1,7 @@
-/** The databases that one application talks to: whether the clock may jump beside them, and how far their clocks are off. */
+/**
+ * The databases that one application talks to: whether the clock may jump while they are connected, and how
+ * far their clocks are off.
+ */
 import type { Socket } from 'node:net';
 import { escaped } from '../../../base/arguments.js';
 import { realNowMs } from '../../../runtime/natives.js';
@@ -8,9 +11,11 @@ import { Conversation } from './conversation.js';
 import { OWES_REPLY } from './protocol.js';
 import { type Invitation, invitationIn, useOfClock } from './statements.js';
 
-/** A smaller difference between the clocks is not reported. */
+/** The smallest difference between virtual time and a database's clock that is reported. */
 const MIN_GAP_MS = 1000;
-/** Nothing shows when a statement ends whose client has gone, so it gets this much real time. */
+/**
+ * The real time that a statement gets after its client has disconnected, because its end cannot be observed.
+ */
 const ABANDONED_MS = 5000;
 const WRITES = /\b(?:insert|update|delete|merge|replace|call|findAndModify)\b/i;
 /** The real time in which a database notices that a client has gone, and frees its locks. */
@@ -33,20 +38,29 @@ interface Connection {
   readonly conversation: Conversation;
   /** Connections are numbered in the order in which they were opened. */
   readonly number: number;
-  /** Such as "PostgreSQL at 127.0.0.1:5432"; null unless the peer is known to be a database. */
+  /** A name such as "PostgreSQL at 127.0.0.1:5432"; null unless the peer is known to be a database. */
   name: string | null;
   invitation: Invitation | null;
-  /** It stays set, because a prepared statement runs again without its text. */
+  /**
+   * Whether the connection has sent a writing statement. It stays set, because a prepared statement runs
+   * again without its text.
+   */
   hasWritten?: boolean;
   hasLocked?: boolean;
 }
 
 export class Databases {
-  /** Set for good once a statement has calculated with a database's clock. Each jump would falsify the next such statement. */
+  /**
+   * Describes the first statement that has calculated with a database's clock. It stays set, because each
+   * jump would falsify the next such statement.
+   */
   clockInUse: string | null = null;
   readonly #application: DatabaseUser;
   readonly #connections = new WeakMap<Socket, Connection>();
-  /** By product, since one server can have several addresses. It applies to the connections up to that number. */
+  /**
+   * The statements that let a server send unsolicited messages on the connections numbered up to `upTo`. They
+   * are keyed by product, since one server can have several addresses.
+   */
   readonly #invitations = new Map<string | null, Invitation & { readonly upTo: number }>();
   /** The number of open connections, by product. */
   readonly #open = new Map<string, number>();
@@ -65,7 +79,7 @@ export class Databases {
     return this.#lastUsed;
   }
 
-  /** Call it before the socket connects. */
+  /** Watches a socket for database traffic. Call it before the socket connects. */
   follow(socket: Socket): void {
     const conversation = new Conversation((statement) => this.#onStatement(connection, statement));
     const connection: Connection = { conversation, number: ++this.#opened, name: null, invitation: null };
@@ -79,12 +93,16 @@ export class Databases {
       if (direction === 'replies') this.#unanswered.delete(socket);
       else if (connection.hasWritten && bytes.length > GOODBYE_BYTES && conversation.whyActive === OWES_REPLY)
         this.#unanswered.set(socket, connection);
-      // The driver may need more turns of the event loop to hand the reply on.
+      // The database driver may need more turns of the event loop to hand the reply on.
       this.#application.activity++;
     });
   }
 
-  /** A database goes on with a statement after its client has given up, as at a query timeout, and keeps its locks for a moment. @returns null if neither applies. */
+  /**
+   * Describes a statement or a lock that may outlive its client. A database goes on with a statement after
+   * its client has given up, as at a query timeout, and keeps its locks for a moment.
+   * @returns null if neither applies.
+   */
   abandonedStatement(): string | null {
     for (const [socket, { name }] of this.#unanswered) {
       if (!socket.destroyed) continue;
@@ -108,7 +126,10 @@ export class Databases {
     return why === null ? null : `${name}, which ${why}`;
   }
 
-  /** A column default of now() and another writer cannot be seen on the socket, so any failed test may be their victim. */
+  /**
+   * A hint for a failed test if a database's clock differs from virtual time. Any test may be affected,
+   * because a column default of now() or another writer cannot be seen on the socket.
+   */
   noteOnFailure(): string | null {
     const gap = this.#gap();
     if (this.#lastUsed === null || gap === null) return null;
@@ -123,7 +144,7 @@ export class Databases {
   #onRecognised(socket: Socket, connection: Connection, product: string): void {
     this.#application.onDatabase?.(socket);
     this.#open.set(product, (this.#open.get(product) ?? 0) + 1);
-    // Before the listener of the driver, which may open the next connection.
+    // This listener must run before that of the database driver, which may open the next connection.
     socket.prependOnceListener('close', () => {
       if (connection.hasLocked && !socket.readableEnded)
         this.#allow(
@@ -159,7 +180,7 @@ export class Databases {
       warn(`A statement ${what}, which is ${gap} virtual time. Pass the time as a parameter, or ${WAY_OUT}.`);
   }
 
-  /** Such as "40 s behind". */
+  /** How far the real clock is from virtual time, such as "40 s behind"; null if the difference is small. */
   #gap(): string | null {
     const gapMs = this.#application.clock.dateMs - realNowMs();
     if (Math.abs(gapMs) < MIN_GAP_MS) return null;

@@ -12,11 +12,14 @@ import {
 
 const [OP_QUERY, OP_COMPRESSED, OP_MSG] = [2004, 2012, 2013];
 const MORE_TO_COME = 1 << 1;
-/** The first key of the body of an OP_MSG names the command. */
+/** The byte offset of the first key in the body of an OP_MSG, which names the command. */
 const COMMAND_AT = 26;
 const WRITE = /^(insert|update|delete|findAndModify)\b/;
 const LONGEST_WRITE = 'findAndModify'.length;
-/** The driver clears its pool if this reply takes 40 s, so the clock must not jump over it. */
+/**
+ * The reason given for a pending streaming `hello`. The MongoDB driver clears its pool if that reply takes 40
+ * s, so the clock must not jump over it.
+ */
 const OWES_HELLO = 'streams heartbeats to the driver (add serverMonitoringMode=poll to its URL)';
 
 const messageLength = (start: Buffer): number | null => (start.length < 4 ? null : start.readInt32LE(0));
@@ -50,7 +53,7 @@ export class MongoDb implements Protocol {
 
   #onRequest(message: Buffer): void {
     if (opCodeOf(message) === OP_COMPRESSED) throw new CannotFollow('uses compression');
-    // Documents are not SQL, so only the name of a write and this word are passed on.
+    // Documents are not SQL, so only the name of a write and $$NOW are passed on.
     const write = WRITE.exec(message.toString('latin1', COMMAND_AT, COMMAND_AT + LONGEST_WRITE));
     if (write !== null) this.#onStatement(write[0]);
     if (message.includes('$$NOW')) this.#onStatement('$$NOW');

@@ -26,12 +26,15 @@ const MORE_RESULTS = 1 << 3;
 const [OK, LOCAL_FILE, EOF, ERROR] = [0, 0xfb, 0xfe, 0xff];
 
 const [QUERY, PREPARE, EXECUTE] = [0x03, 0x16, 0x17];
-/** QUIT, INIT_DB, PING, CHANGE_USER, STMT_RESET and RESET_CONNECTION */
+/**
+ * The commands that are answered with one OK packet: QUIT, INIT_DB, PING, CHANGE_USER, STMT_RESET and
+ * RESET_CONNECTION.
+ */
 const ENDED_BY_OK = [0x01, 0x02, 0x0e, 0x11, 0x1a, 0x1f];
-/** STMT_SEND_LONG_DATA and STMT_CLOSE */
+/** The commands that get no reply: STMT_SEND_LONG_DATA and STMT_CLOSE. */
 const UNANSWERED = [0x18, 0x19];
 
-/** Is given the payload of each packet of one reply, and returns after the last. */
+/** A generator that is given the payload of each packet of one reply, and returns after the last. */
 type Reader = Generator<void, void, Buffer>;
 
 const packetLength = (start: Buffer): number | null =>
@@ -130,7 +133,9 @@ function* results(usesEof: boolean): Reader {
   }
 }
 
-/** It follows the number of affected rows and the last id. */
+/**
+ * Reads the status flags of an OK packet, which follow the number of affected rows and the last insert id.
+ */
 function statusOfOk(payload: Buffer): number {
   const idAt = 1 + integerBytes(payload.readUInt8(1));
   return payload.readUInt16LE(idAt + integerBytes(payload.readUInt8(idAt)));

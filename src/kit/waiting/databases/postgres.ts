@@ -17,7 +17,7 @@ const ENDS = new Map(
 );
 const EXTENDED = 'PBCDE';
 
-/** A call that gets the name of the setting as a parameter. */
+/** Matches a call of set_config() that gets the name of the setting as a parameter. */
 const SET_CONFIG = /\bset_config\s*\(\s*(?:cast\s*\(\s*)?\$(\d+)[^,]{0,40},\s*(?:\$(\d+)|'(\w*)')?/gi;
 
 const isStartup = (message: Buffer): boolean => message.readUInt16BE(4) === 3;
@@ -77,7 +77,7 @@ export class Postgres implements Protocol {
     if (!this.#hasStarted) {
       this.#hasStarted = isStartup(message);
       this.#awaitsSslAnswer = !this.#hasStarted;
-      // Its parameters can set a session timeout.
+      // The parameters of the startup message can set a session timeout.
       this.#onStatement(message.toString('latin1', 8));
       return;
     }

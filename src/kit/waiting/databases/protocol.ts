@@ -1,8 +1,8 @@
 /** What the readers of the database protocols have in common. */
 
-/** The part of a request that is searched for statements. */
+/** How many leading bytes of a request are searched for statements. */
 export const MAX_REQUEST_BYTES = 1024 * 1024;
-/** Enough for the type, flags and counts of any reply. */
+/** How many leading bytes of a reply are kept: enough for the type, flags and counts of any reply. */
 export const MAX_REPLY_BYTES = 64;
 
 /** Follows both directions of one connection, to know whether the server owes a reply. */
@@ -10,7 +10,10 @@ export interface Protocol {
   readonly name: string;
   readonly requests: Framer;
   readonly replies: Framer;
-  /** Null: every request has had its last reply. Otherwise it completes "the database, which …". */
+  /**
+   * What the server still owes, worded to complete "the database, which …". Null if every request is
+   * answered.
+   */
   readonly owed: string | null;
 }
 
@@ -63,7 +66,7 @@ export class Framer {
         [this.#kept, this.#seen, this.#length] = [[], 0, null];
         this.#onMessage(start, length);
       } else if (part.length > 0) {
-        // A copy, since drivers reuse their buffers.
+        // The bytes are copied, because database drivers reuse their buffers.
         this.#kept.push(Buffer.from(part));
       }
     }

@@ -9,7 +9,7 @@ const ZONE = String.raw`at local|at time zone\s{1,80}(?:(?:interval )?'[^']{1,40
 const DIVISION = String.raw`(?:div|mod)\s{1,80}[\w.?]{1,80}`;
 const AFTER_CLOCK = String.raw`(?:[\s)]{0,80}(?:${CAST}|${ZONE}|${DIVISION})){0,4}[\s)]{0,80}(?:[+<>]|-(?!-)|(?:(?:not\s{1,80})?between|overlaps)\b)`;
 const USES_CLOCK = new RegExp(String.raw`(?:${BEFORE_CLOCK})${CLOCK}|${CLOCK}${AFTER_CLOCK}|\$\$NOW`, 'i');
-/** Much faster, and false for most statements. */
+/** A fast pre-check for any mention of the database's clock, which rules out most statements. */
 const NAMES_CLOCK = /now|time(?:stamp|ofday)|(?:current_|local|cur|utc_)time|sysdate/i;
 const CLOCKS = new RegExp(CLOCK, 'gi');
 const ENDS_WITH_OPERATOR = new RegExp(`(?:${BEFORE_CLOCK})$`, 'i');
@@ -24,7 +24,7 @@ const JOINS_CLOCK = new RegExp(
   String.raw`\b(?:from|join)\s(?:[\w\s.",]{1,200},)?\s{0,80}(?:lateral\s)?${CLOCK}`,
   'i',
 );
-/** Without `<>` and the arrows of JSON. */
+/** Matches a comparison or a calculation, but not `<>` or the JSON arrow operators. */
 const CALCULATES = new RegExp(
   String.raw`<(?!>)|(?<![<>=-])>|\s[-+]\s|\b(?:between|overlaps)\b|${DATE_FUNCTION}`,
   'i',
@@ -33,10 +33,16 @@ const CALCULATES = new RegExp(
 const KEYWORD = /^(?:values?|in|as|from|join|exists|table|row)$/i;
 /** How many characters to each side of the clock are searched for the functions around it. */
 const CALL_REACH = 300;
-/** A bulk insert can name the clock in each of its rows, which are all alike. */
+/**
+ * How many mentions of the clock are checked in one statement. A bulk insert can name the clock in each of
+ * its rows, which are all alike.
+ */
 const MAX_CLOCKS = 100;
 
-/** NUL follows the name of a prepared statement in PostgreSQL, and 1 the query attributes in MySQL. */
+/**
+ * Matches the start of a statement. NUL follows the name of a prepared statement in PostgreSQL, and the byte
+ * 1 the query attributes in MySQL.
+ */
 const START = String.raw`(?:^|[\0\x01;]|/\*!\d*|\b(?:begin|then|else|loop)\s)\s*`;
 const TIMEOUT = String.raw`\b(?:idle_|idle_in_transaction_)?(session_timeout|transaction_timeout|wait_timeout)\b`;
 const NOT_ZERO = String.raw`(?![\s\0"']*(?::?=|to\b|,)?\s*'?0\b)`;
@@ -67,15 +73,18 @@ const INVITATIONS = [
 ] as const;
 const OF_SERVER = /\b(?:alter|global|persist)\b/i;
 const NAMES_INVITATION = /[-_]timeout|pg_terminate_backend|kill|force|listen/i;
-/** The parameters with which a connection to PostgreSQL starts are names and values between NULs. */
+/** Matches PostgreSQL's startup message, whose parameter names and values are separated by NULs. */
 const STARTUP = /(?:^|\0)user\0/;
-/** In `options`, PostgreSQL takes a hyphen for an underscore. */
+/**
+ * Matches a session timeout among the startup parameters. In `options`, PostgreSQL takes a hyphen for an
+ * underscore.
+ */
 const STARTUP_TIMEOUT = new RegExp(
   String.raw`(?:^|\0|-c\s*|--)${TIMEOUT.replaceAll('_', '[-_]')}(?=[\0=])${NOT_ZERO}`,
   'i',
 );
 
-/** MySQL runs what is in a comment that begins with an exclamation mark. */
+/** Matches an SQL comment, except one that begins with an exclamation mark, whose content MySQL runs. */
 const COMMENT = String.raw`--[^\n\0]*|/\*(?!!)[^]*?(?:\*/|$)`;
 const ESCAPED_TEXT = String.raw`'[^'\\]*(?:\\[^][^'\\]*)*(?:'|$)`;
 const NO_CODE = new RegExp(String.raw`${COMMENT}|\be${ESCAPED_TEXT}|'[^']*(?:'|$)`, 'gi');
@@ -83,22 +92,25 @@ const NO_CODE_OF_MYSQL = new RegExp(
   `${COMMENT}|#[^\\n]*|${ESCAPED_TEXT}|${ESCAPED_TEXT.replaceAll("'", '"')}`,
   'g',
 );
-/** A value such as '0' or the name of a setting. No pattern finds a statement in it. */
+/**
+ * Matches a one-word string literal, such as '0' or the name of a setting, which cannot be mistaken for a
+ * statement.
+ */
 const ONE_WORD = /^'\w{1,60}'$/;
 
-/** After this statement the server may send without being asked. */
+/** A statement, such as LISTEN, after which the server may send without being asked. */
 export interface Invitation {
   readonly word: string;
-  /** On the statement's own connection, on those that are open now, or also on later ones. */
+  /** The affected connections: the statement's own, those that are open now, or also later ones. */
   readonly reach: 'own' | 'open' | 'all';
-  /** It changes a setting of the server, which outlives the connections. */
+  /** Whether the statement changes a setting of the server, which outlives the connections. */
   readonly isLasting: boolean;
 }
 
 /** @returns the text that compares or calculates with the database's clock. Storing a time stamp does not count. */
 export function useOfClock(statement: string): string | null {
   if (!NAMES_CLOCK.test(statement)) return null;
-  // The text as it is comes first: in a binary message, what looks like a comment may be none.
+  // Search the raw text first, because in a binary message, bytes can look like a comment without being one.
   const use = useIn(statement) ?? (/--|\/\*/.test(statement) ? useIn(withoutComments(statement)) : undefined);
   return use?.replace(/\s+/g, ' ') ?? null;
 }
@@ -107,7 +119,9 @@ function useIn(text: string): string | undefined {
   return USES_CLOCK.exec(text)?.[0] ?? useInsideFunctions(withCasesAsCalls(text)) ?? useOfColumn(text);
 }
 
-/** A CASE passes on the value of a branch, as a function does with an argument. */
+/**
+ * Wraps each CASE in parentheses, because it passes on the value of a branch as a function does an argument.
+ */
 function withCasesAsCalls(statement: string): string {
   return statement.replace(/\bcase\s(?:(?!\bcase\s)[^;]){1,600}?\bend\b/gi, '($&)');
 }
@@ -158,7 +172,10 @@ function unmatched(text: string, from: number, step: 1 | -1): number {
   return -1;
 }
 
-/** @param isMySql its strings have escapes and may be in double quotes. */
+/**
+ * Finds a statement after which the server may send without being asked; null if there is none.
+ * @param isMySql strings have backslash escapes, and may be in double quotes.
+ */
 export function invitationIn(statement: string, isMySql = false): Invitation | null {
   if (!NAMES_INVITATION.test(statement)) return null;
   const parameter = STARTUP.test(statement) ? STARTUP_TIMEOUT.exec(statement)?.[1] : undefined;
