@@ -18,19 +18,24 @@ export interface Foundation {
   readonly seed: number;
   /** The option `strict`, or its default. */
   readonly strict?: Strict;
-  /** The option `seed` was set, so the user expects the same run each time. */
+  /** Whether the option `seed` was set, so the user expects the same run each time. */
   readonly isSeedGiven?: boolean;
-  /** The call that starts the same nodes again; absent for nodes that we did not start. */
+  /**
+   * Returns the source code of a call that starts the same nodes again. It is absent for attached servers.
+   */
   readonly repeatLine?: () => string;
   /** The option `startTime`; absent or null if the nodes start at the present time. */
   readonly startTimeMs?: number | null;
   /** The option `ownAddresses`. */
   readonly ownAddresses?: boolean;
-  /** Deployments that one application uses together have different numbers, so that their made-up IP addresses differ. */
+  /**
+   * The number of this deployment's block of simulated IP addresses. Deployments that one application uses
+   * together have different blocks.
+   */
   readonly addressBlock?: number;
   readonly backend: Backend;
   readonly log: EventLog;
-  /** Where failure reports go; null: where the environment says. */
+  /** The folder for failure reports; null to take it from the environment. */
   readonly reportFolder: string | null;
 }
 
@@ -60,7 +65,7 @@ export abstract class Core {
     this.log = foundation.log;
   }
 
-  /** What messages call the deployment. */
+  /** The word for this kind of deployment in messages, such as "cluster". */
   get noun(): string {
     return TOPOLOGIES[this.topology.kind].noun;
   }
@@ -70,7 +75,7 @@ export abstract class Core {
     if (this.isStopped) throw stopped(this);
   }
 
-  /** Adds an event of the present time to the log. @param node its name, or `cluster`. */
+  /** Adds an event of the present time to the log. @param node the node's name, or `cluster`. */
   record(node: string, event: ClusterLogEntry['event']): void {
     this.log.record({ atMs: this.pump.clock.nowMs(), node, event });
   }

@@ -1,4 +1,6 @@
-/** The clients of a cluster: faults on their connections, what they send and wait for, and how much of it. */
+/**
+ * The clients of a deployment: faults on their connections, recordings of their commands, waits and counters.
+ */
 
 import type { Duplex } from 'node:stream';
 import { noSuchNode } from '../../../api/node-directory.js';
@@ -81,12 +83,12 @@ export class Clients {
     };
   }
 
-  /** Grows with each command of a client. */
+  /** The total number of commands that clients have sent. */
   get commandCount(): number {
     return this.#shared.commandCount;
   }
 
-  /** Sees each command that a built-in node has run, also those of node.command(). */
+  /** Sets the listener for each command that a built-in node has run, also those of node.command(). */
   set onExecuted(listener: Interception['onExecuted']) {
     this.#shared.onExecuted = listener;
   }
@@ -200,7 +202,10 @@ export class Clients {
     );
   }
 
-  /** @param clusterDatabases the directive cluster-databases. */
+  /**
+   * Starts to record commands that would fail or behave differently in a cluster.
+   * @param clusterDatabases the value of the directive cluster-databases.
+   */
   async recordHazards(clusterDatabases: number): Promise<void> {
     const hazards = await import('../hazards/hazard-detector.js');
     this.#shared.hazards = new hazards.HazardDetector(this.#kit.members, clusterDatabases);
@@ -210,7 +215,7 @@ export class Clients {
     return new Counters(() => [this.#interceptors.get(node)?.counters ?? []].flat());
   }
 
-  /** Intercepts the clients of a new member. */
+  /** Intercepts the client connections and commands of a new node. */
   watch(node: TestNode): void {
     const interceptor = new Interceptor(node, this.#shared);
     this.#interceptors.set(node, interceptor);
@@ -219,7 +224,7 @@ export class Clients {
     this.onInstance(node);
   }
 
-  /** The node is new, or has moved to other ports. */
+  /** Remembers the port of a node that is new, or has moved to other ports. */
   onInstance({ port }: TestNode): void {
     this.#knownPorts.add(port);
   }
@@ -231,7 +236,9 @@ export class Clients {
     for (const node of this.#kit.members) node.instance.connectionInterceptor = interceptorOf(node);
   }
 
-  /** Before reset() discards the nodes, whose writes would otherwise all be judged as lost. */
+  /**
+   * Forgets the recorded writes before reset() discards the nodes. They would otherwise all count as lost.
+   */
   forgetWrites(): void {
     this.#shared.ledger.clear();
   }
@@ -249,7 +256,7 @@ export class Clients {
     }
   }
 
-  /** What clients sent to a node last, oldest first. */
+  /** The latest commands that clients sent to a node, oldest first. */
   latestOf(node: TestNode): readonly LatestCommand[] {
     return this.#interceptors.get(node)?.latest.list ?? [];
   }

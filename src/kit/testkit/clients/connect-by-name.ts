@@ -13,7 +13,10 @@ import { MemorySocket } from './memory-socket.js';
 
 const warned = new WeakSet<Core>();
 
-/** Of several addresses, it takes the first that accepts clients. @returns null if the table does not have the host. */
+/**
+ * Opens an in-memory connection to a host of the name table. Of several addresses, it takes the first that
+ * accepts clients. @returns null if the table does not have the host.
+ */
 export function connectByName(
   kit: Core & { readonly nameTable: NameTable },
   host: string,
@@ -44,7 +47,9 @@ export function connectByName(
   return new MemorySocket(kit.pump, node.instance, true);
 }
 
-/** Released programs rely on such a connection, so it is not refused. */
+/**
+ * Warns once that `Connector` ignores an unknown host. The connection is allowed, for backward compatibility.
+ */
 function warnOfIgnoredHost(kit: Core, name: string): void {
   if (name === 'localhost' || warned.has(kit) || kit.members.some(({ host }) => canonicalHost(host) === name))
     return;
@@ -58,7 +63,10 @@ export function refusedConnection(kit: Core, address: string, port: number): Dup
   return new FailingSocket(kit, connectError('ECONNREFUSED', address, port), 0);
 }
 
-/** It is connecting until it fails. ioredis retries after the error of a stream, but not if its connector rejects. */
+/**
+ * A socket that never connects, and fails after a delay. ioredis retries after the error of a stream, but not
+ * if its connector rejects.
+ */
 class FailingSocket extends Duplex {
   connecting = true;
   readonly #failure: { cancel(): void } | null = null;
@@ -67,7 +75,7 @@ class FailingSocket extends Duplex {
   constructor({ pump }: Core, error: Error, afterMs: number) {
     super();
     const fail = (): void => {
-      // Ends a jump of the clock.
+      // Counting the failure as traffic ends a jump of the virtual clock, so that the client can react.
       pump.traffic++;
       void nextLoopTurn().then(() => this.destroy(error));
     };
@@ -90,7 +98,7 @@ class FailingSocket extends Duplex {
   }
 
   override _read(): void {
-    // Nothing arrives.
+    // This socket never receives data.
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {

@@ -1,4 +1,4 @@
-/** What clients did to a node, counted: commands, connections, redirections. Restarts of the node do not reset them. */
+/** Counts the commands, connections and redirections of a node's clients. The counts survive restarts. */
 
 import type { ConnectionCounts, RedirectCounts } from '../../../api/types/clients.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
@@ -11,13 +11,16 @@ const TOPOLOGY_REQUESTS = [
     .map((name) => `SENTINEL ${name}`),
 ];
 
-/** Limits for names that no release has. No real command is that long, and no client uses that many. */
+/**
+ * Limits on the length and number of unknown command names that are counted separately. No real command is
+ * that long, and no client uses that many.
+ */
 const LONGEST_NAME = 100;
 const MAX_NAMES = 2000;
 
-/** The counts of one node. Commands of `node.command()` are not clients' commands. */
+/** The client statistics of one node. Commands of `node.command()` are not counted. */
 export class ClientCounters {
-  /** By the full name of a command, or by the first word of an unknown one. */
+  /** Command counts, by the full name of a command, or by the first word of an unknown one. */
   readonly commands = new Map<ByteString, number>();
   opened = 0;
   closed = 0;
@@ -39,7 +42,7 @@ export class ClientCounters {
 
   reset(): void {
     this.commands.clear();
-    // What is open stays open.
+    // Connections that are still open stay counted.
     this.opened -= this.closed;
     this.closed = 0;
     this.refused = 0;

@@ -8,24 +8,34 @@ import { holdProcessFor, realNowMs, startRealTimer } from '../../../runtime/nati
 import type { Session } from '../../../server/commands/session.js';
 import type { TestNode } from '../nodes/test-node.js';
 
-/** The client gives this name to the second of its two connections to each node of a cluster. */
+/** valkey-glide gives this name to the second of its two connections to each node of a cluster. */
 const NAME = 'glide_management_connection';
-/** The least time that a restarted master of a real cluster waits before it serves. */
+/**
+ * The limit of the wait for valkey-glide: the least time that a real restarted master waits before it serves.
+ */
 const LIMIT_MS = 2000;
 const POLL_MS = 10;
-/** The cluster client sleeps for 1,280 ms before it sends a failed command again, even if it reconnects meanwhile. */
+/**
+ * valkey-glide's cluster client sleeps for 1,280 ms before it sends a failed command again, even if it
+ * reconnects meanwhile.
+ */
 const CLUSTER_RESEND_MS = 1400;
-/** The standalone client sends it after its handshake, but on a busy machine its thread can lag behind ours. */
+/**
+ * valkey-glide's standalone client resends a failed command after its handshake, but on a busy machine its
+ * thread can lag behind ours.
+ */
 const STANDALONE_RESEND_MS = 150;
 
-/** How long after its reconnect the client of this connection may send a failed command again. 0 for other libraries. */
+/**
+ * How long after its reconnect a valkey-glide client may send a failed command again. 0 for other libraries.
+ */
 export function glideResendMs({ name, libName }: Session): number {
   if (name === NAME) return CLUSTER_RESEND_MS;
   return libName.startsWith('Glide') ? STANDALONE_RESEND_MS : 0;
 }
 
 export class GlideRecovery {
-  /** The nodes that stopped while the client was connected. */
+  /** The nodes that stopped while a valkey-glide client was connected. */
   readonly #lost = new Set<TestNode>();
 
   onClosed(node: TestNode, { name }: Session): void {
@@ -36,7 +46,9 @@ export class GlideRecovery {
     this.#lost.clear();
   }
 
-  /** Waits in real time, and no longer than the fast-forward has skipped. */
+  /**
+   * Waits in real time for valkey-glide to reconnect to restarted nodes, at most as long as the skipped time.
+   */
   async afterFastForward(skippedMs: number): Promise<void> {
     const restarted = [...this.#lost].filter(({ state }) => state === 'running');
     for (const node of restarted) this.#lost.delete(node);

@@ -2,10 +2,13 @@
 import type { Duplex } from 'node:stream';
 import { MemorySocket } from './memory-socket.js';
 
-/** @param open connects to the node that a client means; it may throw. @returns the class that ioredis instantiates for each connection. */
+/**
+ * Builds the class for ioredis's `Connector` option, which ioredis instantiates for each connection.
+ * @param open connects to the node at an address. It may throw.
+ */
 export function memoryConnector(open: (host: string, port: number) => Duplex): unknown {
   return class {
-    /** Read by ioredis, as that of its own connectors. */
+    /** ioredis reads this flag on every connector. */
     connecting = false;
     readonly #host: string;
     readonly #port: number;
@@ -20,7 +23,7 @@ export function memoryConnector(open: (host: string, port: number) => Duplex): u
       this.connecting = true;
       try {
         const stream = open(this.#host, this.#port);
-        // With its option `tls`, ioredis waits for this event instead.
+        // With its option `tls`, ioredis waits for 'secureConnect' instead of 'connect'.
         stream.once('connect', () => stream.emit('secureConnect'));
         this.#stream = stream;
         return Promise.resolve(stream);

@@ -12,7 +12,8 @@ const CALL = 'push()';
 const SLOTS = /^\d+(?:-\d+)?(?:,\d+(?:-\d+)?)*$/;
 
 /**
- * @param nextSequence its number, when the test gives none.
+ * Converts a maintenance notice to the items of a push message.
+ * @param nextSequence returns the notice's sequence number, if the test gives none.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
 export function itemsOfNotice(notice: MaintenanceNotice, nextSequence: () => number): Reply[] {

@@ -13,7 +13,7 @@ import type { TcpEnd, TcpError } from '../../../server/virtual-network/tcp-end.j
 import { type KeepAlive, KeepAliveSetting } from '../../../server/virtual-network/tcp-timeouts.js';
 import type { Instance } from '../../backends/backend.js';
 
-/** Where the connections of this process seem to come from. */
+/** The source address that nodes see for in-memory connections. */
 const CLIENT_IP = '127.0.0.1';
 
 export class MemorySocket extends Duplex implements ClientSocket {
@@ -26,18 +26,20 @@ export class MemorySocket extends Duplex implements ClientSocket {
   readonly #pump: RealTimePump;
   readonly #instance: Instance;
   #link: ClientInput | null = null;
-  /** From the first fault on. */
+  /** The simulated TCP state of the connection; null until a network fault first affects it. */
   #tcp: ClientTcp | null = null;
   readonly #keepAlive = new KeepAliveSetting();
-  /** Completes a write that has not fit into the buffers. */
+  /** The callback of a write that waits for room in the send buffer. */
   #onRoom: ((error?: Error) => void) | null = null;
   #advertisedEnd = false;
   #giveUpHandshake = (): void => undefined;
   #connectTimer: RealTimer | null = null;
 
   /**
-   * It is connected in a later turn, as a socket: 'connect', or 'error' with ECONNREFUSED.
-   * @param isToMadeUpAddress it gets no answer if the node is rescheduled before it has connected.
+   * Connects in a later turn of the event loop, like a socket, and emits 'connect', or 'error' with
+   * ECONNREFUSED.
+   * @param isToMadeUpAddress whether the target is a simulated IP address, which stops answering if the node
+   * is rescheduled during the handshake.
    */
   constructor(pump: RealTimePump, instance: Instance, isToMadeUpAddress = false) {
     super({ allowHalfOpen: false });
@@ -48,11 +50,11 @@ export class MemorySocket extends Duplex implements ClientSocket {
     this.localPort = instance.network.nextEphemeralPort();
     const machine = instance.builtIn?.machine;
     const hasMoved = (): boolean => isToMadeUpAddress && instance.builtIn?.machine !== machine;
-    // In a later turn, as with a socket, so that the caller can add listeners.
+    // The handshake starts in a later turn, as with a socket, so that the caller can add listeners.
     void nextLoopTurn().then(() => this.#shakeHands(hasMoved));
   }
 
-  /** Applies only to connecting, which is what ioredis uses it for. */
+  /** Sets a timeout for connecting, which is what ioredis uses this method for. There is no idle timeout. */
   setTimeout(timeoutMs: number, onTimeout?: () => void): this {
     this.#connectTimer?.cancel();
     if (!this.connecting || timeoutMs === 0) return this;
@@ -61,7 +63,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
     return this;
   }
 
-  /** Like Node.js, it rounds the delay down to whole seconds. */
+  /** Configures simulated TCP keepalive. Like Node.js, it rounds the delay down to whole seconds. */
   setKeepAlive(isOn = false, delayMs = 0): this {
     this.#keepAlive.set(isOn ? 1000 * Math.floor(Math.max(0, delayMs) / 1000) : null);
     if (this.#tcp?.isDisturbed === true) this.#pump.input(this.#tcp.update);
@@ -72,7 +74,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
     return this.#keepAlive.value;
   }
 
-  /** A fault keeps a write from completing. */
+  /** Whether the send buffer is full, because a fault keeps a write from completing. */
   get isFull(): boolean {
     return this.#onRoom !== null;
   }
@@ -93,7 +95,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
     onRoom(client.state === 'closed' ? systemError('ECONNRESET', 'write ECONNRESET') : undefined);
   }
 
-  // What clients call on a socket; there is nothing to set on this one.
+  // Does nothing. Clients expect this method on a socket.
 
   setNoDelay(): this {
     return this;
@@ -108,7 +110,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
   }
 
   override _read(): void {
-    // What the node sends is pushed when it comes.
+    // There is nothing to request: #receive() pushes the node's bytes as they arrive.
   }
 
   override _write(chunk: Buffer, _encoding: string, done: (error?: Error) => void): void {
@@ -157,7 +159,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
     const done = (outcome: 'reached' | 'timeout'): void => {
       this.#pump.traffic++;
       if (outcome === 'timeout') this.destroy(systemError('ETIMEDOUT', `connect ETIMEDOUT ${name}`));
-      // The client's listeners must not run inside an input of the nodes.
+      // The client's listeners must not run while the nodes process an event, so the connect is deferred.
       else void Promise.resolve().then(() => this.#connect());
     };
     this.#pump.input(() => {
@@ -203,7 +205,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
     if (!this.destroyed) this.push(typeof bytes === 'string' ? Buffer.from(bytes, 'latin1') : bytes);
   }
 
-  /** What was sent before can still be read. */
+  /** Ends the stream after the node has closed the connection. Buffered replies can still be read. */
   #closedByNode(): void {
     this.#pump.traffic++;
     if (this.#tcp?.isDisturbed === true) this.#tellEnd();

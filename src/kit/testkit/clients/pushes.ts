@@ -52,7 +52,7 @@ export class Pushes {
     return reached.length;
   }
 
-  /** Notices are numbered from 1 again. */
+  /** Restarts the sequence numbers of maintenance notices at 1. */
   reset(): void {
     this.#lastSequence = 0;
   }

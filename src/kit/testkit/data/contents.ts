@@ -5,7 +5,7 @@ import type { StoredValue } from '../../../server/keyspace/values/stored-value.j
 import type { Node } from '../../../server/node/node.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 
-/** `db:key` */
+/** A key with its database index, in the form `db:key`. */
 export type KeyId = string;
 
 export interface Entry {
@@ -19,7 +19,7 @@ export class Contents {
   readonly definitions: readonly Definition[];
   #kept: ReadonlyMap<KeyId, Entry | undefined> | null;
 
-  /** @param kept stands in for the keys of the node. */
+  /** @param kept fixed entries to read instead of the node's live keys. */
   constructor(node: Node, kept: ReadonlyMap<KeyId, Entry | undefined> | null = null) {
     this.#kept = kept;
     this.node = node;
@@ -53,7 +53,10 @@ export class Contents {
     return entryOn(this.node, id);
   }
 
-  /** Keeps the present keys, for a node that is about to flush them. @param ids keeps only these. */
+  /**
+   * Captures the node's current keys, so that they can still be read after it flushes them.
+   * @param ids the keys to capture; all by default.
+   */
   keep(ids = this.ids): this {
     this.#kept = new Map(ids.map((id) => [id, this.get(id)]));
     return this;

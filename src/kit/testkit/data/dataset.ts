@@ -1,4 +1,6 @@
-/** The data of one node from one load to the next: the writes that it contains, and those that it answers for. */
+/**
+ * Tracks a node's data from one load to the next: which writes it contains, and which would be lost with it.
+ */
 
 import type { Node } from '../../../server/node/node.js';
 import type { TestNode } from '../nodes/test-node.js';
@@ -6,40 +8,46 @@ import type { Contents } from './contents.js';
 import { type Lineage, NO_WRITES, union, upTo } from './lineage.js';
 import type { ScriptStep } from './recorded-write.js';
 
-/** A replica became a master. */
+/** The record of a replica (`by`) that was promoted in place of its master (`of`). */
 export interface Promotion {
   readonly by: TestNode;
   readonly of: TestNode;
   readonly atMs: number;
-  /** Of the last write before it. */
+  /** The sequence number of the last write before the promotion. */
   readonly sequence: number;
 }
 
 export class Dataset {
-  /** After a kill, this still has what the process had in memory. */
+  /** The server that holds this dataset. After a kill, it still has what the process had in memory. */
   readonly run: Node;
-  /** What the master's dataset, or this one, began with. Its offsets may be of another stream. */
+  /**
+   * The writes that this dataset, or its master's, began with. Their offsets may belong to another
+   * replication stream.
+   */
   readonly origin: Lineage;
-  /** Clients rely on it for every write that it contains, as on a master. */
+  /** Whether clients rely on this dataset for every write that it contains, as they do on a master. */
   leads: boolean;
-  /** The writes that were already passed on to a successor, or were judged when it took over. */
+  /**
+   * The writes that need no further check for loss: a new master has them, or they were checked at its
+   * promotion.
+   */
   settled: Lineage = NO_WRITES;
-  /** The node that it replicates or last replicated. */
+  /** The master that this dataset's node replicates, or last replicated. */
   master: TestNode | null = null;
-  /** Its data, kept from the moment at which a full synchronization flushes them. */
+  /** The dataset's keys, captured just before a full resynchronization flushed them. */
   flushed: Contents | undefined;
   /** The datasets that this master had before restarts that lost data. A deletion in one of them is lost only if a replica brings its key back. */
   forgotten: readonly Dataset[] = [];
-  /** The line of the writes that are executed on it, with the position of the latest. */
+  /** Identifies the series of writes executed on this dataset, and holds the position of the latest one. */
   readonly line = { offset: 0, sequence: 0 };
   /** The writes of the script that is running. */
   readonly steps: ScriptStep[] = [];
   #received: Lineage;
   #source: Dataset | null = null;
-  /** What the AOF has; null while it has everything. */
+  /** The writes in the AOF; null while the AOF is on and has all of them. */
   #logged: Lineage | null;
 
-  /** @param logged what the AOF on its disk has. */
+  /** @param logged the writes in the AOF on the node's disk. */
   constructor(run: Node, origin: Lineage, logged: Lineage) {
     this.run = run;
     this.origin = origin;
@@ -54,24 +62,29 @@ export class Dataset {
     return union(this.#received, streamed, this.own);
   }
 
-  /** The writes that were executed on it. */
+  /** The writes that clients executed directly on this dataset, without replicated or loaded ones. */
   get own(): Lineage {
     return new Map([[this.line, { ...this.line }]]);
   }
 
-  /** What a restart would load from the AOF. */
+  /** The writes that a restart would load from the AOF. */
   get logged(): Lineage {
     this.watchAof();
     return this.#logged ?? this.content;
   }
 
-  /** Call it before each change: the AOF may have been switched on or off since the last one. */
+  /**
+   * Updates the record of which writes the AOF has. Call it before each change: the AOF may have been
+   * switched on or off since the last one.
+   */
   watchAof(): void {
     if (this.run.persistence.aof.state === 'on') this.#logged = null;
     else this.#logged ??= this.content;
   }
 
-  /** From now on it gets the stream of that dataset; null: of none that is known. */
+  /**
+   * Sets the dataset whose replication stream this one receives from now on; null if there is no known one.
+   */
   follow(source: Dataset | null): void {
     this.#received = this.content;
     this.#source = source === null || source.#isFedBy(this) ? null : source;

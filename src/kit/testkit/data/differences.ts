@@ -20,10 +20,10 @@ export interface Reading {
   readonly node: Node;
 }
 
-/** What PFCOUNT rewrites in the header of a HyperLogLog. */
+/** Matches the cached cardinality in the header of a HyperLogLog, which PFCOUNT rewrites. */
 const CACHED_COUNT = /^(HYLL.{4}).{8}/s;
 
-/** @returns null if they are the same. */
+/** Returns how two values of a key differ, or null if they are equal. */
 export function differenceOf(one: Reading, other: Reading): Difference | null {
   const [these, those] = [membersOf(one), membersOf(other)];
   const types = new Set(
@@ -55,7 +55,7 @@ function membersOf({ value, node }: Reading): ReadonlyMap<ByteString, string | n
   return members;
 }
 
-/** For values with the same members. */
+/** Whether two lists with the same elements have them in the same order. It is true for other types. */
 function haveSameOrder(one: StoredValue | undefined, other: StoredValue | undefined): boolean {
   if (typeof one !== 'object' || typeof other !== 'object' || one.type !== 'list' || other.type !== 'list')
     return true;

@@ -1,15 +1,20 @@
-/** Decides whether a rollback has undone a change of a search index or an alias. No key shows that. */
+/**
+ * Decides whether a failover or restart has undone a change of a search index or an alias, which comparing
+ * keys cannot show.
+ */
 
 import type { Definition } from '../../../server/commands/modules-port.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { Contents } from './contents.js';
 import type { Step } from './recorded-write.js';
 
-/** Each shard of a cluster runs the form with an underscore. */
+/**
+ * Matches the commands that change a search index. Each shard of a cluster runs the form with an underscore.
+ */
 const INDEX_CHANGE = /^_?ft\.(?:create|alter|dropindex)$/i;
 const ALIAS_CHANGE = /^_?ft\.alias/i;
 
-/** False for all other commands. */
+/** Whether the command changed a search index or an alias, and `after` lacks that change. */
 export function isIndexChangeGone({ command, argv }: Step, before: Contents, after: Contents): boolean {
   const name = argv[1] ?? '';
   if (ALIAS_CHANGE.test(command.fullName)) return targetOf(before, name) !== targetOf(after, name);
@@ -17,7 +22,7 @@ export function isIndexChangeGone({ command, argv }: Step, before: Contents, aft
   return [before, after].some((contents) => differs(targetOf(contents, name) ?? name, before, after));
 }
 
-/** For a flush, which drops the indexes too. */
+/** Whether `after` has a search index or alias that differs from `before`, as when a flush was lost. */
 export function isIndexBack(before: Contents, after: Contents): boolean {
   return after.definitions.some(([, name = '']) => differs(name, before, after));
 }

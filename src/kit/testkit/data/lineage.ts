@@ -1,13 +1,19 @@
 /** Which writes a dataset contains, wherever it came from: a replication stream, an RDB file or an AOF. */
 
-/** The writes that one node executed on one dataset. A copy of that dataset always has a prefix of them. */
+/**
+ * Identifies the series of writes that one node executed on one dataset. A copy of that dataset always has a
+ * prefix of them.
+ */
 export type Line = object;
 
-/** The place of a write in its line. The offset alone is not enough: it stands still while there is no replica. */
+/**
+ * The position of a write among those of its dataset. The replication offset alone is not enough: it does not
+ * grow while there is no replica.
+ */
 export interface Position {
-  /** In the replication stream. */
+  /** The write's offset in the replication stream. */
   readonly offset: number;
-  /** Counts the writes of all nodes. */
+  /** The write's sequence number, counted across all nodes. */
   readonly sequence: number;
 }
 
@@ -15,7 +21,7 @@ export interface Place extends Position {
   readonly line: Line;
 }
 
-/** The last position that a dataset has of each line. */
+/** A set of writes, stored like a version vector: the last included position of each series of writes. */
 export type Lineage = ReadonlyMap<Line, Position>;
 
 export const NO_WRITES: Lineage = new Map();
@@ -41,7 +47,7 @@ export function union(...lineages: readonly Lineage[]): Lineage {
   return all;
 }
 
-/** The part that a replica has at that offset. */
+/** Returns the writes of `lineage` that a replica has received at the given replication offset. */
 export function upTo(lineage: Lineage, offset: number): Lineage {
   return new Map(
     [...lineage].map(([line, last]) => [line, last.offset > offset ? { ...last, offset } : last]),

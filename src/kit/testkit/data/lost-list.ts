@@ -1,4 +1,7 @@
-/** The writes that were rolled back. One counts as lost once its client has got the reply, which a fault can delay or prevent. */
+/**
+ * The list behind lostWrites(). An undone write counts as lost once its client has got the reply, which a
+ * fault can delay or prevent.
+ */
 
 import type { LossReason } from '../../../api/types/clients.js';
 import { BoundedLog } from '../../../base/bounded-log.js';
@@ -18,14 +21,16 @@ interface Origin extends Place {
 
 export class LostList {
   readonly #log: BoundedLog<LostWrite>;
-  /** Of each entry of #log, and of older ones that it has dropped. */
+  /**
+   * The position and connection of each write in #log, preceded by those of entries that #log has dropped.
+   */
   #origins: Origin[] = [];
 
   constructor(limit: number) {
     this.#log = new BoundedLog({ entries: limit, bytes: MAX_WRITE_BYTES, truncate: truncateFields });
   }
 
-  /** A new array, in the order in which they got lost. */
+  /** The lost writes whose reply reached the client, as a new array in the order of their loss. */
   get acknowledged(): LostWrite[] {
     const origins = this.#currentOrigins();
     return this.#log.entries.filter((_, index) => {
@@ -34,7 +39,10 @@ export class LostList {
     });
   }
 
-  /** @param isStillLost for a write that can come back without a promotion or a restart. */
+  /**
+   * Records a lost write.
+   * @param isStillLost rechecks a write that can come back without a promotion or a restart.
+   */
   add(write: Write, lostAtMs: number, reason: LossReason, why: string, isStillLost?: () => boolean): void {
     const { node, session, command, argv, line, offset, sequence, atMs, replyAt } = write;
     this.#log.add({ ...callOf(node, session, command, argv, atMs), lostAtMs, reason, why });
@@ -50,7 +58,10 @@ export class LostList {
     return writes.filter(({ sequence }) => !listed.has(sequence));
   }
 
-  /** A lost write is back when a replica that has it is promoted, or when a master loads a file that has it. */
+  /**
+   * Removes the writes that `content` has from the list. A lost write is back when a replica that has it is
+   * promoted, or when a master loads a file that has it.
+   */
   recover(content: Lineage, staysLost: (sequence: number) => boolean): void {
     this.#retain((origin) => !contains(content, origin) || staysLost(origin.sequence));
   }

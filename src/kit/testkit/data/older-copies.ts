@@ -8,13 +8,16 @@ import type { Write } from './recorded-write.js';
 import type { Loss } from './served-slot.js';
 
 interface Trail {
-  /** The latest write that is to blame for the loss. */
+  /** The latest write that is reported as lost for this key. */
   latest: Write;
   /** The latest RESTORE of the key since the loss. */
   arrival?: Write;
-  /** What the moved copy contains, and the RESTORE that has stored it. Null once some other copy has moved. */
+  /**
+   * The writes in the migrated copy of the key, and the RESTORE that has stored it. Null once some other copy
+   * has moved.
+   */
   moved?: { readonly content: Lineage; readonly arrival: Write } | null;
-  /** What an older copy contained when a client wrote to it in its own shard. */
+  /** The writes that an older copy of the key contained when a client wrote to it in its own shard. */
   builtOn?: Lineage;
 }
 
@@ -27,7 +30,10 @@ export class OlderCopies {
     else if (write.sequence > trail.latest.sequence) trail.latest = write;
   }
 
-  /** The receiver's RESTORE comes before the sender's MIGRATE. */
+  /**
+   * Tracks which copy of a lost key is being migrated. The receiver's RESTORE comes before the sender's
+   * MIGRATE.
+   */
   onMigration(loss: Loss, { content }: Dataset, write: Write): void {
     const trail = this.#trails.get(loss);
     if (trail === undefined || trail.moved === null) return;
@@ -39,7 +45,10 @@ export class OlderCopies {
     }
   }
 
-  /** Whether the write has reached clients in an older copy. @param server where clients read the key, if the loss is still open. */
+  /**
+   * Whether clients can read the write after all, because an older copy of its key contains it.
+   * @param server the dataset that now serves the key, if the loss is not final yet.
+   */
   hasCarried(loss: Loss, write: Write, server?: Dataset): boolean {
     const trail = this.#trails.get(loss);
     if (trail !== undefined && trail.arrival === undefined) {
@@ -51,7 +60,10 @@ export class OlderCopies {
     return server === undefined || contains(server.content, moved.arrival);
   }
 
-  /** A client builds on this dataset's copy, so a copy that went elsewhere saves nothing. */
+  /**
+   * Records a client's write to this dataset's copy of a lost key. A copy that was migrated elsewhere can
+   * then no longer undo the loss.
+   */
   onWritten(loss: Loss, dataset: Dataset): void {
     const trail = this.#trails.get(loss);
     if (trail !== undefined) trail.builtOn = dataset.content;

@@ -8,17 +8,17 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { ScriptStep, Write } from './recorded-write.js';
 
 const PAGE_LENGTH = 512;
-/** For the arguments of all writes that are kept. */
+/** The size limit for the arguments of all recorded writes together. */
 export const MAX_WRITE_BYTES = 32_000_000;
-/** A page of large writes is closed early. */
+/** The size at which a page is closed, even if it has fewer than PAGE_LENGTH writes. */
 const PAGE_BYTES = 400_000;
-/** What a step of a script takes besides its arguments. */
+/** The estimated size of one recorded command of a script, without its arguments. */
 const STEP_BYTES = 20;
 
-/** What writes that follow each other mostly share. */
+/** The fields that consecutive writes usually share, and that are therefore stored once. */
 type Origin = Pick<Write, 'node' | 'session' | 'command' | 'db' | 'line'>;
 
-/** A step without its command, so that it can be stored as text. */
+/** A script's write with the name of its command instead of the object, so that it can be stored as JSON. */
 type PlainStep = readonly [
   name: string,
   db: number,
@@ -29,9 +29,9 @@ type PlainStep = readonly [
 
 interface Texts {
   readonly argvs: (readonly ByteString[])[];
-  /** By the index of their script. */
+  /** The writes of each script, by the script's index in the page. */
   readonly steps: Record<number, readonly PlainStep[]>;
-  /** By the index of their pop. */
+  /** The elements that each pop command returned, by the command's index in the page. */
   readonly popped: Record<number, readonly ByteString[]>;
 }
 
@@ -45,7 +45,10 @@ class Page {
   readonly #replies = new Float64Array(PAGE_LENGTH);
   readonly #created = new Uint8Array(PAGE_LENGTH);
   readonly #stepCommands = new Map<string, KnownCommand>();
-  /** One string when the page is full: nothing in it has to be followed by the garbage collector. */
+  /**
+   * The strings of the page's writes. A full page stores them as one JSON string, which the garbage collector
+   * need not traverse.
+   */
   #texts: Texts | string = { argvs: [], steps: {}, popped: {} };
   #length = 0;
   bytes = 0;
@@ -117,7 +120,7 @@ export class RecentWrites {
   #pages: Page[] = [];
   #last: Page | null = null;
 
-  /** @param limit how many are kept, roughly. */
+  /** @param limit the approximate number of writes to keep. */
   constructor(limit: number) {
     this.#limit = limit;
   }
@@ -139,7 +142,7 @@ export class RecentWrites {
     return this.#pages.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** Oldest first. */
+  /** Returns the recorded writes, oldest first. */
   all(): Write[] {
     return this.#pages.flatMap((page) => page.writes());
   }

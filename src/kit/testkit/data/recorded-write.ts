@@ -1,4 +1,4 @@
-/** What the ledger keeps of a write. */
+/** The record of a client's write, which is kept to detect whether the write gets lost. */
 
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
@@ -9,10 +9,13 @@ import type { Reply } from '../../../server/resp/reply.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Place } from './lineage.js';
 
-/** Longer values are kept in part only: a hundred thousand writes of a megabyte each would not fit into memory. */
+/**
+ * The length at which recorded values are truncated: a hundred thousand writes of a megabyte each would not
+ * fit into memory.
+ */
 const KEPT_LENGTH = 256;
 const POPS: ReadonlySet<string> = new Set(['lpop', 'rpop', 'blpop', 'brpop', 'lmpop', 'blmpop', 'spop']);
-/** A pop of more elements is judged by its key, to save memory. */
+/** The most elements recorded for one pop, to save memory. For a larger pop, the whole key is compared. */
 const MAX_POPPED = 16;
 
 /** A command that changed data, sent by a client or called by a script. */
@@ -20,14 +23,14 @@ export interface Step {
   readonly command: KnownCommand;
   readonly argv: readonly ByteString[];
   readonly db: number;
-  /** It wrote a key that did not exist. */
+  /** Whether the command wrote a key that did not exist. */
   readonly created: boolean;
-  /** Of a client's pop, the strings in its reply. */
+  /** The strings in the reply, if the command is a client's pop, such as LPOP. */
   readonly popped?: readonly ByteString[] | undefined;
 }
 
 export interface ScriptStep extends Step {
-  /** The strings in its reply, such as the elements that it popped. */
+  /** The strings in the command's reply, such as the elements that it popped. */
   readonly taken: readonly ByteString[];
 }
 
@@ -35,13 +38,15 @@ export interface Write extends Step, Place {
   readonly node: TestNode;
   readonly session: Session;
   readonly atMs: number;
-  /** Where its reply begins in the session's output; infinite if the client gets none, or an error. */
+  /**
+   * Where the write's reply begins in the session's output; infinite if the client gets none, or an error.
+   */
   readonly replyAt: number;
   /** The writes of a script; null for other commands, and for a script with too many. */
   readonly steps: readonly ScriptStep[] | null;
 }
 
-/** The arguments to keep of a command that has just run. */
+/** Returns the arguments to record for a command that has just run, with long values truncated. */
 export function keptArguments(
   run: Node,
   session: Session,
@@ -52,7 +57,7 @@ export function keptArguments(
   return kept.some(isLong) ? shortened(command, kept) : kept;
 }
 
-/** -1 for a write without keys. */
+/** Returns the hash slot of a write, or -1 if it has no keys. */
 export function slotOf({ command, argv }: Step): number {
   const positions = [...command.keyPositions(argv)];
   // The keys that MIGRATE did not move are blank.
@@ -71,7 +76,7 @@ export function poppedBy(command: KnownCommand, reply: Reply): readonly ByteStri
   return taken.length > 0 && taken.length <= MAX_POPPED ? taken : undefined;
 }
 
-/** True of an argument that was shortened, too. */
+/** Whether an argument is too long to record whole. This stays true after it has been truncated. */
 export function isLong(argument: ByteString): boolean {
   return argument.length > KEPT_LENGTH;
 }

@@ -7,7 +7,10 @@ import { Contents, type Entry, entryOn, type KeyId } from './contents.js';
 import type { Dataset } from './dataset.js';
 import { differenceOf } from './differences.js';
 
-/** MIGRATE sends the remaining TTL, so a key's deadline moves by the time in transit. */
+/**
+ * The tolerance for comparing expiry times. MIGRATE sends the remaining TTL, so a key's deadline moves by the
+ * time in transit.
+ */
 const TTL_DRIFT_MS = 1000;
 
 /** A master that has not been replaced. It may be stopped. */
@@ -28,18 +31,21 @@ export interface Copy {
   readonly entry: Entry | undefined;
 }
 
-/** Clients read something else than `written`. */
+/** A key for which clients now read something other than what they wrote (`written`). */
 export interface Loss {
   readonly slot: number;
   readonly id: KeyId;
   written: Copy;
-  /** `final`: a client has built on what it found instead, so the value cannot come back. */
+  /**
+   * A loss is `open` while the value can still come back, and `final` once a client has modified what it
+   * found instead.
+   */
   state: 'open' | 'final' | 'recovered';
 }
 
 export class ServedSlot {
   readonly slot: number;
-  /** The open ones. */
+  /** The lost keys of this slot whose values can still come back. */
   readonly losses = new Map<KeyId, Loss>();
   /** The nodes to which clients have been sent. */
   readonly servers = new Set<TestNode>();
@@ -62,7 +68,7 @@ export class ServedSlot {
     return serves(this.#route, dataset) || this.#holders.has(dataset);
   }
 
-  /** Clients may be sent elsewhere from now on, or find other data there. */
+  /** Compares all keys of the slot again, after the nodes that serve it or their data may have changed. */
   reroute(route: Route): void {
     const masters = route.target === undefined ? [route.owner] : [route.owner, route.target];
     const stored = masters.flatMap(({ dataset }) => new Contents(dataset.run).idsInSlots([this.slot]));
@@ -72,7 +78,7 @@ export class ServedSlot {
     this.#route = route;
   }
 
-  /** A migration has brought the key to this master, or has taken it away. */
+  /** Checks a key again after a migration has moved it to or from the master `by`. */
   onMoved(id: KeyId, by: Master, route: Route): void {
     this.#check(id, route, by.dataset);
     const loss = this.losses.get(id);
@@ -90,8 +96,9 @@ export class ServedSlot {
   }
 
   /**
-   * Even a write can be unseen at once: a deletion on the source uncovers a copy on the target.
-   * @param replaces the write would have replaced a lost value too.
+   * Records a client's write, and checks that clients can read it. It can be lost at once: a deletion on the
+   * migration's source uncovers a copy on the target.
+   * @param replaces whether the write overwrites the whole key, so that an earlier loss no longer matters.
    */
   onWritten(id: KeyId, by: Master, route: Route, replaces = false): void {
     const loss = this.losses.get(id);
@@ -108,7 +115,10 @@ export class ServedSlot {
     for (const id of [...this.losses.keys()]) this.#check(id, route);
   }
 
-  /** @param changed a migration has just changed the key there. */
+  /**
+   * Compares what clients read for a key with what they wrote, and records a loss or a recovery.
+   * @param changed the dataset in which a migration has just changed the key.
+   */
   #check(id: KeyId, route: Route, changed?: Dataset): void {
     const served = read(route, id);
     const loss = this.losses.get(id);
@@ -123,7 +133,10 @@ export class ServedSlot {
     if (served.entry !== undefined) this.#intact.set(id, served);
   }
 
-  /** Eviction and a restored snapshot change keys without a write, so the master that has served the key is read again. */
+  /**
+   * Returns the copy of a key that clients should read. Eviction and a restored snapshot change keys without
+   * a write, so the master that has served the key is read again.
+   */
   #expected(id: KeyId, served: Copy, changed: Dataset | undefined): Copy {
     const known = this.#intact.get(id);
     if (known === undefined) {
@@ -146,7 +159,7 @@ export class ServedSlot {
   }
 }
 
-/** @returns undefined while no master claims the slot. */
+/** Returns the masters that serve a slot, or undefined while no master claims it. */
 export function routeOf(slot: number, masters: readonly Master[]): Route | undefined {
   const epochOf = ({ dataset }: Master): number => dataset.run.cluster?.state.myself.configEpoch ?? 0;
   const [owner] = masters

@@ -27,16 +27,19 @@ import {
 import { withEffectUnseen } from './undone-writes.js';
 import { idsOf, isFlush, keysOf, replacesItsKeys } from './written-keys.js';
 
-/** Of a write whose value has moved to an unknown key. The limit keeps the comparison linear. */
+/**
+ * The most lost keys that are attributed to a write whose value has moved to an unknown key. The limit keeps
+ * the comparison linear.
+ */
 const MAX_CAUSES = 16;
 
-/** A loss, with what clients read instead. */
+/** A lost key, with the copy that clients read instead. */
 interface Finding {
   readonly loss: Loss;
   readonly served: Copy;
 }
 
-/** A write that is to blame, and may be listed already. */
+/** A write whose effect is missing from a key. It may already be in the list of lost writes. */
 interface Suspect {
   readonly slot: number;
   readonly write: Write;
@@ -53,11 +56,11 @@ export class StrandedKeys {
   readonly #slots = new Map<number, ServedSlot>();
   /** The sequence numbers of deletions on a target to which no client is sent. abort() deletes the copies that it cannot return. */
   readonly #cleanups = new Set<number>();
-  /** The lines with writes of stale masters, which no ServedSlot has seen. */
+  /** The series of writes that include writes on a stale master, which no ServedSlot has seen. */
   readonly #staleLines = new WeakSet<Line>();
   readonly #staleImports = new WeakMap<Dataset, Set<number>>();
   readonly #olderCopies = new OlderCopies();
-  /** By the sequence number of a write, the losses for which it is to blame. */
+  /** The lost keys of each lost write, by the write's sequence number. */
   readonly #blamed = new Map<number, Set<Loss>>();
 
   constructor(lost: LostList, recent: RecentWrites, masters: () => readonly Master[]) {
@@ -103,7 +106,7 @@ export class StrandedKeys {
       }
       const found = ids.flatMap((id) => watched.losses.get(id) ?? []).filter((loss) => !known.has(loss));
       if (isMove) this.#listNew(this.#suspects(watched, route, found, this.#history()), write.atMs);
-      // A client's write that is unseen at once is itself the lost one.
+      // If clients cannot read a write right after it has run, that write itself is lost.
       else
         for (const one of this.#suspects(watched, route, found, () => [write]))
           this.#list(one, true, write.atMs);
@@ -115,7 +118,10 @@ export class StrandedKeys {
     this.#survey(slots, atMs, (watched, route) => watched.reroute(route));
   }
 
-  /** The dataset has only a copy of the write that a migration has left behind, so nothing is lost with it. */
+  /**
+   * Whether the dataset has only a copy of the write that a migration has left behind, so nothing is lost
+   * with it.
+   */
   isLeftOver(write: Write, dataset: Dataset): boolean {
     return (
       this.#slots.get(slotWrittenBy(write))?.reliesOn(dataset) === false && !this.#staleLines.has(write.line)
@@ -127,7 +133,9 @@ export class StrandedKeys {
     return this.#staleImports.get(dataset);
   }
 
-  /** A master that has a lost write does not bring it back if another shard has replaced the key since. */
+  /**
+   * Whether a write stays lost although `dataset` has it, because another shard has replaced the key since.
+   */
   staysLost(sequence: number, dataset: Dataset): boolean {
     return [...(this.#blamed.get(sequence) ?? [])].some(
       ({ state, slot }) => state === 'final' && !claims({ dataset }, slot),
@@ -156,7 +164,10 @@ export class StrandedKeys {
     return this.#masters().some((one) => one.dataset === dataset);
   }
 
-  /** Unpacking the recent writes is costly, so it is done at most once, and only if something is lost. */
+  /**
+   * Returns a lookup of the recent writes by slot. Unpacking the recent writes is costly, so it is done at
+   * most once, and only if something is lost.
+   */
   #history(): History {
     let bySlot: Map<number, Write[]> | undefined;
     return (slot) => {
@@ -169,7 +180,7 @@ export class StrandedKeys {
 
   #suspects(watched: ServedSlot, route: Route, losses: readonly Loss[], history: History): Suspect[] {
     const { slot, servers } = watched;
-    // The ledger lists the keys of the loser of a slot dispute when it deletes them.
+    // When two masters claim a slot, WriteLedger reports the loser's keys once the loser deletes them.
     const isDisputed = ({ on, entry }: Copy): boolean =>
       entry !== undefined &&
       on.dataset !== route.owner.dataset &&
@@ -189,10 +200,10 @@ export class StrandedKeys {
 
   #listNew(suspects: readonly Suspect[], atMs: number): void {
     if (suspects.length === 0) return;
-    // An entry that has recovered would come back beside the new one.
+    // Without this, a write that was recovered and is now lost again would be listed twice.
     this.#lost.dropRecovered();
     const unlisted = new Set(this.#lost.unlisted(suspects.map(({ write }) => write)));
-    // A flush can be a suspect in several slots.
+    // A flush can be lost in several slots, but is listed only once.
     for (const one of suspects) this.#list(one, unlisted.delete(one.write), atMs);
   }
 
@@ -210,13 +221,13 @@ export class StrandedKeys {
         ? `clients are sent to ${served.on.node.name}, which does not have the key`
         : `${served.on.node.name} serves another copy of the key`;
     const why = `${write.node.name} executed it, but after an interrupted migration of slot ${slot} ${instead}`;
-    // A line of its own: the keys stay stranded when a replica that has them is promoted.
+    // A new `line` is in no dataset, so the keys stay stranded when a replica that has them is promoted.
     this.#lost.add({ ...write, line: {} }, atMs, 'stranded', why, () =>
       [...losses].some((loss) => this.#lasts(loss, write)),
     );
   }
 
-  /** An open loss also ends when the key expires. */
+  /** Whether the write is still lost. A loss that is not final also ends when the key expires. */
   #lasts(loss: Loss, write: Write): boolean {
     const { slot, id, written, state } = loss;
     if (state !== 'open') return state === 'final' && !this.#olderCopies.hasCarried(loss, write);
@@ -227,7 +238,7 @@ export class StrandedKeys {
   }
 }
 
-/** The writes that have made the difference, each with the findings that keep it listed. */
+/** Finds the writes whose effects are missing from the lost keys, and maps each write to those keys. */
 function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Write, Finding[]> {
   const blamed = new Map<Write, Finding[]>();
   const unexplained = new Set(findings);
@@ -271,14 +282,15 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
         const wasDeletedLater = (one: Finding): boolean =>
           (lastDeletions.get(one.loss.id)?.sequence ?? 0) > write.sequence;
         if (replacesItsKeys(write) && own.length > 0 && own.every(wasDeletedLater)) continue;
-        // Without a lost key of its own, its value has been moved to one.
+        // If none of the write's own keys is lost, its value has been moved to a key that is.
         add(write, own.length > 0 ? own : group.slice(0, MAX_CAUSES));
         // The key may have been deleted on another node before the flush.
         if (!flushes(write)) for (const one of own) unexplained.delete(one);
       }
     }
   }
-  // A copy from elsewhere has replaced the key, so no dataset lacks a write. The key's latest write is always to blame.
+  // The remaining keys were replaced by a copy from another node, so no dataset lacks a write. The latest
+  // write of such a key always counts as lost.
   const flush = writes.findLast(flushes);
   for (const one of unexplained) {
     const ofKey = writesOf(one.loss.id);
@@ -291,7 +303,10 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
   return blamed;
 }
 
-/** The dataset got all writes of a key before its migration, and missed the migration itself. @param writes those of the key. */
+/**
+ * Whether the dataset got all writes of a key before its migration, and missed the migration itself. @param
+ * writes the writes to the key.
+ */
 function hasOriginal(content: Lineage, restore: Write, writes: readonly Write[]): boolean {
   return writes.every((write) =>
     write.sequence < restore.sequence
@@ -300,7 +315,10 @@ function hasOriginal(content: Lineage, restore: Write, writes: readonly Write[])
   );
 }
 
-/** The writes that have built the replaced copy since the key was last migrated. @param writes those of the key. */
+/**
+ * The writes that have built the replaced copy since the key was last migrated. @param writes the writes to
+ * the key.
+ */
 function overwritten({ loss: { id, written }, served }: Finding, writes: readonly Write[]): Write[] {
   if (written.entry === undefined || served.entry === undefined) return [];
   const before = writes.slice(0, writes.findLastIndex((write) => !isMigration(write)) + 1);
@@ -332,7 +350,7 @@ function flushes(write: Write): boolean {
   return write.steps?.some(isFlush) ?? isFlush(write);
 }
 
-/** A script need not name its keys. */
+/** Returns the slot that a write changed. A script need not declare its keys, so its last write decides. */
 function slotWrittenBy(write: Write): number {
   return slotOf(write.steps?.at(-1) ?? write);
 }

@@ -11,11 +11,15 @@ import { isIndexBack, isIndexChangeGone } from './index-changes.js';
 import { isLong, type ScriptStep, type Step, type Write } from './recorded-write.js';
 import { idsOf, isFlush, isScript, keysOf, namesItsMembers } from './written-keys.js';
 
-/** If a key's values have moved to more keys than this, all its writes count. That keeps the comparison linear. */
+/**
+ * If a key's values have moved to more keys than this, all its undone writes count as lost. That keeps the
+ * comparison linear.
+ */
 const MAX_TARGETS = 16;
 const NO_MEMBERS: Difference = new Set();
 
 /**
+ * Selects the undone writes whose loss is visible in the data.
  * @param undone the writes that `before` has and `after` lacks, oldest first.
  * @param diverged the writes that only `after` has.
  * @param imported slots that `before` was importing until its demotion closed them.
@@ -33,7 +37,10 @@ export function withEffectGone(
   );
 }
 
-/** The same for writes to a slot that has been in a migration, compared with what clients read. */
+/**
+ * Selects the writes to a migrated slot whose effect is in `written`, but not in what clients read
+ * (`served`).
+ */
 export function withEffectUnseen(writes: readonly Write[], written: Contents, served: Contents): Write[] {
   return new Comparison(writes, [], written, served, () => false).select(writes);
 }
@@ -48,11 +55,17 @@ export function withoutMigrated(writes: readonly Write[], received: readonly Wri
   });
 }
 
-/** Walks back in time, so it knows at each write what became of its keys later. */
+/**
+ * Compares the data before and after a loss to find the lost writes. It goes from the newest write to the
+ * oldest, so it knows at each write what became of its keys later.
+ */
 class Comparison {
   readonly #before: Contents;
   readonly #after: Contents;
-  /** In these slots, a key that only `after` has does not count if the slot has gone to a third node. */
+  /**
+   * Selects the slots in which a key that only `after` has is ignored once the slot has moved to a third
+   * node.
+   */
   readonly #followsSlot: (slot: number) => boolean;
   readonly #named: ReadonlySet<KeyId>;
   readonly #diverged: ReadonlySet<KeyId>;
@@ -62,7 +75,9 @@ class Comparison {
   /** The differences of the keys to which a key's values were moved or copied. */
   readonly #carried = new Map<KeyId, Set<Difference>>();
   readonly #rewrittenMembers = new Map<KeyId, Set<ByteString>>();
-  /** By database; -1 for all. */
+  /**
+   * Caches whether flushed keys or indexes have come back, by database index; -1 stands for all databases.
+   */
   readonly #revived = new Map<number, boolean>();
   #hasUnnamedDifference: boolean | undefined;
   /** Keys and databases whose earlier writes were deleted, have expired or were taken away by MIGRATE. */
@@ -96,12 +111,15 @@ class Comparison {
       .reverse();
   }
 
-  /** Call it for the latest write first. */
+  /** Whether the effect of a write is lost. It must be called for the writes from newest to oldest. */
   #isGone(write: Write): boolean {
     return write.steps === null ? this.#isStepGone(write) : this.#isScriptGone(write.steps);
   }
 
-  /** A script can also move a value by taking it out of one key and storing it in another, as it was or rewritten. */
+  /**
+   * Whether the effect of any of a script's writes is lost. A script can also move a value by taking it out
+   * of one key and storing it in another, as it was or rewritten.
+   */
   #isScriptGone(steps: readonly ScriptStep[]): boolean {
     const stored = new Map<ByteString, Difference[]>();
     let isGone = false;
@@ -127,7 +145,7 @@ class Comparison {
     return isGone;
   }
 
-  /** Notes that a script has made something else of this member, which is gone. */
+  /** Records that a script took this member from a key, and turned it into a value that is now lost. */
   #rewritten(id: KeyId, member: ByteString): Difference[] {
     const members = this.#rewrittenMembers.get(id) ?? new Set();
     this.#rewrittenMembers.set(id, members.add(member));
@@ -154,7 +172,10 @@ class Comparison {
     return isGone;
   }
 
-  /** The key did not exist at this point, so its earlier writes matter only if the rollback has brought it back. */
+  /**
+   * Records that the key did not exist at this point, so its earlier writes matter only if the loss of later
+   * writes has brought it back.
+   */
   #end(id: KeyId, hasLeftNode: boolean): void {
     this.#carried.delete(id);
     if (hasLeftNode || !this.#after.has(id)) this.#ended.add(id);
@@ -173,7 +194,10 @@ class Comparison {
     return [...(own === null ? [] : [own]), ...(this.#carried.get(id) ?? [])];
   }
 
-  /** For a write whose keys are unknown: some key differs that no other write accounts for. */
+  /**
+   * Whether some key differs that no other write accounts for. This decides for a write whose keys are
+   * unknown.
+   */
   #differsElsewhere(db: number): boolean {
     if (this.#flushed.has(-1) || this.#flushed.has(this.#finalDb(db))) return false;
     this.#hasUnnamedDifference ??= this.#allIds.some(
@@ -243,7 +267,10 @@ class Comparison {
     return difference ?? (hasOtherTtl ? NO_MEMBERS : null);
   }
 
-  /** Its slot has gone to another shard. A slot that is being imported has another owner too, but its keys are served here. */
+  /**
+   * Whether the key's slot has gone to another shard. A slot that is being imported has another owner too,
+   * but its keys are served here.
+   */
   #hasMoved(id: KeyId): boolean {
     const state = this.#before.node.cluster?.state;
     const slot = hashSlotOfBytes(keyOf(id));
@@ -253,7 +280,10 @@ class Comparison {
   }
 }
 
-/** An LPUSH whose element was popped since is not to blame for the other elements of its list, and neither is that pop. */
+/**
+ * Whether a write can explain the difference in its key. An LPUSH whose element was popped since is not to
+ * blame for the other elements of its list, and neither is that pop.
+ */
 function accountsFor({ command, argv, popped }: Step, difference: Difference): boolean {
   const members = namesItsMembers(command) ? argv.slice(2) : popped;
   if (difference === 'whole' || members === undefined) return true;

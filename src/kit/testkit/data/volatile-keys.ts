@@ -15,7 +15,11 @@ interface VolatileKey {
   readonly expiresAtMs: number;
 }
 
-/** @returns a function that gives the keys the TTLs that they will have `inMs` from now, and brings back those that have expired since. */
+/**
+ * Saves the keys that have a TTL.
+ * @returns a function that gives the keys the TTLs that they will have `inMs` from now, and brings back those
+ * that have expired since.
+ */
 export function saveVolatileKeys({ builtIn, pump }: Kit, inMs: number): () => void {
   const saved = builtIn
     .filter(({ isRunning }) => isRunning)
@@ -49,7 +53,10 @@ function keysAliveAt({ keyspace }: Node, atMs: number): VolatileKey[] {
   return keys;
 }
 
-/** With commands, so that replicas and the AOF follow. A key that has a new TTL or was deleted before its deadline stays as it is. */
+/**
+ * Restores keys and their TTLs with RESTORE and PEXPIRE, so that replicas and the AOF follow. A key that has
+ * a new TTL or was deleted before its deadline stays as it is.
+ */
 function restore(node: Node, keys: readonly VolatileKey[], atMs: number): void {
   const session = new ClientSession(node.clients, 0, 'normal', null);
   const run = (...argv: ByteString[]): unknown =>

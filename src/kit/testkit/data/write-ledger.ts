@@ -29,7 +29,7 @@ import { withEffectGone, withoutMigrated } from './undone-writes.js';
 import { isScript } from './written-keys.js';
 
 const KEPT_WRITES = 50_000;
-/** A script with more writes is judged by the keys that it names. */
+/** The most writes recorded for one script. For a script with more, its declared keys are compared. */
 const MAX_STEPS = 1000;
 /** How many datasets a master keeps from before its restarts. Each holds the keys of a dead process in memory. */
 const MAX_FORGOTTEN = 2;
@@ -46,7 +46,7 @@ const WATCHED_EVENTS: ReadonlySet<string> = new Set([
 type SlotsLost = Extract<DatasetChange, { kind: 'slots-lost' }>;
 type Explain = (write: Write) => readonly [reason: LossReason, why: string];
 
-/** One dataset takes the place of another. */
+/** The replacement of one dataset by another, in a restart, failover or full resynchronization. */
 interface Change {
   readonly from: Dataset;
   readonly to: Dataset;
@@ -61,14 +61,17 @@ export class WriteLedger {
   readonly #recent = new RecentWrites(KEPT_WRITES);
   #sequence = 0;
   readonly #lost = new LostList(KEPT_WRITES);
-  /** Null until a slot is migrated. */
+  /** Finds the writes that slot migrations lose; null until a slot is migrated. */
   #stranded: StrandedKeys | null = null;
   readonly #datasets = new Map<TestNode, Dataset>();
-  /** What RDB files contain. A node's disk keeps the very array that was written. */
+  /**
+   * The writes that each RDB file contains. The lookup is by identity: a node's disk keeps the array that was
+   * written.
+   */
   readonly #files = new WeakMap<Uint8Array, Lineage>();
-  /** By the former master, until it leads again. */
+  /** The promotion that replaced each former master, until that node is promoted again. */
   readonly #promotions = new Map<TestNode, Promotion>();
-  /** Former masters whose writes were judged against their successor. */
+  /** Former masters that have been checked for writes that their successor lacks. */
   readonly #replaced = new Set<TestNode>();
 
   readonly #staleMasterCause: () => string;
@@ -165,7 +168,7 @@ export class WriteLedger {
     }
   }
 
-  /** A node has left the cluster, with the keys that it was importing. */
+  /** Checks for lost writes after a node has left the cluster with the keys that it was importing. */
   onRemoved(atMs: number): void {
     this.#stranded?.review(atMs);
   }
@@ -220,7 +223,10 @@ export class WriteLedger {
     from.forgotten = [];
   }
 
-  /** A replaced master that is killed will never pass on what it has accepted since. */
+  /**
+   * Checks for lost writes when a replaced master stops: it will never pass on what it accepted after the
+   * failover.
+   */
   #onStop(node: TestNode, from: Dataset, atMs: number): void {
     const successor = this.#replaced.has(node) ? this.#promotions.get(node)?.by : undefined;
     const to = successor && this.#datasets.get(successor);
@@ -241,12 +247,15 @@ export class WriteLedger {
     this.#judge({ from, to, atMs, explain: () => ['replica-not-in-sync', why] });
   }
 
-  /** A master of another shard has taken slots without their keys, as after a slot dispute. */
+  /**
+   * Records the writes that are lost when a master of another shard has taken slots without their keys, as
+   * after a slot dispute.
+   */
   #onSlotsLost(node: TestNode, from: Dataset, { slots, ownerId }: SlotsLost, atMs: number): void {
     const owner = this.#nodes.find(({ id }) => id === ownerId);
     const to = owner && this.#datasets.get(owner);
     if (owner === undefined || to === undefined || areOfOneShard(from, to)) return;
-    // An atomic migration has copied the keys.
+    // Slots in an atomic migration lose nothing, because the migration has copied their keys.
     const lost = slots.filter((slot) => from.run.slotMigrations?.latestOf(slot).isFinished !== false);
     if (lost.length === 0) return;
     const isLost = new Set(lost);
@@ -258,7 +267,8 @@ export class WriteLedger {
     };
     const received = writes.filter((write) => contains(kept, write));
     const gone = withEffectGone(
-      // A former master that returns may hear first of a successor that has nothing in common with it.
+      // Writes that were already checked are skipped: a former master that returns may first hear of a
+      // successor that shares no replication history with it.
       this.#lost.unlisted(writes.filter((write) => contains(had, write) && !contains(from.settled, write))),
       received,
       contentsOf(from),
@@ -266,12 +276,16 @@ export class WriteLedger {
     );
     for (const write of withoutMigrated(gone, received)) {
       const why = `${node.name} deleted the keys of slot ${slotOf(write)} when ${owner.name} claimed it with a greater epoch`;
-      // A line of its own: the replicas delete the keys too, so no failover brings the write back.
+      // A new `line` is in no dataset: the replicas delete the keys too, so no failover brings the write
+      // back.
       this.#lost.add({ ...write, line: {} }, atMs, 'stale-master', why);
     }
   }
 
-  /** @param replaces clients are sent to the winner from now on. */
+  /**
+   * Updates the lost writes after `winner` has become a master.
+   * @param replaces whether clients are sent to the winner instead of the former master from now on.
+   */
   #onPromotion(
     winner: TestNode,
     to: Dataset,
@@ -307,7 +321,7 @@ export class WriteLedger {
   #onDemotion(node: TestNode, from: Dataset, master: TestNode | undefined, atMs: number): void {
     from.master = master ?? null;
     const to = master && this.#datasets.get(master);
-    // What a server outside has is known only when its data arrive.
+    // The data of a master outside of this deployment are unknown until the full resynchronization.
     if (!from.leads || master === undefined || to === undefined) return;
     // A master that has given away its last slot joins another shard, and its keys have gone with the slots.
     const changesShard = from.run.cluster !== null && !this.#replaced.has(node) && !areOfOneShard(from, to);
@@ -398,7 +412,9 @@ function areOfOneShard(one: Dataset, other: Dataset): boolean {
   return [...other.content.keys()].some((line) => content.has(line));
 }
 
-/** The writes that are lost if this dataset is. */
+/**
+ * The writes that would be lost with this dataset: all of a master's, and only the local ones of a replica.
+ */
 function stakeOf(dataset: Dataset): Lineage {
   return dataset.leads ? dataset.content : dataset.own;
 }

@@ -8,15 +8,15 @@ import { idOf, type KeyId } from './contents.js';
 import type { Step, Write } from './recorded-write.js';
 
 interface WrittenKeys {
-  /** All that it may change. */
+  /** All keys that the command may change. */
   readonly written: readonly KeyId[];
-  /** Those that it may add to or overwrite. */
+  /** The keys that the command may add to or overwrite. */
   readonly targets: readonly KeyId[];
-  /** Those whose values it moves or copies to the targets. */
+  /** The keys whose values the command moves or copies to the targets. */
   readonly sources: readonly KeyId[];
-  /** Those from which it takes elements or the value, which a script can then store elsewhere. */
+  /** The keys from which the command takes elements or the value, which a script can then store elsewhere. */
   readonly drawn: readonly KeyId[];
-  /** Those that do not exist afterwards. */
+  /** The keys that no longer exist after the command. */
   readonly removed: readonly KeyId[];
 }
 
@@ -29,7 +29,7 @@ const MEMBER_WRITES = new Set(
   ].flatMap((names) => names.split(' ')),
 );
 
-/** A script may write keys that it does not name. */
+/** Whether the command runs a script or function, which may write keys that it does not declare. */
 export function isScript({ fullName }: KnownCommand): boolean {
   return fullName === 'eval' || fullName === 'evalsha' || fullName === 'fcall';
 }
@@ -38,18 +38,21 @@ export function isFlush({ command }: Step): boolean {
   return command.fullName === 'flushall' || command.fullName === 'flushdb';
 }
 
-/** What the command leaves does not depend on what its keys held. */
+/** Whether the command overwrites or deletes its keys regardless of their previous values. */
 export function replacesItsKeys({ command: { fullName }, argv }: Step): boolean {
   if (fullName === 'set') return !argv.slice(3).some((word) => /^(nx|get|keepttl|if\w+)$/i.test(word));
   return ['setex', 'psetex', 'mset', 'del', 'unlink'].includes(fullName);
 }
 
-/** The command changes only fields, members or elements that are among its arguments. */
+/** Whether the command changes only fields, members or elements that are among its arguments. */
 export function namesItsMembers({ fullName }: KnownCommand): boolean {
   return MEMBER_WRITES.has(fullName);
 }
 
-/** @param finalDb where the keys of a database are by now. */
+/**
+ * Classifies the keys of a write by what it does to them.
+ * @param finalDb maps a database index to the one that has its keys after later SWAPDB commands.
+ */
 export function keysOf({ command, argv, db }: Step, finalDb: (db: number) => number): WrittenKeys {
   const name = command.fullName;
   const idAt = (position: number, index = db): KeyId => idOf(finalDb(index), argv[position] as ByteString);

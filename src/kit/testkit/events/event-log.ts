@@ -11,7 +11,7 @@ export class EventLog {
     truncate: truncateFields,
   });
   readonly #listeners = new Set<(entry: ClusterLogEntry) => void>();
-  /** Events recorded since the start, also those that were dropped. */
+  /** The number of events recorded since the start, including those dropped from the log. */
   total = 0;
 
   record(entry: ClusterLogEntry): void {

@@ -9,7 +9,7 @@ import { RedisTestClusterError } from '../../../base/error.js';
 import type { Core } from '../core.js';
 import { formatTimeline } from './timeline.js';
 
-/** Events that an error shows. */
+/** The number of recent events that a timeout error shows. */
 const SHOWN_EVENTS = 25;
 
 export class Events {
@@ -26,12 +26,17 @@ export class Events {
     this.timelineStartMs = this.#kit.pump.clock.nowMs();
   }
 
-  /** The clock was shifted: later events must not fall before the start of the timeline. */
+  /**
+   * Moves the start of the timeline after the clock was set back, so that later events do not fall before it.
+   */
   shiftTimeline(byMs: number): void {
     if (this.#kit.pump.clock.nowMs() < this.timelineStartMs) this.timelineStartMs += byMs;
   }
 
-  /** @throws RedisTestClusterError INVALID_ARGUMENT for a filter that can match nothing. */
+  /**
+   * Returns the events that match a filter.
+   * @throws RedisTestClusterError INVALID_ARGUMENT for a filter that can match nothing.
+   */
   eventsWith(filter: EventFilter, call = 'eventsWith()'): readonly ClusterLogEntry[] {
     const { last, match } = filter;
     const kinds = filter.kind === undefined ? null : new Set([filter.kind].flat());
@@ -59,12 +64,12 @@ export class Events {
     return formatTimeline(entries, since, this.#kit.names.nameOfId);
   }
 
-  /** The call that starts the same run again; '' for attached servers. */
+  /** The source code of the call that starts the same run again; '' for attached servers. */
   get repeatLine(): string {
     return this.#kit.foundation.repeatLine?.() ?? '';
   }
 
-  /** The error of a wait, with the last events and the seed. */
+  /** Builds the TIMEOUT error of a wait, with the last events and the seed. */
   timeout(message: string, details?: string): RedisTestClusterError {
     const events = this.timeline({ last: SHOWN_EVENTS }) || '(none)';
     const repeat = this.repeatLine === '' ? '' : `\nrepeat it with\n  ${this.repeatLine}`;
@@ -74,7 +79,7 @@ export class Events {
     );
   }
 
-  /** A node that has left is still known by the name in its events. */
+  /** Resolves a filter's `node` to its name. A removed node is still found by the name in its events. */
   #nameOf(call: string, given: NonNullable<EventFilter['node']>): string {
     const { members, log } = this.#kit;
     const name = typeof given === 'object' ? given?.name : given;

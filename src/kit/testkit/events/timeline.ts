@@ -1,4 +1,4 @@
-/** Events as lines that a person reads: virtual time, node, what it saw or did. */
+/** Formats events as readable lines with the virtual time, the node, and what it saw or did. */
 
 import type { ClusterLogEntry } from '../../../api/types/events.js';
 import { escaped } from '../../../base/arguments.js';
@@ -8,8 +8,8 @@ import { counted } from '../../../base/words.js';
 export type NodeNames = (id: string) => string;
 
 /**
- * One line an event: `+15.300s  127.0.0.1:7001  marks 127.0.0.1:7000 as possibly failing (PFAIL)`. What a node does again
- * and again, such as trying to reach a master that is gone, is one line.
+ * Formats one line per event: `+15.300s 127.0.0.1:7001 marks 127.0.0.1:7000 as possibly failing (PFAIL)`.
+ * What a node does again and again, such as trying to reach a master that is gone, is one line.
  * @param originMs the virtual time that counts as zero, Unix milliseconds.
  */
 export function formatTimeline(
@@ -20,7 +20,7 @@ export function formatTimeline(
   const lines: TimelineLine[] = [];
   const lastOfNode = new Map<string, TimelineLine>();
   for (const { atMs, node, event } of entries) {
-    // Whatever clients and tests put into it: an event is a line.
+    // Escaping keeps each event on one line, whatever text clients and tests put into it.
     const text = escaped(describeEvent(event, nameOf));
     const last = lastOfNode.get(node);
     if (last?.text === text) {
@@ -49,7 +49,7 @@ interface TimelineLine {
   untilMs: number;
 }
 
-/** What one event says, without time and node. */
+/** Describes one event in words, without its time and node. */
 export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames): string {
   switch (event.kind) {
     case 'started':
@@ -148,7 +148,7 @@ export function describeEvent(event: ClusterLogEntry['event'], nameOf: NodeNames
   }
 }
 
-/** An argument as one could type it: in quotes where it is more than one word. */
+/** Quotes a command argument, unless it is one plain word. */
 function quotedWord(argument: string): string {
   return /^[^\s"'\\\p{Cc}]+$/u.test(argument) ? argument : JSON.stringify(argument);
 }

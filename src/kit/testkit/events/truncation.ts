@@ -3,12 +3,12 @@ import { detached } from '../../../server/resp/byte-string.js';
 
 /** Strings up to this length are kept whole. */
 const LONGEST_VALUE = 10_000;
-/** What is kept of a longer one. */
+/** The number of characters kept of a string that exceeds LONGEST_VALUE. */
 const KEPT_OF_VALUE = 1000;
-/** Characters of all arguments of a command together. Further arguments are only counted. */
+/** The limit on the characters of all arguments of a command together. Further arguments are only counted. */
 const MAX_CHARACTERS = 100_000;
 
-/** @returns the same array when nothing has to be truncated. */
+/** Truncates long arguments and long argument lists. It returns the same array if all fits. */
 export function truncateArguments(args: readonly string[]): readonly string[] {
   let characters = 0;
   const tooMany = args.findIndex(({ length }) => {

@@ -45,7 +45,7 @@ export class ActiveFaults implements FaultRegistry {
     return this.#kit.time.waitInRealTime(condition, what, timeoutMs);
   }
 
-  /** The latest first, as `using` would. */
+  /** Ends all faults, the newest first, as `using` would. */
   disposeAll(): void {
     for (const fault of this.active.toReversed()) fault.dispose();
   }

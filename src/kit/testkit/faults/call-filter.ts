@@ -15,7 +15,7 @@ import { commandNameOf, isKeyless } from './command-names.js';
 import { listOf } from './message-filter.js';
 import { describeHits } from './triggers.js';
 
-/** A command as it comes in; `call` is made when it is asked for. */
+/** A command that a node has just received. `call` is built on first access. */
 export interface IncomingCall {
   readonly session: Session;
   readonly argv: readonly ByteString[];
@@ -26,7 +26,8 @@ export interface IncomingCall {
 export type CallPredicate = (incoming: IncomingCall) => boolean;
 
 /**
- * @param takesAnyCommand names of commands that no release has are fine too.
+ * Builds a predicate for the commands that match a filter.
+ * @param takesAnyCommand whether the filter may name unknown commands.
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
 export function callPredicate(
@@ -67,7 +68,7 @@ export function clientPredicate({ id, address, name }: ClientFilter = {}): (sess
     (name === undefined || fits(name, session.name));
 }
 
-/** In words, for the timeline. */
+/** Describes a command filter in words, for the timeline. */
 export function describeCalls(filter: CallFilter & HitOptions): string {
   const { command, key, slot, client, match } = filter;
   return describeHits(filter, [
@@ -79,7 +80,7 @@ export function describeCalls(filter: CallFilter & HitOptions): string {
   ]);
 }
 
-/** Refuses what no command can fulfil. */
+/** Rejects a filter whose `key` or `slot` can never match. */
 function checkKeys(
   caller: string,
   commands: readonly string[] | null,
@@ -105,7 +106,7 @@ function slotsOf(caller: string, given: CallFilter['slot']): readonly [number, n
 
 function fits(wanted: string | RegExp, text: string): boolean {
   if (typeof wanted === 'string') return wanted === text;
-  // With the flags g and y, it would continue after its last match.
+  // With the flags g and y, the expression would continue after its last match.
   wanted.lastIndex = 0;
   return wanted.test(text);
 }

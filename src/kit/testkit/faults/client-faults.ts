@@ -34,14 +34,17 @@ const CALL = 'inject()';
 /** A fault on clients. Its hits are the commands that triggered it. */
 export class ClientFault extends HoldingFault<CommandCall, HeldCall> {}
 
-/** Returns null to leave the command to older faults. */
+/** Decides what one fault does to a command. Returns null to leave the command to older faults. */
 type Rule = (incoming: IncomingCall) => CommandAction | null;
 
-/** What a spec does to the matching calls. */
+/** What an injected fault does to the commands that match its filter. */
 interface Effect {
   readonly words: string;
   readonly actionOf: Rule;
-  /** It applies to only some of them, and only those count for `times`, `after` and `probability`. */
+  /**
+   * Whether the effect applies to only some matching commands. Only those count for `times`, `after` and
+   * `probability`.
+   */
   readonly isSelective?: boolean;
   readonly held?: HeldCalls;
 }
@@ -50,7 +53,7 @@ type Parts = Core & { readonly faults: ActiveFaults };
 
 export class ClientFaults {
   readonly #kit: Parts;
-  /** Newest first. */
+  /** The rules of the active command faults, newest first. */
   #rules: readonly Rule[] = [];
   #refusals: readonly ((node: TestNode, address: string) => 'reset' | 'stall' | null)[] = [];
   /** The faults that keep the port of a node closed, oldest first. */
@@ -64,7 +67,10 @@ export class ClientFaults {
     return this.#rules.length === 0;
   }
 
-  /** @param nodes null = all. @throws RedisTestClusterError INVALID_ARGUMENT */
+  /**
+   * Starts a fault on the commands that match the filter.
+   * @param nodes the affected nodes; null for all. @throws RedisTestClusterError INVALID_ARGUMENT
+   */
   inject(
     nodes: readonly TestNode[] | null,
     spec: ClientFaultSpec,
@@ -91,7 +97,10 @@ export class ClientFaults {
     return fault;
   }
 
-  /** @throws RedisTestClusterError INVALID_ARGUMENT */
+  /**
+   * Starts a fault that refuses, resets or stalls new connections to a node.
+   * @throws RedisTestClusterError INVALID_ARGUMENT
+   */
   refuse(node: TestNode, { how = 'refuse', ...options }: RefuseOptions): Fault<RefusedConnection> {
     if (how === 'refuse') return this.#closePort(node, options);
     const { faults, pump } = this.#kit;
@@ -127,7 +136,10 @@ export class ClientFaults {
     return fault;
   }
 
-  /** The newest fault gets the hit. A refused client has no port that the node would know. */
+  /**
+   * Counts a refused connection as a hit of the newest fault that closes the port. The client's own port is
+   * unknown, and is recorded as 0.
+   */
   onPortClosed(node: TestNode): void {
     const [fault] = [...this.#closedPorts].findLast(([, closed]) => closed === node) ?? [];
     fault?.count({ atMs: this.#kit.pump.clock.nowMs(), node, address: '127.0.0.1:0' });
@@ -240,7 +252,10 @@ function handlerEffect(given: CommandHandler): Effect {
   };
 }
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT, which the client gets as an error. */
+/**
+ * Converts the return value of a test's handler to a reply.
+ * @throws RedisTestClusterError INVALID_ARGUMENT, which the client gets as an error.
+ */
 function replyOf(answer: HandlerReply): Reply {
   if (answer === null || typeof answer === 'bigint') return answer;
   if (typeof answer === 'string') return toByteString(answer);

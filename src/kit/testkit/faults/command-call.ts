@@ -8,7 +8,7 @@ import { type ByteString, fromByteString } from '../../../server/resp/byte-strin
 import type { TestNode } from '../nodes/test-node.js';
 import type { CommandCall } from '../types.js';
 
-/** `cluster|slots` as users write it: `CLUSTER SLOTS`. */
+/** Converts a name such as `cluster|slots` to the form that users write: `CLUSTER SLOTS`. */
 export function writtenName(fullName: string): string {
   return fullName.replace('|', ' ').toUpperCase();
 }

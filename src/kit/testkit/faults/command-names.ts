@@ -1,4 +1,4 @@
-/** Names of commands as people write them in filters. */
+/** Validates and normalizes the command names in filters. */
 
 import { didYouMean, invalid, show } from '../../../base/arguments.js';
 import type { Command } from '../../../server/commands/command.js';
@@ -8,15 +8,15 @@ import { DEFAULT_VERSION, REDIS_VERSIONS } from '../../../server/releases/releas
 import { sentinelCommandNames } from '../../../server/sentinel/commands/names.js';
 import { writtenName } from './command-call.js';
 
-/** Of all releases, by the names that the command table gives them: `get`, `cluster|slots`. */
+/** The commands of all releases, by the names that the command table gives them: `get`, `cluster|slots`. */
 let declared: ReadonlyMap<string, Command> | null = null;
 
 /**
+ * Validates a command name from a filter, and returns it as the command table has it: `cluster|slots`.
  * @param given `GET`, `cluster slots` or `cluster|slots`.
- * @param modules those that the nodes have loaded. A real server may have others.
- * @param takesAny names that no release has are fine too: the test itself answers them.
- * @returns as the command table has it: `cluster|slots`.
- * @throws RedisTestClusterError INVALID_ARGUMENT for a name that no client can have sent with success.
+ * @param modules the modules that the nodes have loaded. A real server may have others.
+ * @param takesAny whether to accept unknown commands, because the test itself answers them.
+ * @throws RedisTestClusterError INVALID_ARGUMENT for an unknown command.
  */
 export function commandNameOf(
   call: string,
@@ -34,7 +34,7 @@ export function commandNameOf(
   if (takesAny || known.has(name)) return name;
   const names = name.startsWith('sentinel') ? sentinelCommandNames() : [...known.keys()];
   if (names.includes(name)) return name;
-  // Those of modules have a dot.
+  // The names of module commands contain a dot.
   if (name.includes('.')) return checkedModuleCommand(call, given, name, modules);
   const container = known.get(name.split('|')[0] as string);
   if (container !== undefined && container.subcommands === undefined)

@@ -22,7 +22,10 @@ const TEXTS: Readonly<Record<ErrorPrefix, ErrorReply>> = {
   CROSSSLOT: errors.CROSS_SLOT,
 };
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT */
+/**
+ * Builds an error reply from a known prefix, such as LOADING, or from a full text.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
 export function errorOf(given: string): ErrorReply {
   if (given.trim() === '')
     invalid(

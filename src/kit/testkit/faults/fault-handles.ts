@@ -1,4 +1,7 @@
-/** The faults that have more methods than dispose(). They are generic because nodes return them and they name nodes. */
+/**
+ * The faults that have more methods than dispose(). They are generic to avoid an import cycle: nodes return
+ * them, and their hits refer to nodes.
+ */
 import { Fault } from './fault.js';
 
 /** A fault that blocks traffic until it is healed. */
@@ -14,7 +17,7 @@ export class HoldingFault<Hit, Held> extends Fault<Hit> {
   /** @hidden */
   holding: () => readonly Held[] = () => [];
 
-  /** What it holds now, oldest first. */
+  /** The messages, commands or replies that the fault holds now, oldest first. */
   get held(): readonly Held[] {
     return this.holding();
   }
@@ -24,7 +27,7 @@ export class HoldingFault<Hit, Held> extends Fault<Hit> {
     return this.held;
   }
 
-  /** Delivers what it holds and ends the fault, like dispose(). */
+  /** Ends the fault and delivers what it holds, like dispose(). */
   release(): void {
     this.dispose();
   }

@@ -28,7 +28,7 @@ export class Fault<Hit = unknown> implements Disposable {
     checkCalls(Fault, 'fault.', (fault) => fault.#registry.calls);
   }
 
-  /** What it does, as the timeline shows it. */
+  /** What the fault does, as the timeline shows it. */
   readonly description: string;
   readonly #registry: FaultRegistry;
   readonly #end: () => void;
@@ -44,7 +44,7 @@ export class Fault<Hit = unknown> implements Disposable {
     registry.begin(this);
   }
 
-  /** How often it has triggered. */
+  /** How often the fault has triggered. */
   get hits(): number {
     return this.#hits;
   }
@@ -54,7 +54,7 @@ export class Fault<Hit = unknown> implements Disposable {
     return [...this.#log.entries];
   }
 
-  /** False once it has ended. */
+  /** False once the fault has ended. */
   get isActive(): boolean {
     return this.#active;
   }

@@ -15,7 +15,7 @@ interface Waiting {
 
 export class HeldCalls {
   readonly #kit: Core;
-  /** By the mark that identifies a reply in the network. */
+  /** The held commands and replies, by the marker object that identifies a reply in the network. */
   readonly #waiting = new Map<object, Waiting>();
   readonly #removeCut: () => void;
   readonly #holds = ({ mark }: FrameInfo): boolean => mark !== undefined && this.#waiting.has(mark);
@@ -30,7 +30,10 @@ export class HeldCalls {
     return [...this.#waiting.values()].map(({ shown }) => shown);
   }
 
-  /** @param delay without one, it is held until it is released. */
+  /**
+   * Returns the action that holds a command or its reply.
+   * @param delay how long to hold it. By default, it is held until the test releases it.
+   */
   hold(call: CommandCall, at: FaultPhase, delay?: { clock: 'virtual' | 'real'; ms: number }): CommandAction {
     const { network, pump } = this.#kit;
     const mark = {};
@@ -54,7 +57,7 @@ export class HeldCalls {
     };
   }
 
-  /** Releases all of them. */
+  /** Releases all held commands and replies, and removes the rule from the network. */
   end(): void {
     for (const mark of [...this.#waiting.keys()]) this.#release(mark);
     this.#kit.network.backlogs.delete(this.#holds);

@@ -7,7 +7,7 @@ import { truncateArguments } from '../events/truncation.js';
 import { errorIn, summaryOf } from './reply-summary.js';
 
 const KEPT = 64;
-/** Shorter commands need no truncation. */
+/** The number of characters above which a command is checked for truncation. */
 const LONG = 2000;
 
 type Argv = readonly ByteString[];
@@ -15,9 +15,9 @@ type Argv = readonly ByteString[];
 export interface LatestCommand {
   readonly session: Session;
   readonly argv: Argv;
-  /** Virtual time, Unix milliseconds. */
+  /** When the command arrived, in Unix milliseconds of virtual time. */
   readonly atMs: number;
-  /** Null until the node has replied. */
+  /** A one-line summary of the reply; null until the node has replied. */
   reply: ByteString | null;
   /** The code of an error reply, such as WRONGTYPE. */
   error: ByteString | null;
@@ -60,7 +60,7 @@ export class LatestCommands {
     entry.reply = entry.hasSecret && summary !== 'OK' ? (entry.error ?? REDACTED) : summary;
   }
 
-  /** Oldest first. */
+  /** The recorded commands, oldest first. */
   get list(): readonly LatestCommand[] {
     const oldest = this.#count % KEPT;
     return [...this.#entries.slice(oldest), ...this.#entries.slice(0, oldest)];

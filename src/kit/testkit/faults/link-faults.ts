@@ -32,7 +32,7 @@ export interface PartitionSides {
 
 /** A network partition. Its hits are the messages that it held. */
 export class Partition extends HealableFault<Message> {
-  /** @internal For the diagram in the web UI. */
+  /** @internal The nodes on each side, for the diagram in the web UI. */
   sides: PartitionSides | null = null;
 }
 
@@ -43,7 +43,7 @@ const TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration', 'clients
 const CONNECTION_STEPS: ReadonlySet<string> = new Set(['CONNECT', 'ACCEPT', 'CLOSE']);
 const NODE_TRAFFIC: readonly Traffic[] = ['bus', 'replication', 'migration'];
 
-/** The default node timeout of a cluster. */
+/** The delay from which a link counts as down. It is the default node timeout of a cluster. */
 const SILENCING_DELAY_MS = 15_000;
 
 interface Sides {
@@ -58,13 +58,13 @@ type Parts = Core & { readonly faults: ActiveFaults };
 
 export class LinkFaults {
   readonly #kit: Parts;
-  /** A message is the same object for as long as it is in flight. */
+  /** Caches each frame's message, so that tests see the same object for as long as it is in flight. */
   readonly #messages = new WeakMap<WaitingFrame, InFlightMessage>();
 
   /** For each active fault, the links that it applies to, whichever messages it selects on them. */
   readonly #links = new Map<Fault, FramePredicate>();
   readonly #sides = new Map<Fault, Sides>();
-  /** The faults that let nothing through in time on their links. */
+  /** The faults that hold, drop or long delay all traffic on their links. */
   readonly #silencing = new WeakSet<Fault>();
   readonly #blackholed = new WeakMap<Fault, TestNode>();
   #cuts = 0;
@@ -73,12 +73,12 @@ export class LinkFaults {
     this.#kit = kit;
   }
 
-  /** A partition or a hold is active. */
+  /** Whether a partition or a hold is active. */
   get isCutting(): boolean {
     return this.#cuts > this.#deserted;
   }
 
-  /** Some fault on links is active. */
+  /** Whether any fault on links is active. */
   get isDisturbing(): boolean {
     return this.#links.size > this.#deserted;
   }
@@ -92,25 +92,29 @@ export class LinkFaults {
     return count;
   }
 
-  /** The partitions that are active. */
   get partitions(): Partition[] {
     return [...this.#links.keys()].filter((fault) => fault instanceof Partition);
   }
 
-  /** A fault delays, drops or holds some of the traffic between the two nodes, in either direction. */
+  /**
+   * Whether a fault delays, drops or holds some of the traffic between the two nodes, in either direction.
+   */
   disturbs(traffic: Traffic, one: TestNode, other: TestNode): boolean {
     for (const applies of this.#links.values())
       if (applies(probe(traffic, one, other)) || applies(probe(traffic, other, one))) return true;
     return false;
   }
 
-  /** A fault holds, drops or long delays all of the traffic between the two nodes, in at least one direction. */
+  /**
+   * Whether a fault holds, drops or long delays all of the traffic between the two nodes, in at least one
+   * direction.
+   */
   silences(traffic: Traffic, one: TestNode, other: TestNode): boolean {
     const probes = [probe(traffic, one, other), probe(traffic, other, one)];
     return [...this.#links].some(([fault, applies]) => this.#silencing.has(fault) && probes.some(applies));
   }
 
-  /** A partition blocks the traffic between the two nodes, in either direction. */
+  /** Whether a partition blocks the traffic between the two nodes, in either direction. */
   separates(traffic: Traffic, one: TestNode, other: TestNode): boolean {
     for (const { here, there, scopes } of this.#sides.values()) {
       const crosses = (from: TestNode, to: TestNode): boolean => here.has(from.name) && there.has(to.name);
@@ -119,7 +123,7 @@ export class LinkFaults {
     return false;
   }
 
-  /** A partition drops the packets between the node and its clients. */
+  /** Whether a partition drops the packets between the node and its clients. */
   darkens({ name }: TestNode): boolean {
     for (const { here, scopes } of this.#sides.values())
       if (scopes.has('clients') && here.has(name)) return true;
@@ -137,8 +141,8 @@ export class LinkFaults {
   }
 
   /**
-   * A partition was put around this node, and leaves it no running node. Isolating one node of a pair separates both, but
-   * isolates only the one that the test named.
+   * Whether partitions that name this node cut it off from all running nodes. Isolating one node of a pair
+   * separates both, but isolates only the one that the test named.
    */
   isolates(traffic: Traffic, node: TestNode): boolean {
     const named = [...this.#sides.values()].filter(
@@ -185,7 +189,7 @@ export class LinkFaults {
     return partition;
   }
 
-  /** A node has joined, or has got another address. */
+  /** Cuts off a node that has joined, or has a new address, from the nodes that are isolated. */
   onInstance(node: TestNode): void {
     for (const { include } of this.#sides.values()) include(node);
   }
@@ -279,7 +283,10 @@ export class LinkFaults {
     return this.#inFlight(isMeant);
   }
 
-  /** @param stopsMessages the messages that it selects do not arrive in time. */
+  /**
+   * Records which links a fault applies to.
+   * @param stopsMessages whether the selected messages are held, dropped or delayed beyond the node timeout.
+   */
   #register(call: string, fault: Fault, filter: MessageFilter & HitOptions, stopsMessages = true): void {
     const { type, match, ...ends } = filter;
     const { times, after, probability = 1 } = filter;
@@ -317,7 +324,7 @@ export class LinkFaults {
     };
   }
 
-  /** Adds a rule that holds what is meant, and counts each frame once. */
+  /** Creates a fault that holds the matching frames, and counts each frame once. */
   #cut<F extends Fault<Message>>(
     Type: new (...args: ConstructorParameters<typeof Fault>) => F,
     description: string,

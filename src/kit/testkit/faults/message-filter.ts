@@ -18,7 +18,10 @@ export type FramePredicate = (frame: FrameInfo) => boolean;
 /** The filter of a link fault. `withinShard` is internal, and leaves out the queries of modules and atomic slot migrations. */
 export type LinkFilter = MessageFilter & HitOptions & { readonly withinShard?: boolean };
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT */
+/**
+ * Builds a predicate for the network frames that match a message filter.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
 export function framePredicate(call: string, filter: LinkFilter, names: MessageNames): FramePredicate {
   const from = hostsOf(filter.from);
   const to = hostsOf(filter.to);
@@ -56,7 +59,7 @@ export function listOf<T>(given: OneOrMore<T>): readonly T[] {
   return Array.isArray(given) ? (given as readonly T[]) : [given as T];
 }
 
-/** In words, for the timeline. */
+/** Describes a message filter in words, for the timeline. */
 export function describeFilter(filter: MessageFilter & HitOptions): string {
   const { from, to, between, scope = 'bus', type, match } = filter;
   const names = (nodes: OneOrMore<TestNode>): string => [...(hostsOf(nodes) ?? [])].join(', ');
@@ -71,7 +74,7 @@ export function describeFilter(filter: MessageFilter & HitOptions): string {
 
 const REPLICATION_TYPES = ['STREAM', 'CONNECT', 'ACCEPT', 'CLOSE'];
 
-/** Nodes without cluster mode have no bus, so a filter means their replication streams. */
+/** Makes a filter default to the replication streams if the nodes have no cluster bus. */
 export function withDefaultScope<Filter extends MessageFilter>(
   filter: Filter,
   { kind }: { readonly kind: TopologyKind },

@@ -93,7 +93,9 @@ const SHOWN_CHARS = 60;
 
 const DESCRIBED_BYTES = 2000;
 
-/** Requests as their words, without the password of a replica's login; other bytes as they are. */
+/**
+ * Summarizes bytes of a stream. Commands are shown as words, without passwords, and other bytes as they are.
+ */
 function describeBytes(payload: ByteString | Uint8Array): string {
   const text =
     typeof payload === 'string'

@@ -5,7 +5,10 @@ import { LongBytes } from '../../../server/resp/long-bytes.js';
 import { ErrorReply, RawReply, type Reply } from '../../../server/resp/reply.js';
 
 const LONGEST = 160;
-/** A failover under traffic causes thousands of these, and they need no search for secrets. */
+/**
+ * Matches MOVED and ASK errors. A failover under traffic causes thousands of these, and they need no search
+ * for secrets.
+ */
 const REDIRECT = /^(?:MOVED|ASK) \d+ [\w.-]+:\d+$/;
 
 /** The code of an error reply, or of the first error in the reply to EXEC. */

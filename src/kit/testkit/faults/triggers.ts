@@ -18,20 +18,20 @@ export class HitRule {
     this.#random = random;
   }
 
-  /** It has triggered as often as it may. */
+  /** Whether the fault has triggered as often as its option `times` allows. */
   get isSpent(): boolean {
     const { times } = this.#options;
     return times !== undefined && this.#hits >= times;
   }
 
-  /** The next match may be treated differently from the last one. */
+  /** Whether the fault may treat the next match differently from the last one. */
   get isVarying(): boolean {
     const { times, after = 0, probability = 1 } = this.#options;
     if (this.isSpent || probability === 0) return false;
     return times !== undefined || this.#seen < after || probability < 1;
   }
 
-  /** Call it once for each match. */
+  /** Decides whether the fault triggers on this match. Call it exactly once for each match. */
   triggers(): boolean {
     const { after = 0, probability } = this.#options;
     if (this.isSpent || this.#seen++ < after) return false;
@@ -53,7 +53,10 @@ export function describeHits({ times, after, probability }: HitOptions, parts: r
     .join(' ');
 }
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT */
+/**
+ * Parses a fixed delay or a range, from which `drawMs()` picks a value.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
 export function delayOf(
   call: string,
   by: Delay,
