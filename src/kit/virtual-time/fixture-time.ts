@@ -15,16 +15,16 @@ import { isErrorReply } from './error-replies.js';
 import { applicationOf, beforeVirtualTime, Scope } from './scope.js';
 import { Standstill } from './standstill.js';
 
-/** @param finish ends the set-up of a function that goes on until the teardown. */
+/** A hook or a fixture. One that goes on until the teardown calls `finish` at the end of its set-up. */
 export type SetUp = (finish: () => Promise<void>) => unknown;
 
 export class FixtureTime {
   readonly #kit: Kit;
   readonly #options: VirtualTimeOptions;
   readonly #isSetUpVirtual: boolean;
-  /** What ends each set-up that is running. */
+  /** The functions that end the running set-ups. */
   readonly #setUps = new Set<() => void>();
-  /** By the name of a test, how many of its steps have drawn a seed. */
+  /** By the name of a test, how many of its resets, hooks and fixtures have drawn a seed. */
   readonly #draws = new Map<string, number>();
   #testName = '';
   #runningSteps = 0;
@@ -47,7 +47,7 @@ export class FixtureTime {
     return await (this.#canRunSteps ? this.#inScope(work, this.#options) : work());
   }
 
-  /** Call it right after the reset. */
+  /** Prepares the clock for a test. Call it right after the reset. */
   beginTest(test: Pick<RunningTest, 'name' | 'noteOnFailure'>): void {
     const { foundation, time, events } = this.#kit;
     this.#testName = test.name;
@@ -58,12 +58,12 @@ export class FixtureTime {
     }
     if (this.#isSetUpVirtual || foundation.startTimeMs == null) return;
     this.#standStill().watch();
-    // A millisecond can have ended since the reset has set the date.
+    // Rewind again, because a millisecond may have passed since the reset set the date.
     time.rewind();
     events.beginTimeline();
   }
 
-  /** A set-up that has timed out must not keep its scope open. */
+  /** Ends the running set-ups, so that one that has timed out does not keep virtual time open. */
   endTest(): void {
     for (const end of this.#setUps) end();
   }
@@ -92,7 +92,7 @@ export class FixtureTime {
     return await outcome;
   }
 
-  /** @param call the inVirtualTime() of the test's function. */
+  /** Runs the test's function. `call` wraps it in inVirtualTime(). */
   async test<Result>(call: () => Promise<Result>): Promise<Result> {
     if (this.#isSetUpVirtual) return await this.#step(call);
     const standstill = this.#standstill;
@@ -108,7 +108,10 @@ export class FixtureTime {
     return startTimeMs == null ? this.#options : { ...this.#options, roundTrip: 0 };
   }
 
-  /** Otherwise the test's own inVirtualTime() explains what is wrong. */
+  /**
+   * Whether hooks and fixtures can run in virtual time. If something prevents that, the test's own
+   * inVirtualTime() reports it.
+   */
   get #canRunSteps(): boolean {
     return this.#isSetUpVirtual && !this.#kit.isStopped && !areTimersFaked() && !hasGlideClient(this.#kit);
   }
@@ -127,7 +130,8 @@ export class FixtureTime {
       try {
         await scope.run(start, undefined, options);
       } catch (error) {
-        // It waits for something that was started outside. A set-up has no hold() for that, so it goes on in real time.
+        // After a TIMEOUT, the set-up is waiting for something that was started outside virtual time. It has
+        // no hold() for that, so it goes on in real time.
         if (Object(error).code !== 'TIMEOUT') throw error;
       } finally {
         scope.close();
