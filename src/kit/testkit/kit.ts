@@ -36,7 +36,10 @@ export class Kit<Formed extends Topology = Topology> extends Core {
   readonly pushes: Pushes = new Pushes(this);
   readonly addresses: Addresses = new Addresses(this);
   readonly nameTable: NameTable = new NameTable();
-  /** Where the connections of its clients go, in the order in which the router asks. */
+  /**
+   * The rules that route clients' connections to this deployment, in the order in which the router tries
+   * them.
+   */
   readonly rules: Rule[] = [this.nameTable];
   readonly hostnames: Hostnames = new Hostnames(this);
   readonly life: Lifecycle = new Lifecycle(this);
@@ -50,7 +53,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
     this.nodes = new NodeDirectory(this.topology.dataNodes, this.topology, this.members, this.noun);
   }
 
-  /** Every public call passes here before it has any effect. */
+  /** Throws if the deployment is stopped or cannot serve a call. It runs before every public call. */
   admit(call: string, demands: Demands): void {
     if (demands.worksStopped) return;
     this.assertRunning();
@@ -58,7 +61,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
     if (demands.isAsync) assertOpenSocketsCanWork(call);
   }
 
-  /** Makes an instance a member. It is not started. */
+  /** Adds a backend's instance to the deployment as a node, without starting it. */
   addNode(instance: Instance, zone: string | null = null, Handle = TestNode): TestNode {
     const node = new Handle(this, instance, zone);
     this.clients.watch(node);
@@ -70,7 +73,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
     return node;
   }
 
-  /** Starts members at the same instant. */
+  /** Starts the nodes at the same instant of virtual time. */
   startNodes(nodes: readonly TestNode[] = this.members): void {
     this.pump.input(() => {
       beginFormation(this.pump, this.builtIn);
@@ -78,7 +81,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
     });
   }
 
-  /** The last step of reset(). */
+  /** Clears the event log and counters, and restores the clock, as the last step of reset(). */
   clearHistory(rewinds: boolean): void {
     this.log.clear();
     this.clients.reset();
@@ -89,7 +92,9 @@ export class Kit<Formed extends Topology = Topology> extends Core {
     this.beginRun();
   }
 
-  /** The nodes are ready for a test: the timeline starts, and what follows depends only on the seed. */
+  /**
+   * Starts the timeline and reseeds the random generators, so that the next test depends only on the seed.
+   */
   beginRun(): void {
     this.faults.random.restart(0);
     beginRun(this.pump, this.builtIn);
@@ -103,7 +108,7 @@ export class Kit<Formed extends Topology = Topology> extends Core {
       beginRun(this.pump, this.builtIn);
   }
 
-  /** The members that run in this process. */
+  /** The built-in nodes, which are those that run in this process. */
   get builtIn(): NodeProcess[] {
     return this.members.flatMap(({ instance }) => instance.builtIn ?? []);
   }

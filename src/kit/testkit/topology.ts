@@ -1,4 +1,7 @@
-/** What nodes form. The shared parts ask this instead of reading cluster state. Its fixed facts are in api/topologies.ts. */
+/**
+ * The interface of a cluster, a standalone server or a Sentinel group. Shared code uses it instead of reading
+ * cluster state. Its fixed facts are in api/topologies.ts.
+ */
 
 import type { TopologyKind } from '../../api/capabilities.js';
 import type { SlotClaims } from '../../api/node-directory.js';
@@ -6,7 +9,7 @@ import type { Node } from '../../server/node/node.js';
 import type { UnderWay } from '../backends/backend.js';
 import type { NodeRoles, TestNode } from './nodes/test-node.js';
 
-/** Nodes that are not ready after this time never will be. */
+/** The time limit for new nodes to become ready. Those that take longer never will be. */
 export const FORMATION_LIMIT_MS = 60_000;
 
 export type HealthCondition = 'ok' | 'converged' | 'in-sync';
@@ -15,7 +18,7 @@ export type HealthCondition = 'ok' | 'converged' | 'in-sync';
 export interface Heartbeats {
   /** The next time, by its own clock, at which the node has more to do than heartbeats; null when it has now. */
   idleUntilMs(node: Node): number | null;
-  /** Draws their phases again from the seed. @param round the number of the checkpoint. */
+  /** Draws the phases of the heartbeats again from the seed. @param round the number of the checkpoint. */
   restart(nodes: readonly Node[], round: number): void;
   /**
    * For heartbeats that can be skipped without checkpoints: skips what it can before `targetMs`.
@@ -30,7 +33,7 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   readonly kind: TopologyKind;
   /** The members that have keys, which Sentinels do not. The array is changed in place. */
   readonly dataNodes: readonly TestNode[];
-  /** A cluster has none. */
+  /** The current primary of a standalone server or Sentinel group. A cluster has none. */
   readonly primary?: TestNode;
   /** Where clients reach the primary; null in a cluster. */
   readonly endpoint: { readonly port: number; readonly primary: TestNode } | null;
@@ -38,7 +41,7 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   readonly seeds: { host: string; port: number }[];
   /** Further environment variables for the command of `start --exec`. */
   readonly variables?: Readonly<Record<string, string>>;
-  /** Null if it has none. */
+  /** The topology's own periodic messages, for skipping idle time; null if it has none. */
   readonly heartbeats: Heartbeats | null;
   /** Why the condition does not hold; null when it does. */
   problem(
@@ -60,10 +63,10 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   endMigrations?(slots: readonly number[], nodes: readonly TestNode[]): Promise<void>;
   /** Records the members and their roles for reset(). */
   remember(): void;
-  /** Returns to the remembered members. Those that come back may be stopped. */
+  /** Restores the set of nodes that remember() recorded. Nodes that come back may be stopped. */
   restore(): Promise<void>;
   /** Starts all nodes, which are stopped and have their original disks, and waits until they are ready. */
   start(): Promise<void>;
-  /** Waits until the nodes are as healthy as they were when remembered. */
+  /** Waits until the nodes are as healthy as they were at remember(). */
   untilReady(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** The option and result types of protocol/types, for nodes in this process. All are public. */
+/** The option and result types of api/types, for nodes in this process. All are public. */
 
 import type {
   ClientFaultSpecOf,

@@ -1,7 +1,9 @@
 /** Suggests a hash tag that puts keys into one slot, unless that would create a hot slot. */
 
 const SEPARATORS = /([:./|_-])/;
-/** These do the same when they are sent once per key, except that they are no longer atomic. */
+/**
+ * Multi-key commands that do the same when they are sent once per key, except that they are no longer atomic.
+ */
 const SPLITTABLE = /^(?:MGET|MSET|DEL|UNLINK|EXISTS|TOUCH)$/;
 const VERSION = /^v\d+$/i;
 
@@ -23,12 +25,15 @@ export function hashTagRemedy(keys: readonly string[]): string {
   return `Give the keys one hash tag, such as ${tagged.join(' and ')}, or use them separately.${warning}`;
 }
 
-/** With the separators between them. */
+/** Splits a key into its segments and the separators between them, without the braces of a hash tag. */
 function segmentsOf(key: string): string[] {
   return key.replace(/[{}]/g, '').split(SEPARATORS);
 }
 
-/** The keys share an id (`user:1`, `user:ada`), not just the prefix of their type (`sess`, `app:sess`). */
+/**
+ * Whether the keys share an id (`user:1`, `user:ada`), not just the prefix of their type (`sess`,
+ * `app:sess`).
+ */
 function haveOneOwner(names: readonly string[][]): boolean {
   const hasId = (parts: readonly string[]): boolean =>
     parts.some((part) => /\d/.test(part) && !VERSION.test(part));

@@ -26,10 +26,13 @@ const ROLES_REMEDY = 'A cluster refuses it. Use CLUSTER REPLICATE or CLUSTER FAI
 const NO_CLUSTER_REMEDY =
   'A cluster refuses a script with the flag no-cluster. Keep its keys in one slot, and remove the flag.';
 
-/** Tracked here, because the session in front of a real server does not know it. Each list is kept short by witnesses(). */
+/**
+ * The keys of a connection's WATCH and MULTI, at most two of each. They are tracked here because the proxy of
+ * a real server does not know the transaction state.
+ */
 interface Transaction {
   watched: readonly ByteString[];
-  /** Null outside of MULTI. */
+  /** The keys of the queued commands; null outside of MULTI. */
   queued: readonly ByteString[] | null;
 }
 
@@ -43,20 +46,20 @@ export class HazardDetector {
   #singleNode: SingleNodeCalls;
   #beforeReset: readonly ClusterHazard[] = [];
 
-  /** @param clusterDatabases the directive cluster-databases. */
+  /** @param clusterDatabases the value of the directive cluster-databases. */
   constructor(nodes: readonly WatchedNode[], clusterDatabases: number) {
     this.#nodes = nodes;
     this.#clusterDatabases = clusterDatabases;
     this.#singleNode = new SingleNodeCalls(nodes);
   }
 
-  /** Since the last reset. */
+  /** The hazards found since the last reset. */
   get entries(): ClusterHazard[] {
     return new HazardTally([this.#tally, this.#singleNode, this.#hotSlot].flatMap(({ entries }) => entries))
       .entries;
   }
 
-  /** For a whole suite, which may reset between its tests. */
+  /** The hazards found since the start, across resets, for the report of a whole suite. */
   get sinceStart(): ClusterHazard[] {
     return new HazardTally([...this.#beforeReset, ...this.entries]).entries;
   }
@@ -85,7 +88,7 @@ export class HazardDetector {
 
   onScriptCall(node: WatchedNode, call: ScriptCommand): void {
     const declared = witnesses(keysOf(call.script));
-    // The script as a whole has been reported.
+    // A script whose declared keys span slots has already been reported as cross-slot.
     if (declared.length > 1) return;
     const name = commandName(call.script.command, call.script.argv);
     if (!call.runsInCluster) this.#report('standalone-only', name, declared, () => NO_CLUSTER_REMEDY);
@@ -126,7 +129,10 @@ export class HazardDetector {
     else if (queued !== null || name === 'MULTI') state.queued = witnesses([...(queued ?? []), ...keys]);
   }
 
-  /** On a cluster the client has already chosen the node, and a transaction is reported at its EXEC. */
+  /**
+   * Reports a pipeline whose keys span slots, on standalone servers only. On a cluster the client has already
+   * chosen the node, and a transaction is reported at its EXEC.
+   */
   #followPipeline(node: WatchedNode, session: Session, name: string, [key]: readonly ByteString[]): void {
     if (key === undefined || node.instance.node.config.values['cluster-enabled']) return;
     if (name === 'WATCH' || this.#transactions.get(session)?.queued != null) return;
@@ -187,7 +193,9 @@ function keysOf(call: QueuedCommand): readonly ByteString[] {
   return routedKeysOf([call], 0, 1).keys;
 }
 
-/** All keys of the module commands that declare only their first, so that no cluster refuses them. */
+/**
+ * Returns all keys of JSON.MGET and CMS.MERGE. They declare only their first key, so no cluster refuses them.
+ */
 function keysRoutedByFirst(name: string, argv: readonly ByteString[]): readonly ByteString[] {
   if (name === 'JSON.MGET') return argv.slice(1, -1);
   if (name !== 'CMS.MERGE') return [];

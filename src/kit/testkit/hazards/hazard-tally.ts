@@ -6,7 +6,10 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 export const MAX_EXAMPLES = 8;
 const LONGEST_KEY = 128;
 
-/** A copy, because a slice of a string would keep the whole request alive. */
+/**
+ * Returns the start of a key for a report. It copies the text, because a slice would keep the whole request
+ * in memory.
+ */
 export function exampleOf(key: ByteString): string {
   return Buffer.from(key.slice(0, LONGEST_KEY), 'latin1').toString('utf8');
 }
@@ -18,7 +21,7 @@ export class HazardTally {
     for (const hazard of hazards) this.add(hazard);
   }
 
-  /** By kind, then the most frequent first. */
+  /** The hazards, sorted by kind, and then with the most frequent first. */
   get entries(): ClusterHazard[] {
     const rank = ({ kind }: ClusterHazard): number => HAZARD_KINDS.indexOf(kind);
     return [...this.#entries.values()].sort(

@@ -6,7 +6,7 @@ import { slotOfKey } from '../../../server/keyspace/slot-of-key.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { exampleOf, MAX_EXAMPLES } from './hazard-tally.js';
 
-/** Fewer commands say nothing about load. */
+/** The number of commands below which no hot slot is reported, because so few say nothing about load. */
 const LEAST_COMMANDS = 1000;
 
 export class HotSlot {

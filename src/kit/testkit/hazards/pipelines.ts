@@ -6,16 +6,25 @@ import { slotOfKey } from '../../../server/keyspace/slot-of-key.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { exampleOf } from './hazard-tally.js';
 
-/** Other clients split a pipeline by node. A client has no name before Redis 7.2. */
+/**
+ * Matches the client libraries that refuse a pipeline across masters; others split it by node. The empty name
+ * matches too, because libraries report no name before Redis 7.2.
+ */
 const REFUSING_LIBRARY = /^(?:$|ioredis|iovalkey)/;
 const REMEDY =
   'Advice: these commands arrived together. If they are an ioredis pipeline(), it throws on a cluster when its keys are on several masters. Send them with Promise.all() and enableAutoPipelining.';
 
 export class Pipelines {
-  /** The first key of the chunk that each connection is running. Null once the chunk has been reported. */
+  /**
+   * The first key of the chunk of commands that each connection has sent together. Null once the chunk has
+   * been reported.
+   */
   readonly #firstKeys = new Map<Session, ByteString | null>();
 
-  /** @returns a hazard, at most once per chunk. */
+  /**
+   * Records a command's key. It returns a hazard if commands that arrived together span slots, once per
+   * pipeline.
+   */
   add(session: Session, command: string, key: ByteString): ClusterHazard | null {
     if (!REFUSING_LIBRARY.test(session.libName)) return null;
     const first = this.#firstKeys.get(session);

@@ -49,7 +49,7 @@ const NOTIFICATION = /^__key(?:space|event|\*)/;
 const KEY_CHANNEL = /^__keyspace@[^_]+__:/;
 
 interface Unmatched {
-  /** Calls at each master that not all other masters have received too. */
+  /** For each master, the number of calls that it has received and some other master has not. */
   readonly calls: Map<WatchedNode, number>;
   readonly keys: Set<string>;
 }
@@ -90,11 +90,11 @@ export class SingleNodeCalls {
   }
 }
 
-/** @returns the patterns or channels that limit the call; null when it does not count. */
+/** Returns the patterns or channels that limit a command's scope; null if the call is no hazard at all. */
 function patternsOf(command: string, [, ...args]: readonly ByteString[]): readonly ByteString[] | null {
   if (command === 'KEYS') return args;
   if (command.startsWith('PUBSUB')) return args.slice(1);
-  // One iteration counts once, however many pages it has.
+  // A SCAN iteration counts once, however many pages it has.
   if (command === 'SCAN')
     return args[0] === '0'
       ? args.filter((_, at) => at % 2 === 0 && args[at - 1]?.toLowerCase() === 'match')

@@ -3,7 +3,7 @@ import { invalid } from '../../../base/arguments.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 
-/** A certificate's list of names has a 16-bit length. */
+/** The size limit of a certificate's list of names, whose length is encoded in 16 bits. */
 const MAX_CERTIFIED_BYTES = 60_000;
 
 export class Certificates {
@@ -19,7 +19,7 @@ export class Certificates {
     this.#usual = usual;
   }
 
-  /** The test has chosen the names in the certificate of this node. */
+  /** Whether the test has chosen the names in the certificate of this node. */
   isChosen(node: TestNode): boolean {
     return this.#chosen.has(node);
   }
@@ -34,7 +34,7 @@ export class Certificates {
     this.#onChosen();
   }
 
-  /** Lists a name that is about to become one of the usual ones. */
+  /** Reissues the default certificate with a new hostname. */
   add(call: string, name: string): void {
     if (this.#kit.backend.identity === null) return;
     const names = [...this.#usual(), name];
@@ -42,7 +42,9 @@ export class Certificates {
     this.issue(names);
   }
 
-  /** Call it when the usual hosts or the instances of the nodes have changed. */
+  /**
+   * Reissues the certificates. Call it when the hostnames, addresses or instances of the nodes have changed.
+   */
   issue(usual?: readonly string[]): void {
     const { backend } = this.#kit;
     if (backend.issuesCertificates !== true) return;

@@ -35,16 +35,21 @@ type Parts = Core & {
 
 interface Entry {
   readonly name: string;
-  /** Empty until it is pointed at a node. */
+  /** The IP addresses that the hostname resolves to; empty until it is pointed at a node. */
   ips: readonly string[];
-  /** Where it leads, or will after its delays. */
+  /** The nodes that the hostname points at, or will point at after its delayed changes. */
   nodes: readonly TestNode[];
-  /** The addresses that rescheduled nodes have left, until the delay of that move has passed. Oldest first. */
+  /**
+   * The former addresses of rescheduled nodes, oldest first. Lookups return them until the DNS delay has
+   * passed.
+   */
   outdated: readonly string[];
-  /** It stays in the table without an address. */
+  /**
+   * Whether the hostname stays in the table while it has no address, so that the real resolver never sees it.
+   */
   isReserved: boolean;
   follows: { readonly primary: () => TestNode; readonly delayMs: number } | null;
-  /** The newest applies. */
+  /** The active failHostname() faults, with the result that each gives to lookups. The newest applies. */
   readonly failures: Map<Fault<FailedLookup>, Answer>;
 }
 
@@ -52,16 +57,18 @@ export class Hostnames implements Resolver {
   readonly addresses: NodeAddresses;
   readonly relocations: Relocations;
   readonly certificates: Certificates;
-  /** The tables of a test file's deployments, this one among them. They stand for one DNS. */
+  /**
+   * The hostname tables of all deployments of a test file, including this one. Together they act as one DNS.
+   */
   shared: readonly Hostnames[] = [this];
   /** Called when a name or an IP address may lead somewhere else, or to a node in another state. */
   onChange: (() => void) | null = null;
   readonly #kit: Parts;
   readonly #entries = new Map<string, Entry>();
-  /** The delayed ones. */
+  /** The changes of DNS records that are waiting for their delay, by their timers. */
   readonly #moves = new Map<Timer, { readonly entry: Entry; readonly dueMs: number; apply(): void }>();
   #failureCount = 0;
-  /** The ending of the members' own names, with its dot. */
+  /** The domain suffix of the nodes' own hostnames, with its leading dot. */
   #domain: string | null = null;
 
   constructor(kit: Parts) {
@@ -94,7 +101,7 @@ export class Hostnames implements Resolver {
     this.#kit.pump.input(() => this.#move(entry, [primary()], 0));
   }
 
-  /** Gives a member its own name, without an event. */
+  /** Gives a node its own hostname under the option `domain`, without logging an event. */
   assign(name: string, node: TestNode): void {
     this.#domain = canonicalHost(name).replace(/^[^.]*/, '');
     Object.assign(this.#replace('domain', name), { nodes: [node], ips: [this.addresses.of(node)] });
@@ -133,7 +140,7 @@ export class Hostnames implements Resolver {
     });
     this.onChange?.();
     if (this.addresses.areOwn) this.certificates.issue();
-    // They belong to the machine that the node leaves.
+    // Blackhole faults belong to the machine that the node leaves, so they end with the move.
     const blackholes = this.addresses.areOwn ? this.#kit.links.blackholesOf(node) : [];
     await node.restart(restart);
     for (const blackhole of blackholes) blackhole.dispose();
@@ -143,13 +150,18 @@ export class Hostnames implements Resolver {
       await this.#pingPeers(node);
   }
 
-  /** A real node pings its peers as soon as it has started, so they no longer redirect clients to its old address. */
+  /**
+   * Makes a rescheduled node ping its peers. A real node does so as soon as it has started, so they no longer
+   * redirect clients to its old address.
+   */
   async #pingPeers({ process }: TestNode): Promise<void> {
     this.#kit.pump.input(() => process.node.cron.skipPhase());
     await this.#kit.time.advance(MIN_CONNECT_MS);
   }
 
-  /** The node is new, or has moved to another instance. */
+  /**
+   * Updates addresses, DNS records and certificates for a node that is new, or has moved to another instance.
+   */
   onInstance(node: TestNode): void {
     const { addresses, certificates } = this;
     if (addresses.areOwn) {
@@ -166,7 +178,7 @@ export class Hostnames implements Resolver {
     this.addresses.remember();
   }
 
-  /** For reset(), after the faults have ended: empties the table. */
+  /** Empties the hostname table. reset() calls it after the faults have ended. */
   clear(): void {
     for (const entry of this.#entries.values()) this.#remove(entry);
     this.addresses.clear();
@@ -193,7 +205,7 @@ export class Hostnames implements Resolver {
     }
   }
 
-  /** How long it takes until the last delayed move has happened. */
+  /** The virtual time until the last delayed change of a DNS record takes effect. */
   get remainingDelayMs(): number {
     const nowMs = this.#kit.pump.clock.nowMs();
     return Math.max(0, ...[...this.#moves.values()].map(({ dueMs }) => dueMs - nowMs));
@@ -212,7 +224,9 @@ export class Hostnames implements Resolver {
     return this.addresses.ownerOf(ip);
   }
 
-  /** The member at an address, by its real one, a made-up one or a hostname. Failing lookups are disregarded. */
+  /**
+   * Finds the node at a real address, a simulated IP address or a hostname. Failing lookups are disregarded.
+   */
   nodeAt(host: string, port: number): TestNode | undefined {
     const wanted = canonicalHost(host);
     return (
@@ -230,7 +244,7 @@ export class Hostnames implements Resolver {
     return this.nodeAt(host, port) === node && this.addresses.isClientPort(node, port);
   }
 
-  /** The member that a node replicates without cluster mode. */
+  /** The master of a node without cluster mode, if that master is in this deployment. */
   masterOf({ instance }: TestNode): TestNode | undefined {
     const master = instance.isRunning ? instance.node.replication.masterAddress() : null;
     if (master === null) return undefined;
@@ -245,7 +259,7 @@ export class Hostnames implements Resolver {
     );
   }
 
-  // Resolver
+  // Whether a lookup fault is active or a DNS change is pending, in any deployment of the test file.
 
   get isUnsettled(): boolean {
     return this.shared.some((table) => table.#failureCount > 0 || table.#moves.size > 0);
@@ -283,7 +297,10 @@ export class Hostnames implements Resolver {
     };
   }
 
-  /** The table has all names of the option `domain`, unless the setup entry may redirect one. */
+  /**
+   * Whether an unknown name is under the option `domain`, so that its lookup fails. It is false with the
+   * setup entry, which may redirect the name.
+   */
   #isMissingInDomain(name: string): boolean {
     if (this.#domain === null || this.#kit.network.surroundings !== null) return false;
     return canonicalHost(name).endsWith(this.#domain);
@@ -293,14 +310,17 @@ export class Hostnames implements Resolver {
     return this.ownerOf(this.#entries.get(host)?.ips[0] ?? host);
   }
 
-  /** In all shared tables, its own first. */
+  /** Returns a hostname's entries in the tables of all deployments, this deployment's first. */
   #entriesOf(name: string): Entry[] {
     return [...new Set([this, ...this.shared])].flatMap((table) =>
       table.#entries.size === 0 ? [] : (table.#entries.get(canonicalHost(name)) ?? []),
     );
   }
 
-  /** @returns undefined while a redirected name waits for its first move, and so still leads where it did. */
+  /**
+   * Returns the result of looking up a hostname. It is undefined for a redirected name whose first DNS change
+   * is still delayed, so that the redirect still applies.
+   */
   #answer({ name, nodes, ips: [address, ...others] }: Entry, counts: boolean): Answer | undefined {
     const [fault, failure] =
       this.#entriesOf(name)
@@ -313,7 +333,7 @@ export class Hostnames implements Resolver {
     return isRedirected ? undefined : { error: 'ENOTFOUND' };
   }
 
-  /** @returns undefined if another table has the name. */
+  /** Returns the result of a client's lookup; undefined if the name points at another deployment. */
   #answerForClients(entry: Entry, counts: boolean): Answer | undefined {
     const isElsewhere = !hasAddress(entry) && this.#entriesOf(entry.name).some(hasAddress);
     return isElsewhere ? undefined : this.#answer(entry, counts);
@@ -341,7 +361,7 @@ export class Hostnames implements Resolver {
     return entry;
   }
 
-  /** The entry of a name that gets a new target, which overrides the moves that are still delayed. */
+  /** Returns the entry of a hostname that gets a new target, and cancels its delayed changes. */
   #replace(call: string, name: string): Entry {
     if (!this.#entries.get(canonicalHost(name))?.nodes.length)
       this.certificates.add(call, canonicalHost(name));
@@ -351,7 +371,9 @@ export class Hostnames implements Resolver {
     return entry;
   }
 
-  /** Another deployment has given the name a new target, so it moves no more in this table. */
+  /**
+   * Cancels a hostname's delayed changes in this table, because another deployment has given it a new target.
+   */
   #stayPut(name: string): void {
     const entry = this.#entries.get(name);
     if (entry === undefined) return;
@@ -366,7 +388,7 @@ export class Hostnames implements Resolver {
     this.#kit.nameTable.setRecord(entry.name, null);
   }
 
-  /** The name leads to another deployment from now on. Its faults stay. */
+  /** Drops the addresses of a hostname that now points at another deployment. Its lookup faults stay. */
   #giveUp(name: string): void {
     const entry = this.#entries.get(name);
     if (entry === undefined || !hasAddress(entry)) return;
@@ -385,7 +407,7 @@ export class Hostnames implements Resolver {
     this.onChange?.();
   }
 
-  /** The names of a node follow it to its new address. Their other addresses stay. */
+  /** Points a node's hostnames at its new IP address after the delay. Their other addresses stay. */
   #followNode(node: TestNode, delayMs: number, formerIp?: string): void {
     const isIts = (ip: string): boolean => this.ownerOf(ip) === node;
     for (const entry of this.#entries.values()) {
@@ -405,7 +427,7 @@ export class Hostnames implements Resolver {
     return outdated.find((ip) => this.ownerOf(ip) === node) ?? this.addresses.of(node);
   }
 
-  /** The nodes of all deployments use these names, so none of them is idle any longer. */
+  /** Tells all deployments of a DNS change, so that none of them goes on treating its nodes as idle. */
   #onChanged(): void {
     for (const table of this.shared) table.#kit.network.onChanged();
     this.onChange?.();

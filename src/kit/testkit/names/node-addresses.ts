@@ -15,21 +15,26 @@ import { nodesByPort } from './shared-hostname.js';
 
 type Parts = Core & { readonly nameTable: NameTable };
 
-/** The addresses count down from 127.76. Those above it are the setup entry's. */
+/**
+ * The number of /16 address blocks. They count down from 127.76, and the setup entry uses the higher ones.
+ */
 const BLOCKS = 76;
-/** A node's port numbers are arbitrary, so the ones that it would have in production lead to it too. */
+/**
+ * Redis's default ports. A node's port numbers are arbitrary, so the ones that it would have in production
+ * lead to it too.
+ */
 export const STANDARD_PORTS = { data: 6379, bus: 16_379, sentinel: 26_379 };
 
 export class NodeAddresses {
   /** The option `ownAddresses`. */
   readonly areOwn: boolean;
-  /** The test has read `natMap`, with which a client gets around these addresses. */
+  /** Whether the test has read `natMap`, with which a client gets around these addresses. */
   mayBeBypassed = false;
   readonly #kit: Parts;
   readonly #current = new Map<TestNode, string>();
   readonly #owners = new Map<string, TestNode>();
   #count = 0;
-  /** The own addresses after the start, which reset() brings back. */
+  /** The IP address that each node had after the start with `ownAddresses`, which reset() restores. */
   #first: readonly (readonly [TestNode, NodeProcess, string])[] = [];
   readonly #timeouts: Timer[] = [];
   readonly #addressesOf: (name: string) => readonly string[];
@@ -42,7 +47,7 @@ export class NodeAddresses {
     if (this.areOwn) kit.backend.useOwnAddresses?.(() => this.#next());
   }
 
-  /** The addresses that nodes have as their own now. */
+  /** The current IP address of each node with `ownAddresses`; empty without that option. */
   get own(): ReadonlyMap<TestNode, string> {
     return this.areOwn ? this.#current : new Map();
   }
@@ -52,22 +57,25 @@ export class NodeAddresses {
     return this.areOwn && this.#owners.size > this.#current.size;
   }
 
-  /** Former addresses too. */
+  /** The node of each simulated IP address, including addresses that nodes have left. */
   get owners(): ReadonlyMap<string, TestNode> {
     return this.#owners;
   }
 
-  /** They are numbered in the order of first use, so that a run repeats. */
+  /**
+   * Returns a node's simulated IP address. Addresses are assigned in the order of first use, so that runs
+   * repeat.
+   */
   of(node: TestNode): string {
     return this.#current.get(node) ?? this.#give(node, this.#next());
   }
 
-  /** The node has a new instance, which has come with an address of its own. */
+  /** Registers the IP address that a node's new instance was created with. */
   adopt(node: TestNode): void {
     this.#give(node, node.process.ip);
   }
 
-  /** Moves the node to another machine. Its address swallows packets from now on. */
+  /** Moves the node to another machine. Packets to its former address are dropped from now on. */
   retire(node: TestNode): void {
     const { network } = this.#kit;
     // A replica reconnects as soon as its master has ended. A real machine outlives the process long enough to refuse that.
@@ -128,7 +136,10 @@ export class NodeAddresses {
     }
   }
 
-  /** An application may be configured with any port, so the only wrong one for a client is one that the node announces wrongly. */
+  /**
+   * Decides where a client's connection to a simulated IP address goes. An application may be configured with
+   * any port, so the only wrong one for a client is one that the node announces wrongly.
+   */
   #routeOfClient(ip: string, port: number): Route {
     const node = this.routeOf(ip) ?? 'refused';
     if (typeof node === 'string') return node;
@@ -167,7 +178,7 @@ function announcedPortsOf({ node }: NodeProcess): number[] {
   ];
 }
 
-/** An IPv4-mapped IPv6 address leads to the same host. */
+/** Converts an IPv4-mapped IPv6 address to IPv4, and returns any other address as it is. */
 function unmapped(ip: string): string {
   return (ip.includes(':') && mappedAddressIn(canonicalHost(ip))) || ip;
 }

@@ -1,9 +1,15 @@
-/** When each node was rescheduled, and when DNS follows. The names that the setup entry redirects move by this record. */
+/**
+ * Records when each node was rescheduled, and when DNS shows that. Hostnames that the setup entry redirects
+ * change their IP address accordingly.
+ */
 import type { Clock, Timer } from '../../../server/time/clock.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 
-/** The numbers grow across all deployments, because one name can lead to the nodes of several. */
+/**
+ * The number of the latest reschedule(). It grows across all deployments, because one name can lead to the
+ * nodes of several.
+ */
 let count = 0;
 
 /** What a name leads to: the primary, the replica, the cluster's node or the Sentinel with this index, or a fixed node. */
@@ -16,7 +22,7 @@ export class Relocations {
   readonly #onPublished: () => void;
   readonly #delays: Timer[] = [];
 
-  /** @param onPublished is called when a delay has passed. */
+  /** @param onPublished is called when the DNS delay of a rescheduled node has passed. */
   constructor(kit: Core, onPublished: () => void) {
     this.#kit = kit;
     this.#onPublished = onPublished;
@@ -31,12 +37,12 @@ export class Relocations {
       this.#delays.push(this.#clock.scheduleAfter(delayMs, this.#onPublished));
   }
 
-  /** The number of the last relocation in the node's role; 0 if there was none. */
+  /** The sequence number of the latest reschedule() of a node in this node's role; 0 if there was none. */
   latestOf(node: TestNode): number {
     return this.#lastOf(node, Number.POSITIVE_INFINITY);
   }
 
-  /** The same for the last one that lookups show. */
+  /** Like latestOf(), but counts only the moves whose DNS delay has passed. */
   publishedOf(node: TestNode): number {
     return this.#lastOf(node, this.#clock.steadyMs());
   }
@@ -58,7 +64,10 @@ export class Relocations {
     return Math.max(...this.#rolesOf(node).map(lastIn));
   }
 
-  /** A name follows a failover or the removal of its node, and the addresses that it has lost must stay silent then. */
+  /**
+   * The roles under which a node's moves are recorded. A hostname follows the role after a failover or a
+   * removal, and its former addresses must stay unreachable then.
+   */
   #rolesOf(node: TestNode): Role[] {
     const { primary, dataNodes } = this.#kit.topology;
     const sentinels = this.#kit.members.filter((member) => !dataNodes.includes(member));

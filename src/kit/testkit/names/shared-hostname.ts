@@ -3,6 +3,7 @@ import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 
 /**
+ * Maps the ports of a shared hostname to the nodes that announce them.
  * @param isName whether a hostname resolves to the IP address that a client has dialed.
  * @returns the ports that exactly one node announces with such a hostname.
  */
@@ -16,7 +17,7 @@ export function nodesByPort({ members }: Core, isName: (host: string) => boolean
   return new Map([...owners].filter((entry): entry is [number, TestNode] => entry[1] !== null));
 }
 
-/** The other nodes remember that of a node that is down. */
+/** The hostname and port that a node announces. For a stopped node, they come from a running node's view. */
 function announcedAddressOf(
   node: TestNode,
   members: readonly TestNode[],

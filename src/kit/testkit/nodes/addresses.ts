@@ -17,11 +17,11 @@ type Parts = Core & { readonly hostnames: Hostnames };
 export class Addresses {
   readonly #kit: Parts;
   #addresses: ClientAddresses | null = null;
-  /** Also of nodes that have left, so that no address is given out twice. */
+  /** The mapped address of each node. Removed nodes stay, so that no address is given out twice. */
   #announced = new Map<TestNode, AdvertisedAddress>();
-  /** What reset() returns to. */
+  /** The address mapping that reset() restores. */
   #first = { addresses: this.#addresses, announced: this.#announced };
-  /** Also former ids: peers go on listing a node that has left or lost its identity. */
+  /** The nodes by id, including former ids: peers go on listing a node that has left or lost its identity. */
   readonly #byId = new Map<string, TestNode>();
 
   constructor(kit: Parts) {
@@ -70,7 +70,7 @@ export class Addresses {
     this.#announced.set(node, address);
   }
 
-  /** Where clients find the nodes that there are now. */
+  /** Maps the address that each current node announces to its real address, for ioredis's option `natMap`. */
   get natMap(): AddressMap {
     const { own } = this.#kit.hostnames.addresses;
     const announced = this.#kit.members.map((node) => {
@@ -89,7 +89,7 @@ export class Addresses {
     return false;
   }
 
-  /** From now on reset() comes back to these. */
+  /** Saves the current address mapping as the one that reset() restores. */
   remember(): void {
     this.#first = { addresses: this.#addresses, announced: new Map(this.#announced) };
     this.#noteIds();

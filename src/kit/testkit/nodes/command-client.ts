@@ -1,4 +1,4 @@
-/** Runs commands on a node without a socket: the bytes go straight into a session of it. */
+/** Runs commands on a node without a socket: the bytes go straight into the node's client connection. */
 
 import { NOT_ALLOWED } from '../../../api/refusals.js';
 import type { BufferReply, CommandArgument, CommandReply } from '../../../api/types/nodes.js';
@@ -17,10 +17,10 @@ import { RedisParser } from './reply-parser.js';
 /** A reply from the parser: strings are Buffers, and integers are decimal strings. */
 type ParsedReply = Buffer | string | null | ParsedReply[];
 
-/** Gets the reply, or why there is none. */
+/** The callback of a pending command, which gets its reply or its failure. */
 type Waiting = (answer: ParsedReply | Refusal) => void;
 
-/** The error itself is made where the caller is on the stack. */
+/** The text of a command's failure. The Error is created later, so that its stack trace shows the caller. */
 class Refusal {
   readonly text: string;
 
@@ -38,8 +38,8 @@ export class CommandClient {
   readonly #waiting: Waiting[] = [];
 
   /**
-   * @param options `tls`: the node shall take it for a client that came over TLS. `isOperator`: no `rename-command` stands in its
-   *   way, as it works for the test kit itself.
+   * @param options `tls` makes the node treat the connection as encrypted. `isOperator` makes it ignore
+   * `rename-command`, for the library's own commands.
    */
   constructor(
     process: ClientHost,
@@ -52,7 +52,9 @@ export class CommandClient {
     this.#isOperator = isOperator;
   }
 
-  /** @returns the reply; rejects with COMMAND_FAILED and the server's text when it is an error. */
+  /**
+   * Runs one command and returns its reply. An error reply rejects with COMMAND_FAILED and the server's text.
+   */
   async run(args: readonly CommandArgument[]): Promise<CommandReply> {
     const [reply] = await this.runAll([args]);
     return reply as CommandReply;
@@ -80,11 +82,11 @@ export class CommandClient {
     this.#process.warmUp?.(request);
     const answers: Promise<Reply | Refusal>[] = [];
     this.#pump.input(() => {
-      // Before the connection is opened: it may be refused, and that is the answer then.
+      // The callbacks are queued before the connection opens, so that they get the error if it is refused.
       for (const _ of commands)
         answers.push(
           new Promise((resolve) =>
-            // At once: the parser uses its memory again.
+            // The reply is converted at once, because the parser reuses its memory.
             this.#waiting.push((answer) => resolve(answer instanceof Refusal ? answer : read(answer))),
           ),
         );
@@ -104,7 +106,7 @@ export class CommandClient {
     return replies as Reply[];
   }
 
-  /** Ends the connection, and with it what waits for an answer; the next command opens another one. */
+  /** Closes the connection, and rejects its pending commands. The next command opens a new one. */
   close(): void {
     this.#pump.input(() => this.#process.deliver(() => this.#session?.onConnectionClosed(), this.#session));
     this.#session = null;
@@ -126,7 +128,7 @@ export class CommandClient {
       tls: this.#tls,
       isOurs: true,
       write: (bytes) => {
-        // A fast-forward lets the caller react before time moves on.
+        // Counting the reply as traffic makes a fast-forward wait for the caller to react.
         this.#pump.traffic++;
         parser.execute(Buffer.from(bytes as string, 'latin1'));
       },
@@ -151,9 +153,12 @@ export class CommandClient {
   }
 }
 
-/** `CLUSTER SETSLOT`, `GET`: arguments may be secrets or very long. */
+/**
+ * A command's name for errors, such as `GET` or `CLUSTER SETSLOT`. Arguments may be secret or long, and are
+ * left out.
+ */
 function nameOf([name = '', second]: readonly CommandArgument[]): string {
-  // Arguments may have been joined to either name by mistake.
+  // The caller may have put arguments into the same string as the command or subcommand.
   const [word = '', next] = `${name} ${typeof second === 'string' ? second.slice(0, LONGEST_NAME) : ''}`
     .trim()
     .toUpperCase()
@@ -208,7 +213,7 @@ function safeInteger(digits: string): number | null {
 
 function toBytes(argument: CommandArgument): Bulk {
   if (typeof argument === 'string') return bytesToBulk(Buffer.from(argument, 'utf8'));
-  // Of whatever realm, as in Jest.
+  // Unlike instanceof, isView() also accepts a Buffer from another realm, such as Jest's sandbox.
   if (ArrayBuffer.isView(argument)) return bytesToBulk(asBuffer(argument));
   return String(argument);
 }

@@ -7,7 +7,10 @@ import { awaitReply } from '../time/await-reply.js';
 import { CommandClient } from './command-client.js';
 import type { TestNode } from './test-node.js';
 
-/** @returns the reply. @throws as pipelineOn */
+/**
+ * Runs one command on a new connection to the node, and returns its reply.
+ * @throws the same errors as pipelineOn().
+ */
 export async function runOn(
   node: TestNode,
   pump: RealTimePump,
@@ -28,7 +31,7 @@ export async function bytesFrom(
 }
 
 /**
- * Not on the connection of command(): that one may be in the middle of something.
+ * Runs a pipeline on a new connection, because that of node.command() may be blocked or in a transaction.
  * @throws RedisTestClusterError COMMAND_FAILED, also when the node is paused and would never answer; STOPPED.
  */
 export function pipelineOn(

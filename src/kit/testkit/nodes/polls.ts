@@ -1,14 +1,24 @@
 /**
- * A built-in node answers command() without a turn of the event loop. A loop that polls with it would therefore starve the client or
- * the timer that it waits for, and the runner's timeout too.
+ * Detects loops that poll with node.command(). A built-in node answers command() without a turn of the event
+ * loop. A loop that polls with it would therefore starve the client or the timer that it waits for, and the
+ * runner's timeout too.
  */
 import type { CommandArgument } from '../../../api/types/nodes.js';
 
-/** Up to this many repeats take no turn, so that a test which does not poll keeps its order of events. */
+/**
+ * A command can repeat this often without yielding to the event loop, so that a test which does not poll
+ * keeps its order of events.
+ */
 const FREE_REPEATS = 1000;
-/** The different commands that one pass of a loop may send to a node. */
+/**
+ * The number of distinct recent commands that are remembered, since one pass of a polling loop may send
+ * several.
+ */
 const REMEMBERED = 16;
-/** Longer arguments are values, which a poll does not send. */
+/**
+ * The number of characters of each argument that are compared. Longer arguments are values, which a poll does
+ * not send.
+ */
 const COMPARED_LENGTH = 100;
 
 export class Polls {
@@ -20,7 +30,7 @@ export class Polls {
     const words = args
       .slice(0, 4)
       .map((word) => (typeof word === 'object' ? '' : String(word).slice(0, COMPARED_LENGTH)));
-    // A loop around INCR or RPUSH makes progress by itself.
+    // An integer reply is compared too, because a loop around INCR or RPUSH makes progress and is no poll.
     const text = `${words.join(' ')} ${typeof reply === 'number' ? reply : ''}`;
     if (this.#recent.includes(text)) return ++this.#repeats > FREE_REPEATS;
     if (this.#recent.push(text) > REMEMBERED) this.#recent.shift();

@@ -45,13 +45,13 @@ import { Suspension } from './suspension.js';
 
 const DATA_FILES = /\.(?:rdb|aof|manifest)$/;
 
-/** The place of a node in its topology. */
+/** Tells a node's id, role, master and slots in its topology. */
 export interface NodeRoles {
   idOf(node: TestNode): string;
   isReplica(node: TestNode): boolean;
   masterIdOf(node: TestNode): string | undefined;
   slotsOf(node: TestNode): SlotRanges;
-  /** The stopped node is about to restart without its data or its nodes.conf. */
+  /** Called before a stopped node restarts without its data or its nodes.conf. */
   onFilesLost?(node: TestNode): void;
 }
 
@@ -144,12 +144,15 @@ export class TestNode extends ShownNode {
     return this.#instance.state;
   }
 
-  /** The release it behaves as. */
+  /** The Redis or Valkey release that the node behaves as. */
   get version(): RedisVersion {
     return this.#instance.version;
   }
 
-  /** Its availability zone (Valkey), from the option `zones` or `addNode({ zone })`. Null if it has none. */
+  /**
+   * The node's availability zone (Valkey), from the option `zones` or `addNode({ zone })`. Null if it has
+   * none.
+   */
   get zone(): string | null {
     if (this.isRunning) this.#zone = fromByteString(this.instance.node.config.values['availability-zone']);
     return this.#zone || null;
@@ -159,23 +162,26 @@ export class TestNode extends ShownNode {
     return this.#instance.isRunning;
   }
 
-  /** Its role in its own view or, while it is stopped, in that of the other nodes. */
+  /** The node's role in its own view or, while it is stopped, in that of the other nodes. */
   get role(): 'master' | 'replica' {
     return this.#owner.topology.isReplica(this) ? 'replica' : 'master';
   }
 
-  /** The hash slots that it serves, as ascending inclusive ranges. Empty for a replica and without cluster mode. */
+  /**
+   * The hash slots that the node serves, as ascending inclusive ranges. Empty for a replica and without
+   * cluster mode.
+   */
   get slots(): SlotRanges {
     return this.#owner.topology.slotsOf(this);
   }
 
-  /** Its master; null for a master. */
+  /** The master that this node replicates; null for a master. */
   get master(): TestNode | null {
     const id = this.#owner.topology.masterIdOf(this);
     return id === undefined ? null : (this.#owner.members.find((node) => node.id === id) ?? null);
   }
 
-  /** Its replicas, running or not. */
+  /** The node's replicas, running or not. */
   get replicas(): TestNode[] {
     const { id } = this;
     return this.#owner.members.filter(
@@ -183,7 +189,7 @@ export class TestNode extends ShownNode {
     );
   }
 
-  /** Its address in the form that ioredis and valkey-glide take. */
+  /** The node's address in the form that ioredis and valkey-glide take. */
   get address(): { readonly host: string; readonly port: number } {
     return { host: this.host, port: this.port };
   }
@@ -406,12 +412,18 @@ export class TestNode extends ShownNode {
     this.#instance = instance;
   }
 
-  /** @internal A partition drops the packets between it and its clients, so its machine does not even refuse them. */
+  /**
+   * @internal Whether a partition drops the packets between the node and its clients, so its machine does not
+   * even refuse them.
+   */
   get isDark(): boolean {
     return this.#owner.links.darkens(this);
   }
 
-  /** @internal */
+  /**
+   * @internal Calls `run` once the node is neither suspended nor cut off from clients. The result cancels the
+   * wait.
+   */
   whenAwake(run: () => void): () => void {
     const process = this.#instance.builtIn;
     const machine = process?.machine;
@@ -435,7 +447,7 @@ export class TestNode extends ShownNode {
     return this.#instance.ports;
   }
 
-  /** @internal The node on its backend. */
+  /** @internal The backend's object for this node, which runs it in this process or as a real server. */
   get instance(): Instance {
     return this.#instance;
   }

@@ -11,17 +11,23 @@ interface Origin {
 }
 
 let randomRoot: number | undefined;
-/** By root and file. */
+/** The number of seeds drawn so far, by root seed and test file. */
 const counts = new Map<string, number>();
 const origins = new Map<number, Origin>();
 
-/** That of the variable, or else a random one. @throws RedisTestClusterError INVALID_ARGUMENT */
+/**
+ * The seed from which all default seeds derive: the one in REDIS_TEST_CLUSTER_SEED, or else a random one.
+ * @throws RedisTestClusterError INVALID_ARGUMENT
+ */
 export function rootSeed(): number {
   randomRoot ??= seedOfText(`${realNowMs()} ${process.pid}`);
   return readReplay()?.seed ?? randomRoot;
 }
 
-/** Each file has its own count, so it gets the same seeds when it runs alone. */
+/**
+ * Draws the next default seed of a test file. Each file has its own count, so it gets the same seeds when it
+ * runs alone.
+ */
 export function defaultSeed(file = callingFile()): number {
   const root = rootSeed();
   const key = `${root} ${file}`;

@@ -27,7 +27,10 @@ export function hintFor(replay: Replay): string {
   return `${OPENING} ${assignmentOf(replay)}`;
 }
 
-/** @returns '' without `strict` and virtual time, and if the options leave nothing to chance. */
+/**
+ * Builds the hint on how to repeat a failed test.
+ * @returns '' without `strict` and virtual time, and if the options leave nothing to chance.
+ */
 export function hintForRuns(all: readonly SeededRun[]): string {
   const runs = all.filter(({ strict, dates }) => strict || dates.wasVirtual);
   const drawn = runs.findLast(({ isSeedGiven }) => isSeedGiven !== true);
@@ -42,7 +45,10 @@ export function hintForRuns(all: readonly SeededRun[]): string {
 /** The deployments that were running during the present test, each with its file in vitest. */
 const recent = new Map<Parts, string | undefined>();
 
-/** The tests that fail while these nodes run get the hint, also if no hook or fixture knows of them. */
+/**
+ * Adds the hint on how to repeat a run to tests that fail while these nodes run, even without our hooks or
+ * fixtures.
+ */
 export function hintInFailedTests(kit: Parts): void {
   // A test that starts nodes in a loop must not keep them all in memory.
   forgetStopped();

@@ -7,7 +7,7 @@ import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { Instance } from '../../backends/backend.js';
 import { TimeControl } from './time-control.js';
 
-/** Twice the timeout of MIGRATE. */
+/** The virtual time after which the wait for a reply fails. It is twice the timeout of MIGRATE. */
 const LIMIT_MS = 120_000;
 /** With a flowing clock the test gets this much real time to end the delay itself. */
 const PATIENCE_MS = 5000;

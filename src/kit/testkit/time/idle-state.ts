@@ -1,8 +1,9 @@
 /**
- * Whether the nodes are idle, and until when: they exchange heartbeats, and nothing will follow from those.
+ * Decides whether the nodes are idle, and until when. Idle nodes only exchange heartbeats, and nothing will
+ * follow from those.
  *
- * Without network faults their state proves it. With a partition, a paused node or a cluster that is down it does not, and the
- * nodes count as idle once nothing has happened for several node timeouts.
+ * Without network faults their state proves it. With a partition, a paused node or a cluster that is down it
+ * does not, and the nodes count as idle once nothing has happened for several node timeouts.
  */
 
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
@@ -15,31 +16,46 @@ import type { TestNode } from '../nodes/test-node.js';
 import type { Heartbeats } from '../topology.js';
 
 /**
- * Runs after a change and at the end of an advance. Acknowledgements, the AOF's fsync and the rates in INFO each take up to a second
- * and can follow each other, so less would leave one of them undone. More only costs time.
+ * The virtual time that is never skipped after a change and at the end of an advance. Acknowledgements, the
+ * AOF's fsync and the rates in INFO each take up to a second and can follow each other, so less would leave
+ * one of them undone. More only costs time.
  */
 export const MARGIN_MS = 2000;
-/** A shorter time costs less to run than to prove idle. */
+/**
+ * The shortest time that is skipped. Running a shorter time costs less than proving that the nodes are idle.
+ */
 export const MIN_SKIP_MS = 200;
 
-/** The time without a change that stands in for a proof: at least this long, and this many node timeouts or replication ping periods. */
+/**
+ * The time without a change after which nodes are assumed to be idle: at least this long, and this many node
+ * timeouts or replication ping periods.
+ */
 const MIN_UNCHANGED_MS = 30_000;
 const UNCHANGED_PERIODS = 4;
-/** A fault may drop a failure report forever. It is awaited for this many of those times. */
+/**
+ * The wait for a missing failure report, as a multiple of the time after which nodes are assumed to be idle.
+ * It is limited because a fault may drop the report forever.
+ */
 const REPORT_PATIENCE = 10;
 
 export interface IdleState {
   /** The running nodes. */
   readonly nodes: readonly Node[];
-  /** The first time at which one of them has more to do than heartbeats; may be infinite, or in the past. */
+  /** The first time at which a node has more to do than heartbeats; may be infinite, or in the past. */
   readonly untilMs: number;
-  /** Their state proves it. */
+  /**
+   * Whether the nodes' state proves that they are idle. Otherwise it is assumed, after a long time without
+   * changes.
+   */
   readonly isProven: boolean;
-  /** Nothing else is in progress either, and nothing observes the heartbeats. */
+  /**
+   * Whether the idle time can be skipped: nothing else is in progress, and nothing observes the heartbeats.
+   */
   readonly isSkippable: boolean;
 }
 
 /**
+ * Finds out until when the nodes will only exchange heartbeats.
  * @param unchangedMs virtual time since the last event, client command or change of faults.
  * @returns null when they are not idle.
  */
@@ -93,7 +109,10 @@ function neededUnchangedMs(nodes: readonly Node[]): number {
   return Math.max(MIN_UNCHANGED_MS, UNCHANGED_PERIODS * periodMs);
 }
 
-/** A replica looks its master's name up again only after its attempt has timed out, and the name may have moved with the last change. */
+/**
+ * Whether a replica may still be connecting to its master's former address. It looks its master's name up
+ * again only after its attempt has timed out, and the name may have moved with the last change.
+ */
 function mayDialFormerAddress({ replication, config }: Node, unchangedMs: number): boolean {
   const master = replication.isMasterLinkUp() ? null : replication.masterAddress();
   return (
@@ -102,8 +121,9 @@ function mayDialFormerAddress({ replication, config }: Node, unchangedMs: number
 }
 
 /**
- * The rule for every skip: it ends before the first deadline of any node.
- * @param protocolUntilMs a node's next deadline in the protocol of its topology, by its own clock; null when it is busy now.
+ * Returns the first deadline of any node, before which a skip of idle time must end.
+ * @param protocolUntilMs a node's next deadline in the protocol of its topology, by its own clock; null when
+ * it is busy now.
  * @returns a time on the shared clock; null when a handshake, a failover or a slot migration is in progress.
  */
 export function idleUntilMs(
@@ -121,7 +141,7 @@ export function idleUntilMs(
   return firstMs;
 }
 
-/** Every replica is connected, and is pinged often enough to stay so. */
+/** Whether every replica is connected, and is pinged often enough to stay so. */
 function replicateSteadily(nodes: readonly Node[]): boolean {
   const periodS = Math.max(...nodes.map(({ config }) => config.values['repl-ping-replica-period']));
   return nodes.every(
@@ -140,7 +160,10 @@ export function haveBothEnds(nodes: readonly Node[]): boolean {
   return [...balances.values()].every((balance) => balance === 0);
 }
 
-/** Such a link is going to time out. Its offsets do not show that when only the hellos of Sentinels are unacknowledged. */
+/**
+ * Whether a replication link of the node has been silent for `silenceMs`, and so is going to time out. Its
+ * offsets do not show that when only the hellos of Sentinels are unacknowledged.
+ */
 function hasSilentLink(node: Node, silenceMs: number): boolean {
   const { replication } = node;
   const sinceMs = node.nowMs() - silenceMs;
@@ -148,7 +171,10 @@ function hasSilentLink(node: Node, silenceMs: number): boolean {
   return replication.replicas.some(({ ackAtMs }) => ackAtMs < sinceMs);
 }
 
-/** Other nodes, such as a real redis-server, run in real time. */
+/**
+ * Whether the cluster includes nodes outside this deployment, such as a real redis-server. Those run in real
+ * time.
+ */
 function knowsOutsiders(members: readonly TestNode[], states: ReadonlyMap<string, ClusterState>): boolean {
   const ids = new Set(members.map(({ id }) => id));
   return [...states.values()].some(({ nodes }) => nodes.list.some(({ id }) => !ids.has(id)));

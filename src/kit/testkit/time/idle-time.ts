@@ -15,16 +15,25 @@ import type { Core } from '../core.js';
 import { type IdleState, idleStateOf, MARGIN_MS, MIN_SKIP_MS } from './idle-state.js';
 import { LastChange } from './last-change.js';
 
-/** advance() skips only whole seconds, so that all crons keep their phases. */
+/**
+ * The interval at which advance() checks for idle time. It skips only whole seconds, so that all crons keep
+ * their phases.
+ */
 const LOOK_MS = 1000;
 const CHECKPOINT_MS = 5000;
 const RETRY_MS = 250;
 const ACK_PERIOD_MS = 1000;
-/** Runs after a skip under faults, so that delayed pings are in flight and broken links are being retried again. Also after many keys expired at once. */
+/**
+ * The virtual time that runs in full after a skip under faults, so that delayed pings are in flight and
+ * broken links are being retried again. It also applies after many keys expired at once.
+ */
 const LONG_MARGIN_MS = 20_000;
-/** Deleting this many keys at once does not grow the buffers of replicas. */
+/** The most keys that can expire at once without growing the output buffers of replicas. */
 const FEW_KEYS = 16;
-/** Following a Date blocks the event loop. If nothing can be skipped, only this much of a jump is run. */
+/**
+ * The most virtual time that is run without skipping when the clock follows a jump of a faked Date, because
+ * that blocks the event loop.
+ */
 const LONGEST_BLOCKING_MS = 2 * 3_600_000;
 
 export class IdleTime {
@@ -32,12 +41,18 @@ export class IdleTime {
   readonly #pump: RealTimePump;
   readonly #clock: VirtualClock;
   readonly #network: Network;
-  /** The last event, client traffic, change of faults, or message that a fault or a recording counts. */
+  /**
+   * The time of the last event, client traffic, change of faults, or message that a fault or a recording
+   * counts.
+   */
   readonly #lastActivity = new LastChange(0);
-  /** The same without client traffic, but with changes of the configuration and writes to an AOF. */
+  /**
+   * Like #lastActivity, but it ignores client traffic, and includes changes of the configuration and writes
+   * to an AOF.
+   */
   readonly #lastChange = new LastChange(0);
   #skippedMs = 0;
-  /** On the steady clock: when stepBetweenCommands() next tries to skip, unless a client comes first. */
+  /** The monotonic time at which stepBetweenCommands() next tries to skip, unless a client comes first. */
   #retryAtMs = 0;
 
   constructor(kit: Core) {
@@ -56,7 +71,7 @@ export class IdleTime {
     if (isOn) this.#network.wakeCrons();
   }
 
-  /** Runs the next instant on the way to `targetMs`, and skips what it can after it. */
+  /** Runs the nodes' next due timers on the way to `targetMs`, and then skips any idle time. */
   step(targetMs: number, skips: boolean): void {
     const clock = this.#clock;
     this.#noteActivity();
@@ -74,10 +89,11 @@ export class IdleTime {
   }
 
   /**
-   * Like step(), but healthy nodes also skip the time between the polls of a client. That needs neither checkpoints nor whole
-   * seconds, because no other way of passing the same time has to give the same result.
-   * @param isEager it tries again right after the target. Otherwise a try just before an application's timer
-   *   suppresses the one after it, which repeats for ever with a period of a second. Seeded timelines differ.
+   * Like step(), but healthy nodes also skip the time between the polls of a client. That needs neither
+   * checkpoints nor whole seconds, because no other way of passing the same time has to give the same result.
+   * @param isEager whether to try to skip again right after the target. Otherwise a try just before an
+   * application's timer suppresses the one after it, which repeats for ever with a period of a second. The
+   * two modes give different timelines for one seed.
    */
   stepBetweenCommands(targetMs: number, isEager: boolean): void {
     const clock = this.#clock;
@@ -141,7 +157,7 @@ export class IdleTime {
     return Math.min(untilMs, this.#clock.nextEventMs) - this.#clock.nowMs();
   }
 
-  /** True if the last change is a margin ago. */
+  /** Whether the nodes and the network have not changed for at least MARGIN_MS. */
   #isPastMargin(): boolean {
     let changes = this.#kit.log.total + this.#network.notable + this.#network.changes;
     for (const { process } of this.#kit.members) {
@@ -189,7 +205,8 @@ export class IdleTime {
       ({ keyspace, cron }) => keyspace.totalKeys > FEW_KEYS && cron.nextExpiryMs < checkpointMs,
     );
     let marginMs = idle.isProven && !expiresMany ? MARGIN_MS : LONG_MARGIN_MS;
-    // The skipped hellos overtake those in flight. Until these arrive, a replica's offset means another place in the stream.
+    // The Sentinel hello messages of the skipped time overtake those in flight. Until these arrive, a
+    // replica's offset means another place in the stream.
     for (const lane of this.#network.waitingLanes)
       marginMs = Math.max(marginMs, Math.ceil((lane.heartbeatsArriveAtMs - nowMs) / LOOK_MS) * LOOK_MS);
     const durationMs = checkpointMs - marginMs - nowMs;
@@ -203,7 +220,7 @@ export class IdleTime {
     }
   }
 
-  /** The last checkpoint at or before that time. */
+  /** The last time at or before `timeMs` at which the heartbeat phases may be drawn again from the seed. */
   #lastCheckpointMs(timeMs: number): number {
     const startMs = this.#clock.nowMs() - this.#clock.runMs;
     return startMs + Math.floor((timeMs - startMs) / CHECKPOINT_MS) * CHECKPOINT_MS;
@@ -214,7 +231,10 @@ export class IdleTime {
     this.#network.wakeCrons();
   }
 
-  /** @returns true if there was any since the last call. */
+  /**
+   * Returns whether there was client traffic or a change in the network since the last call, and records its
+   * time.
+   */
   #noteActivity(): boolean {
     const activity = this.#pump.traffic + this.#network.notable + this.#network.changes;
     return this.#lastActivity.look(activity, this.#clock.steadyMs());

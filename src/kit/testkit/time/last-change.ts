@@ -1,9 +1,11 @@
-/** When a count of changes was last seen to grow. It is sampled, so a change dates from the first look after it. */
+/**
+ * Tracks when a counter last changed. The counter is sampled, so a change gets the time of the next sample.
+ */
 export class LastChange {
   #count: number | null;
   #atMs = 0;
 
-  /** @param count what counts as no change at the first look. By default, the first look is a change. */
+  /** @param count the counter's initial value. Without it, the first sample counts as a change. */
   constructor(count: number | null = null) {
     this.#count = count;
   }
@@ -13,7 +15,7 @@ export class LastChange {
     this.#atMs = steadyMs;
   }
 
-  /** @returns true if the count has changed since the last look. */
+  /** Samples the counter, and returns whether it has changed since the last sample. */
   look(count: number, steadyMs: number): boolean {
     if (count === this.#count) return false;
     this.#count = count;
@@ -21,7 +23,10 @@ export class LastChange {
     return true;
   }
 
-  /** @param count looks first, if given. */
+  /**
+   * Returns the time since the last change.
+   * @param count a new sample to take first.
+   */
   unchangedMs(steadyMs: number, count?: number): number {
     if (count !== undefined) this.look(count, steadyMs);
     return steadyMs - this.#atMs;

@@ -1,4 +1,6 @@
-/** The unanswered commands that clients in this thread have been given since an outage began. */
+/**
+ * Counts the unanswered commands that were issued to client libraries in this thread since an outage began.
+ */
 
 import { promiseHooks } from 'node:v8';
 import { isCreatingCommand } from '../../../runtime/command-promises.js';

@@ -1,18 +1,27 @@
-/** Waits on the clients' clock for what they do. Conditions are checked after every input of the nodes, and periodically. */
+/**
+ * Waits for a condition without a fast-forward, with a timeout on the clients' clock. Conditions are checked
+ * whenever the nodes have handled something, and periodically.
+ */
 
 import { boundToCall, unlessCancelled } from '../../../api/calls/cancellation.js';
 import { isPromise } from '../../../base/at-once.js';
 import { holdProcessFor, startClientTimer } from '../../../runtime/natives.js';
 
-/** A condition may depend on a client, which reacts after the nodes have done their part. */
+/**
+ * The poll interval of conditions. A condition may depend on a client, which reacts after the nodes have done
+ * their part.
+ */
 const RECHECK_MS = 10;
-/** The runtime's timers fire at once for a longer delay. */
+/** The longest delay of setTimeout(), which fires at once for a longer one. */
 const LONGEST_MS = 2 ** 31 - 1;
 
 export class RealTimeWaits {
   readonly #waits = new Set<{ check(): void; fail(error: unknown): void }>();
 
-  /** Keeps the process alive meanwhile. @returns whether the condition held in time. */
+  /**
+   * Waits until the condition holds or the timeout passes, and keeps the process alive meanwhile. @returns
+   * whether the condition held in time.
+   */
   wait(condition: () => boolean | Promise<boolean>, timeoutMs: number): Promise<boolean> {
     let abandon = (): void => undefined;
     const outcome = new Promise<boolean>((resolve, reject) => {
@@ -46,7 +55,10 @@ export class RealTimeWaits {
   }
 }
 
-/** The condition is not called again before it has answered. It may send a command, which would trigger the next check. */
+/**
+ * Returns a function that checks the condition, unless an earlier check is still pending. A condition may
+ * send a command, which would trigger the next check.
+ */
 function checkOf(
   condition: () => unknown,
   onHeld: () => void,

@@ -3,7 +3,7 @@ import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 import { clockOwners } from './time-control.js';
 
-/** The value that the manual recommends. */
+/** The failure detection timeout that messages suggest, as the manual does. */
 const SHORT_DETECTION_MS = 2000;
 const USE_SUSPEND =
   'A long advance() runs every timer and poll of the application. To run them only in its first and last minute, pass { suspend: true }.';

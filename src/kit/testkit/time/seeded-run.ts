@@ -3,13 +3,14 @@ import { restartHeartbeats } from '../../../server/cluster/index.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
 
-// Separate sequences, so that no id is drawn twice. Sequence 0 has given the first nodes their ids.
+// Forming the deployment and running a test use separate random sequences, so that no id is drawn twice.
+// Sequence 0 has given the first nodes their ids.
 const FORMATION_STREAM = 1;
 const RUN_STREAM = 2;
 /** How long the nodes count as having known each other when a run begins. */
 const AGE_MS = 11_000;
 
-/** Call it before all processes start. */
+/** Reseeds the random generator, and resets the ephemeral ports, before all nodes start together. */
 export function beginFormation({ clock }: RealTimePump, processes: readonly NodeProcess[]): void {
   const [first] = processes;
   if (first === undefined || processes.some(({ isRunning }) => isRunning)) return;
@@ -18,7 +19,10 @@ export function beginFormation({ clock }: RealTimePump, processes: readonly Node
   first.network.restartEphemeralPorts();
 }
 
-/** Call it when the nodes are handed to a test: at the end of the start and of reset(). */
+/**
+ * Reseeds the nodes and restarts their heartbeats. Call it when the nodes are handed to a test: at the end of
+ * the start and of reset().
+ */
 export function beginRun(pump: RealTimePump, processes: readonly NodeProcess[]): void {
   const running = processes.filter(({ isRunning }) => isRunning);
   if (running.length === 0) return;

@@ -34,7 +34,10 @@ export class SkippingTime {
     this.look();
   }
 
-  /** Something came in, or time went on. */
+  /**
+   * Starts to skip time if a client waits for a deadline. It is called whenever the nodes have done some
+   * work.
+   */
   look(): void {
     if (!this.#isOn || this.#isBusy || this.#nextDeadlineMs === null) return;
     this.#isBusy = true;
@@ -57,7 +60,7 @@ export class SkippingTime {
     }
   }
 
-  /** Unix ms: the next time that a client waits for; null: none does. */
+  /** The earliest deadline that a client waits for, in Unix milliseconds; null if there is none. */
   get #nextDeadlineMs(): number | null {
     const nextMs = clientDeadlines(this.#kit).reduce(
       (one, other) => Math.min(one, other),

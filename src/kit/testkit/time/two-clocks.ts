@@ -14,7 +14,10 @@ import type { TestNode } from '../nodes/test-node.js';
 import { QueuedRequests } from './queued-requests.js';
 import { clockOwners } from './time-control.js';
 
-/** The default retries of all common clients outlast a shorter gap between the clocks. */
+/**
+ * The smallest gap between the nodes' and the clients' clocks that causes a warning. The default retries of
+ * all common clients outlast a shorter one.
+ */
 const NOTABLE_MS = 1000;
 const REMEDY =
   'To put both on one clock, create the client and run the test inside inVirtualTime(), or use the option virtualTime of the hooks and fixtures.';
@@ -28,7 +31,7 @@ export class TwoClocks {
   readonly #kit: Core;
   readonly #requests = new QueuedRequests();
   #fastForwards = 0;
-  /** During the present fast-forward, a node has turned a client away because of an outage. */
+  /** Whether a node has rejected a command because of an outage during the current fast-forward. */
   #hasRefused = false;
   /** The time that fast-forwards have skipped in a row while requests were waiting. */
   #skippedMs = 0;
@@ -45,12 +48,15 @@ export class TwoClocks {
     });
   }
 
-  /** Looks for the requests that clients are given from now until the next fast-forward. */
+  /** Starts to track the commands that are issued to client libraries, until the next fast-forward. */
   expectOutage(): void {
     if (this.#watchesOutages && this.#fastForwards === 0) this.#requests.collect();
   }
 
-  /** @param isPolled whether the wait's own condition may have sent the requests that were refused. */
+  /**
+   * Runs a fast-forward, and warns if it skipped an outage while a request was waiting.
+   * @param isPolled whether the wait's own condition may have sent the requests that were refused.
+   */
   async during<Result>(fastForward: () => Promise<Result>, isPolled?: () => boolean): Promise<Result> {
     // The hooks repair the nodes between two tests without a call of the handle.
     if (!this.#watchesOutages || this.#kit.calls.count === 0) {
@@ -87,7 +93,10 @@ export class TwoClocks {
     this.#hasClients = true;
   }
 
-  /** This also finds the clients of other threads and processes. */
+  /**
+   * Records an error reply that an outage causes during a fast-forward. This also finds the clients of other
+   * threads and processes.
+   */
   onErrorReply({ code, text }: ErrorReply): void {
     if (this.#fastForwards === 0 || this.#hasRefused) return;
     const isNamed = (node: TestNode): boolean => isUnreachable(node) && text.endsWith(`:${node.port}`);
@@ -130,7 +139,7 @@ export class TwoClocks {
     return this.#hasClients && !this.#hasWarnedOfOutage && this.#areSeparate;
   }
 
-  /** A master cannot be reached, and has not been replaced. */
+  /** Whether a master cannot be reached, and has not been replaced. */
   get #isDown(): boolean {
     const { topology } = this.#kit;
     const lost = topology.dataNodes.filter((node) => isUnreachable(node) && node.role === 'master');
