@@ -14,7 +14,7 @@ import { betweenFixtureTests } from '../session/test-setup.js';
 const CALL = 'the fixture';
 
 export interface PoolOptions {
-  /** The tests run in virtual time. */
+  /** Whether the tests run in virtual time. */
   readonly isVirtual: boolean;
   readonly betweenTests: 'reset' | 'rollback';
 }
@@ -31,16 +31,19 @@ export interface Loan<Handle> {
 
 interface Place<Handle> {
   handle: Promise<Handle> | null;
-  /** Tests that have it or wait for it. */
+  /** The number of tests that use this deployment or wait for it. */
   users: number;
-  /** Resolves when the last of them has given it back. */
+  /** Resolves when the last of the queued tests has returned the deployment to the pool. */
   free: Promise<unknown>;
-  /** With `'rollback'`, once it has started. `file` counts the files of a worker. */
+  /**
+   * The deployment's rollback state with `'rollback'`, and the number of the worker's test file that it is
+   * for.
+   */
   start?: { readonly rollback: Rollback; readonly file: number } | undefined;
 }
 
 export class DeploymentPool<Handle extends Deployment> {
-  /** A worker-scoped fixture uses the nodes, so what it has stored must last into the next file. */
+  /** Whether a worker-scoped fixture uses the nodes, so what it has stored must last into the next file. */
   hasWorkerFixture = false;
   readonly #start: () => Promise<Handle>;
   readonly #options: PoolOptions;
@@ -53,7 +56,11 @@ export class DeploymentPool<Handle extends Deployment> {
     this.#start = start;
   }
 
-  /** @param isSingle concurrent tests take turns on the first deployment. @param timeoutMs of the test. */
+  /**
+   * Takes a deployment from the pool for one test, and resets or starts it.
+   * @param isSingle whether concurrent tests take turns on the first deployment.
+   * @param timeoutMs the test's timeout.
+   */
   borrow(isSingle: boolean, timeoutMs?: number, test?: RunningTest): Loan<Handle> {
     const place = this.#places.find(({ users }) => users === 0 || isSingle) ?? this.#addPlace();
     const handle = outsideTests(() => place.free.then(() => this.#prepare(place, timeoutMs, test)));
@@ -62,7 +69,8 @@ export class DeploymentPool<Handle extends Deployment> {
       giveBack = resolve;
     }).then(() => void place.users--);
     place.users++;
-    // A test that timed out gives it back while it is still being prepared.
+    // The next test also waits for the reset, because a test that timed out returns the deployment before
+    // that ends.
     place.free = Promise.allSettled([handle, returned]);
     return { handle, giveBack };
   }
@@ -80,7 +88,10 @@ export class DeploymentPool<Handle extends Deployment> {
     this.#file++;
   }
 
-  /** @returns a function that releases the pool. The last release stops the deployments. */
+  /**
+   * Keeps the pool's deployments running.
+   * @returns a function that releases the pool. The last release stops the deployments.
+   */
   retain(): () => Promise<void> {
     this.#owners++;
     return async () => {
@@ -111,7 +122,8 @@ export class DeploymentPool<Handle extends Deployment> {
         await betweenFixtureTests(used, () => this.#clean(place, used, plan, test));
         return used;
       } catch (error) {
-        // An earlier test stopped it, and perhaps another program has taken its port.
+        // The deployment is replaced if an earlier test has stopped it, or another program has taken its
+        // port.
         const code = error instanceof RedisTestClusterError ? error.code : undefined;
         if (code !== 'STOPPED' && code !== 'PORT_IN_USE') throw error;
         await used.stop();
@@ -120,12 +132,15 @@ export class DeploymentPool<Handle extends Deployment> {
     place.start = undefined;
     place.handle = this.#start();
     const started = await place.handle;
-    // Otherwise only the first test would see the events of the start.
+    // A new deployment is reset too. Otherwise only the first test would see the events of the start.
     await betweenFixtureTests(started, () => this.#clean(place, started, plan, test));
     return started;
   }
 
-  /** @param test undefined for a scoped fixture that is set up outside of one. */
+  /**
+   * Resets a deployment, or rolls it back, before its next use.
+   * @param test undefined for a scoped fixture that is set up outside of a test.
+   */
   async #clean(
     place: Place<Handle>,
     handle: Handle,

@@ -27,7 +27,9 @@ interface VitestProject {
 
 /** A deployment that a global setup of this process has started. */
 interface Started {
-  /** The function and its arguments, without callbacks. */
+  /**
+   * The user's call, such as sharedCluster(), with its arguments. Setups with equal calls share a deployment.
+   */
   readonly request: unknown;
   readonly project: VitestProject | undefined;
   readonly address: string;
@@ -36,7 +38,10 @@ interface Started {
 
 const started = new Set<Started>();
 
-/** @param call the function that the user called. @param args its arguments. */
+/**
+ * Builds the setup and teardown functions for a shared deployment.
+ * @param call the function that the user called. @param args its arguments.
+ */
 export function globalSetup(
   call: string,
   args: readonly unknown[],
@@ -64,7 +69,8 @@ export function globalSetup(
       if (variable(ADDRESS_VARIABLE) === undefined) process.env[ADDRESS_VARIABLE] = address;
     }
     project?.provide(PROVIDED, address);
-    // The variable has the address of the first project. The workers of this one get their own.
+    // The environment variable has the first vitest project's address, so it is overridden for this project's
+    // workers.
     if (project?.config !== undefined && address !== variable(ADDRESS_VARIABLE))
       project.config.env = { ...project.config.env, [ADDRESS_VARIABLE]: address };
     return teardown;
@@ -92,7 +98,10 @@ function addressToReuse(
   return address;
 }
 
-/** Each project evaluates its setup file again, so equal callbacks are different objects. */
+/**
+ * Replaces functions by their source text, for a comparison. Each project evaluates its setup file again, so
+ * equal callbacks are different objects.
+ */
 function withoutCallbacks(value: unknown): unknown {
   if (typeof value === 'function') return String(value);
   if (typeof value !== 'object' || value === null || Object.keys(value).length === 0) return value;

@@ -3,13 +3,13 @@ import { RedisTestClusterError } from '../index.js';
 
 /**
  * Forwards each access to the current cluster.
- * @param prototype for instanceof.
+ * @param prototype the proxy's prototype, so that instanceof works.
  */
 export function handleProxy<C extends object>(call: string, prototype: C, current: () => C | null): C {
   const cluster = (property: string | symbol): object => {
     const running = current();
     if (running !== null) return running;
-    // Runners and consoles probe these on every value.
+    // Runners and consoles read these properties on every value.
     if (typeof property === 'symbol' || property === 'then' || property === 'toJSON') return {};
     throw new RedisTestClusterError(
       'NOT_STARTED',

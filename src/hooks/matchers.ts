@@ -27,15 +27,18 @@ export interface ClusterSafeOptions {
 
 /** What the matchers add to `expect()`. */
 export interface ClusterMatchers<Result = void> {
-  /** The node is running and serves the slot in its own view. */
+  /** Asserts that the node is running and serves the slot in its own view. */
   toOwnSlot(slot: number): Result;
-  /** The node serves the key's slot. */
+  /** Asserts that the node serves the key's slot. */
   toOwnKey(key: string): Result;
-  /** The node is running and considers itself a master. */
+  /** Asserts that the node is running and considers itself a master. */
   toBeMaster(): Result;
-  /** The node is running and considers itself a replica of that master. */
+  /** Asserts that the node is running and considers itself a replica of that master. */
   toBeReplicaOf(master: TestNode | RemoteNode): Result;
-  /** All running nodes and Sentinels agree on roles, slots, epochs and failures. Await it for a shared handle. */
+  /**
+   * Asserts that all running nodes and Sentinels agree on roles, slots, epochs and failures. Await it for a
+   * shared handle.
+   */
   toHaveOneView(): Result;
   /**
    * The clients of a server or cluster that was started with `hazards: true` did nothing that breaks on a cluster. Await it

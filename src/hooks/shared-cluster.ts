@@ -26,11 +26,11 @@ import { resetsBetweenTests, useDeployment } from './use-deployment.js';
 const LEASE_TIMEOUT_MS = 600_000;
 
 const sharedOptions = (): Record<keyof UseSharedClusterOptions, Schema> => ({
-  // useDeployment() checks it.
+  // useDeployment() validates this option.
   betweenTests: optional(v.unknown()),
   turn: optional(oneOf('exclusive', 'shared')),
   address: optional(text()),
-  // The runner gets it as the timeout of a hook.
+  // The runner gets this option as the timeout of a hook, so it is not validated here.
   timeout: optional(v.unknown()),
   timeoutMs: optional(v.unknown()),
 });
@@ -82,7 +82,10 @@ export function sharedSentinel(options?: SentinelOptions): SharedClusterSetup {
 }
 
 export interface UseSharedClusterOptions {
-  /** As for useCluster(). Default: `'reset'`, or `'nothing'` with `turn: 'shared'`. */
+  /**
+   * What to do before each test, as in useCluster(). Default: `'reset'`, or `'nothing'` with
+   * `turn: 'shared'`.
+   */
   readonly betweenTests?: BetweenTests;
   /**
    * `'exclusive'` (default): the file waits for an exclusive lease on the cluster and holds it until its last test
@@ -101,7 +104,7 @@ export interface UseSharedClusterOptions {
   readonly timeout?: number;
   /** Another name for `timeout`. */
   readonly timeoutMs?: number;
-  /** Default: that of the environment variable REDIS_TEST_CLUSTER_ADDRESS. */
+  /** The address of the shared cluster. Default: the environment variable REDIS_TEST_CLUSTER_ADDRESS. */
   readonly address?: string;
 }
 

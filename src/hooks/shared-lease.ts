@@ -17,11 +17,14 @@ export type Connect<Handle extends Remote> = (address: string | undefined) => Pr
 
 interface Lease {
   readonly cluster: Promise<Remote>;
-  /** Files that have begun and not ended. */
+  /** The number of running test files that share this lease. */
   users: number;
 }
 
-/** The leases by kind and address. It is global, so that both builds of this library share it. */
+/**
+ * The key of the map of leases on globalThis. The map is global, so that both builds of this library share
+ * it.
+ */
 const PLACE = Symbol.for('redis-test-cluster.turns');
 const shared = globalThis as { [PLACE]?: Map<string, Lease> };
 

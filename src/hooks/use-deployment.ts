@@ -30,7 +30,7 @@ interface Usage<Handle> {
   readonly virtualTime?: UseOptions['virtualTime'];
   readonly hooks: TestHooks | undefined;
   readonly betweenTests: BetweenTests;
-  /** Shows in an error how to pass the hooks. */
+  /** A sample call that passes the hooks, for the error about missing hooks. */
   readonly example: string;
   /** The timeout of `begin`, in real time. Default: the runner's. */
   readonly timeoutMs?: number;
@@ -54,7 +54,9 @@ export function resetsBetweenTests(betweenTests: BetweenTests): boolean {
   return betweenTests !== 'flush' && betweenTests !== 'nothing';
 }
 
-/** @internal */
+/**
+ * @internal Registers the hooks that start, reset and stop a deployment, and returns a proxy for its handle.
+ */
 export function useDeployment<Handle extends Resettable>(
   call: string,
   prototype: Handle,
@@ -71,7 +73,8 @@ export function useDeployment<Handle extends Resettable>(
   const { around, beforeEach } = hooksOf(call, example, hooks, betweenTests);
   let current: Handle | null = null;
   let session: Session | null = null;
-  // Virtual time sees the timeouts of hooks itself, and with 'nothing' there may be no beforeEach to tell of a test.
+  // A suite that ends before its first test gets a note about a failed hook. Virtual time reports hook
+  // timeouts itself, and with 'nothing' there may be no beforeEach hook to show that a test began.
   let isExplained = time !== null || betweenTests === 'nothing';
   let beginning: Promise<Handle> | null = null;
   let endWatch: (() => void) | undefined;
@@ -79,7 +82,7 @@ export function useDeployment<Handle extends Resettable>(
     const own = begin();
     beginning = own;
     const handle = await own;
-    // The hook timed out, and the suite has ended.
+    // If this hook timed out and the suite has ended meanwhile, the nodes are stopped again.
     if (beginning !== own) return await end(handle);
     current = handle;
     endWatch = watchForOtherServers(call);
@@ -97,7 +100,7 @@ export function useDeployment<Handle extends Resettable>(
       prepare: betweenTests === 'nothing' ? undefined : prepare,
       endsOutages: resetsBetweenTests(betweenTests),
     });
-    // Another suite of this process may hold the same lease.
+    // Shared nodes may need a reset now, because another suite of this process may hold the same lease.
     if (resetsBetweenTests(betweenTests)) await session.resetGuard.cleanUpAfterEarlier(cleanUp);
   };
   const stop = async (): Promise<void> => {
@@ -110,7 +113,7 @@ export function useDeployment<Handle extends Resettable>(
     session = null;
   };
   around(start, stop, timeoutMs);
-  // A hook of its own, because the runner is recognised by the stack.
+  // beginTests() needs a hook of its own, because it recognises the runner by the synchronous call stack.
   if (time !== null)
     around(
       async () => session?.beginTests(),

@@ -62,7 +62,10 @@ export function useSentinel(
   return usePrimary('useSentinel()', prototype, startSentinel, Object.keys(sentinelOptions()), given);
 }
 
-/** @param ownOptions the names of its options, besides those of every start. */
+/**
+ * Implements useServer() and useSentinel().
+ * @param ownOptions the names of the topology's options, besides those that all start functions take.
+ */
 function usePrimary<Handle extends Server | SentinelGroup>(
   call: string,
   prototype: Handle,

@@ -1,6 +1,7 @@
 /**
- * vitest's types read from fields such as `$__file` which fixtures a scoped one may use. Only the builder form adds
- * them here, because they would hide the fixtures of the object form from `test.beforeAll()`.
+ * The types that let scoped fixtures depend on the nodes. vitest's types read from fields such as `$__file`
+ * which fixtures a scoped one may use. Only the builder form adds them here, because they would hide the
+ * fixtures of the object form from `test.beforeAll()`.
  */
 import type { TestAPI, TestContext } from 'vitest';
 
@@ -11,7 +12,10 @@ type Builder<Context, Value> =
   | ((context: Context, helpers: { onCleanup(cleanup: () => unknown): void }) => Value | Promise<Value>)
   | (Value extends (...args: never) => unknown ? never : Value);
 
-/** TypeScript compares overloads with `any` as Name. The first branch keeps every `test` assignable to ours. */
+/**
+ * The type of `test` after extend() has added a fixture. TypeScript compares overloads with `any` as Name.
+ * The first branch keeps every `test` assignable to ours.
+ */
 type Extended<Nodes, Name extends string, Value, Of extends Scope> = unknown extends Name
   ? Name
   : TestAPI<

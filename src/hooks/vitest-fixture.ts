@@ -22,7 +22,11 @@ interface FixtureOptions {
   readonly virtualTime?: boolean | VirtualTimeOptions;
 }
 
-/** @param name of the fixture. @param start gets the options without those of the fixture. */
+/**
+ * Extends a vitest `test` with a fixture that provides a deployment.
+ * @param name the fixture's name.
+ * @param start starts the deployment. It gets the options without those of the fixture.
+ */
 export function withDeployment<
   Fixtures,
   Name extends string,
@@ -48,7 +52,7 @@ export function withDeployment<
     release();
   };
   const source = `({ ${Object.keys(ofWorker)} }, use) => {}`;
-  // The object form also works in vitest 3.
+  // The fixtures are defined in the object form of test.extend(), which also works in vitest 3.
   const fixtures = { ...ofWorker, [name]: [withSource(source, provide), { auto: virtualTime !== false }] };
   const extended = allowScopedDependents(
     (api as unknown as TestAPI).extend<object>(fixtures) as TestAPI,
@@ -67,6 +71,7 @@ function fixtureThatOwns(pool: DeploymentPool<Deployment>): object {
     await use(null);
     await release();
   };
-  // Vitest 3 keeps one value per name for the whole worker, in which this module may be loaded again.
+  // The fixture's name is random, because vitest 3 keeps one value per name for the whole worker, in which
+  // this module may be loaded again.
   return { [`pool${randomUUID().replaceAll('-', '')}`]: [provide, { scope: 'worker' }] };
 }

@@ -28,7 +28,9 @@ if (warning !== undefined) process.emitWarning(warning, 'RedisTestClusterWarning
 
 export const internals: Internals = await loadInternals();
 
-/** With these, the nodes are reset before a test's automatic fixtures and aroundEach() hooks. */
+/**
+ * Vitest's hooks, with a beforeEach that resets the nodes before automatic fixtures and aroundEach() hooks.
+ */
 export const hooks: TestHooks = {
   beforeAll: vitest.beforeAll,
   afterAll: vitest.afterAll,
@@ -39,7 +41,7 @@ export const hooks: TestHooks = {
     ),
 };
 
-/** Vitest 3 to 5 have no public way to get the running file. */
+/** The file, suite or test that vitest began last. Vitest 3 to 5 have no public way to get it. */
 export function currentTask(): RunnerTask | undefined {
   return vitestWorker()?.current as RunnerTask | undefined;
 }
@@ -58,7 +60,7 @@ async function loadInternals(): Promise<Internals> {
     const { getSuiteHooks, getTestFn, getCurrentSuite } = Runner;
     return { Runner, hooksOf: getSuiteHooks, functionOf: getTestFn, currentCollector: getCurrentSuite };
   }
-  // Computed, because vitest 5 lacks these entries and bundlers would look for them.
+  // The import path is computed, because vitest 5 lacks these entries and bundlers would look for them.
   const load = (entry: string) => import(['vitest', entry].join('/'));
   const { getHooks, getFn, getCurrentSuite } = await load('suite');
   const { VitestTestRunner } = await load('runners');

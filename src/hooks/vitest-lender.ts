@@ -1,4 +1,7 @@
-/** Lends the deployments of one clusterTest(), serverTest() or sentinelTest() to tests and to longer-lived fixtures. */
+/**
+ * Provides the deployments of one clusterTest(), serverTest() or sentinelTest() to tests and to longer-lived
+ * fixtures.
+ */
 
 import type { RunnerTask, RunnerTestSuite, TestContext } from 'vitest';
 import type { Deployment } from '../index.js';
@@ -12,16 +15,22 @@ import { afterHooksOf, internals } from './vitest-internals.js';
 
 interface TestLoan<Handle> {
   readonly handle: Promise<Handle>;
-  /** Keeps it beyond the end of the test, for an aroundEach() hook. @returns a function that releases it. */
+  /**
+   * Keeps the deployment beyond the end of the test, for an aroundEach() hook. @returns a function that
+   * releases it.
+   */
   retain(): () => void;
 }
 
 export class Lender<Handle extends Deployment> {
-  /** Concurrent tests take turns on one deployment: it has fixed ports, or an application is connected to it. */
+  /**
+   * Whether concurrent tests take turns on one deployment, because it has fixed ports, or an application is
+   * connected to it.
+   */
   isSingle = false;
-  /** The `beforeEach` hooks and fixtures run in virtual time, as with `strict: 'latest'`. */
+  /** Whether the `beforeEach` hooks and fixtures run in virtual time, as with `strict: 'latest'`. */
   hasVirtualSetUp = false;
-  /** Undefined if each file has its own. */
+  /** The pool that all files of a worker share; undefined if each file or describe block has its own. */
   readonly workerPool: DeploymentPool<Handle> | undefined;
   readonly #createPool: () => DeploymentPool<Handle>;
   /** The describe block in which the fixture was made. Its end frees the ports for the next one. */
@@ -51,7 +60,7 @@ export class Lender<Handle extends Deployment> {
     return pool;
   }
 
-  /** The same for all hooks and fixtures of one attempt at a test. */
+  /** Returns the test's deployment, which is the same for all hooks and fixtures of one attempt. */
   loanOf(context: TestContext): TestLoan<Handle> {
     const test = vitestTestOf(context);
     const loan = this.#loans.get(test) ?? this.#lend(test, context.task);

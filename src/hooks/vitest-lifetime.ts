@@ -61,7 +61,10 @@ function possibleCallers(file: RunnerTestFile): RunnerTestCase[] {
   return isInSuiteHook ? [] : running.filter((task) => task.type === 'test');
 }
 
-/** @returns false if there is no test that can take the callback. */
+/**
+ * Arranges to stop the deployment when the last of these tests has finished.
+ * @returns false if none of them can still take an onTestFinished() callback.
+ */
 async function stopWithTests(callers: readonly RunnerTestCase[], started: Started): Promise<boolean> {
   let left = 0;
   const onFinished = async ({ task }: TestContext): Promise<void> => {
@@ -75,7 +78,7 @@ async function stopWithTests(callers: readonly RunnerTestCase[], started: Starte
       left++;
       return [test];
     } catch {
-      // That test is already running these callbacks.
+      // onTestFinished() throws if the test is already running its callbacks.
       return [];
     }
   });
@@ -97,7 +100,7 @@ async function stopWithFixture(
   const use = (context: object): Promise<void> => useIn(context as TestContext, deployment);
   beforeVitestFunctions.add(use);
   fixture.onEnd(async () => void beforeVitestFunctions.delete(use));
-  // One of them may have ended during the start.
+  // A calling test may have ended while the deployment was starting.
   for (const { context, result } of callers) if (result?.state === 'run') await use(context);
 }
 
@@ -109,7 +112,8 @@ async function stopWithFile(file: RunnerTestFile, started: Started): Promise<voi
 }
 
 function stopWithSuite(deployment: Deployment): void {
-  // A hook cannot be put behind the others before the tests run, and one that was defined earlier may still use the nodes.
+  // The stop must follow the user's afterAll hooks, which may still use the nodes. It can be moved there only
+  // once the tests run.
   let isMoved = false;
   vitest.afterAll(() => (isMoved ? undefined : stopAfterCalls(deployment)));
   const { suite } = internals.currentCollector();

@@ -9,10 +9,13 @@ import { FixtureLifetime } from '../runners/fixture-lifetime.js';
 import { currentTask } from './vitest-internals.js';
 import type { Lender } from './vitest-lender.js';
 
-/** @param name of the deployment's fixture. */
+/**
+ * Wraps test.extend() so that file- and worker-scoped fixtures can depend on the deployment.
+ * @param name the name of the deployment's fixture.
+ */
 export function allowScopedDependents(api: TestAPI, name: string, lender: Lender<Deployment>): TestAPI {
   const dependency = dependencyOn(name);
-  /** By name, the sources of the scoped fixtures. */
+  /** The source code of the scoped fixtures, by name. */
   const sources = new Map<string, string>();
   const reachesNodes = (source: string, seen = new Set<string>()): boolean =>
     dependency.test(source) ||
@@ -22,14 +25,15 @@ export function allowScopedDependents(api: TestAPI, name: string, lender: Lender
     );
   let lent: Deployment | undefined;
   const withDeployment = (fixture: Fixture): Fixture =>
-    // `task` is a dependency that vitest accepts in every scope.
+    // The dependency on the deployment is replaced by `task`, which vitest accepts in every scope.
     withSource(String(fixture).replace(dependency, '$1task'), async (context, helpers) => {
       const pool = lender.poolOf(currentTask() as RunnerTask);
       FixtureLifetime.current()?.onEnd(pool.retain());
       lent = await pool.first();
       return await setUpOn(lent, name, fixture, context, helpers);
     });
-  // It has not asked for the deployment, but needs it to join virtual time. Vitest has set up the fixtures between them first.
+  // Passes the deployment to a fixture that depends on it only indirectly, so that it can join virtual time.
+  // Vitest has already set up the fixtures in between.
   const withLent = (fixture: Fixture): Fixture =>
     withSource(String(fixture), (context, helpers) =>
       lent !== undefined && reachesNodes(String(fixture))
@@ -54,7 +58,8 @@ export function allowScopedDependents(api: TestAPI, name: string, lender: Lender
     });
     if (!hasDependent) return extend(...definitions);
     lender.isSingle = true;
-    // A test that names only the application also needs the reset, ahead of the user's fixtures.
+    // The reset is an automatic fixture ahead of the user's, so that a test which names only those gets it
+    // too.
     const resetting = extend({ [`${name}Reset`]: [reset, { auto: true }] });
     return Reflect.apply(resetting.extend, resetting, definitions) as TestAPI;
   });
@@ -65,7 +70,10 @@ function dependencyOn(name: string): RegExp {
   return new RegExp(`^([^(]*\\([^)]*?)(?<![\\w$]|:\\s*)${name.replace(/\W/g, '\\$&')}(?=\\s*[,:=}])`);
 }
 
-/** Vitest sets a scoped fixture up during the first test, but its clients belong to the file. */
+/**
+ * Sets up a scoped fixture, and marks its clients as kept between tests. They belong to the file, although
+ * vitest sets the fixture up during the first test.
+ */
 async function setUpOn(
   handle: Deployment,
   name: string,

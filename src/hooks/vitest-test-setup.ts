@@ -6,15 +6,20 @@ import { setUpForVirtualTime, watchSubscriptionsOf } from '../session/test-setup
 import { currentTask, internals } from './vitest-internals.js';
 import type { Lender } from './vitest-lender.js';
 
-/** By task, for the tests that run in virtual time. */
+/** The source of the deployment for each test that runs in virtual time, by vitest's task. */
 const lenders = new WeakMap<object, Lender<Deployment>>();
 const wrappedSuites = new WeakSet<RunnerTestSuite>();
 
-/** @param args those of test.extend(). @param name of the deployment's fixture. */
+/**
+ * Wraps fixtures so that their clients and timers join the test's virtual time.
+ * @param args the arguments of test.extend().
+ * @param name the name of the deployment's fixture.
+ */
 export function adoptFixtures(args: readonly unknown[], name: string): unknown[] {
   return mapFixtures(args, (fixture) =>
     withSource(String(fixture), (context, helpers) => {
-      // A file- or worker-scoped fixture has it only if it depends on it, directly or through other fixtures.
+      // A file- or worker-scoped fixture has the deployment in its context only if it depends on it, directly
+      // or through other fixtures.
       const handle = Reflect.get(context, name) as Deployment | undefined;
       if (handle === undefined) return fixture(context, helpers);
       return setUpForVirtualTime(handle, (finish) => {
@@ -25,7 +30,9 @@ export function adoptFixtures(args: readonly unknown[], name: string): unknown[]
   );
 }
 
-/** Applies to the beforeEach hooks of the tests that `define` declares. */
+/**
+ * Makes the clients and timers of beforeEach hooks join virtual time, for the tests that `define` declares.
+ */
 export function adoptHooks<Result>(lender: Lender<Deployment>, define: () => Result): Result {
   const collector = internals.currentCollector();
   const earlier = collector.tasks.length;
@@ -33,7 +40,7 @@ export function adoptHooks<Result>(lender: Lender<Deployment>, define: () => Res
   for (const task of collector.tasks.slice(earlier)) lenders.set(task, lender);
   const file = currentTask()?.file;
   if (file !== undefined && lender.hasVirtualSetUp) watchSubscriptionsOf(file);
-  // Hooks can still be declared after the test.
+  // The hooks are wrapped only when the suite starts, because more can be declared after the test.
   collector.on('beforeAll', wrapHooks);
   return result;
 }

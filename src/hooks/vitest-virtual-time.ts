@@ -9,11 +9,15 @@ import { adoptFixtures, adoptHooks } from './vitest-test-setup.js';
 
 type Callable = (...args: unknown[]) => unknown;
 
-/** Their functions are not tests. */
+/** Matches the members of `test` whose callbacks are not test functions, and so are not wrapped. */
 const NOT_TESTS = /^(describe|suite|(before|after|around)(Each|All)|bind|call|apply|toString|constructor)$/;
 const TAKES_FIXTURES = /^(extend|override|scoped)$/;
 
-/** Also covers what is derived from it: `test.only`, `test.for(...)`, `test.extend(...)`. @param fixture its name. */
+/**
+ * Wraps a vitest `test` so that its tests run in virtual time, including those of `test.only`,
+ * `test.for(...)` and `test.extend(...)`.
+ * @param fixture the name of the deployment's fixture.
+ */
 export function inVirtualTimeOf<Api>(
   api: Api,
   fixture: string,
@@ -40,7 +44,7 @@ export function inVirtualTimeOf<Api>(
             const call = (given: unknown[]): unknown => wrap(Reflect.apply(target, owner, given));
             if (TAKES_FIXTURES.test(method)) return call(adoptFixtures(args, fixture));
             const isTest = (arg: unknown, index: number) => index > 0 && typeof arg === 'function';
-            // The functions in a table of test.for() are cases.
+            // Functions in the table of test.for() are test data, and are not wrapped.
             if (method === 'for' || !args.some(isTest)) return call(args);
             const given = args.map((arg, index) => (isTest(arg, index) ? wrapTest(arg as Callable) : arg));
             return adoptHooks(lender, () => call(given));
@@ -49,7 +53,9 @@ export function inVirtualTimeOf<Api>(
   return wrap(api) as Api;
 }
 
-/** test.each() passes no context, and so no fixture. This one is built on test.for(), which does. */
+/**
+ * Builds test.each() on test.for(), because vitest's own test.each() passes no context, and so no fixture.
+ */
 function eachOf(api: {
   for(...table: unknown[]): Callable;
 }): (cases: unknown[], ...cells: unknown[]) => Callable {

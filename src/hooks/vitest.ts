@@ -149,14 +149,18 @@ function useProvided<Handle extends Remote>(
 
 /** The fixture of clusterTest(). */
 export interface ClusterFixtures {
-  /** Reset before each test, and reused by the tests of a file or worker. Concurrent tests each get their own. */
+  /**
+   * The test's cluster. It is reset before each test, and reused by the tests of a file or worker. Concurrent
+   * tests each get their own.
+   */
   readonly cluster: Cluster;
 }
 
 export interface ClusterTestOptions extends ClusterOptions {
   /**
-   * `'file'` (default): one per file. `'worker'`: the files of a worker share one. A `test` that is created in a
-   * describe block has one for that block. Your own fixtures of the same or a shorter scope can depend on it.
+   * `'file'` (default): each file has its own deployment. `'worker'`: the files of a worker share one. A
+   * `test` that is created in a describe block has one for that block. Your own fixtures of the same or a
+   * shorter scope can depend on it.
    */
   readonly scope?: 'file' | 'worker';
   /**
@@ -183,7 +187,10 @@ export function clusterTest(options: ClusterTestOptions = {}): TestWithNodes<Clu
 }
 
 export interface ServerFixtures {
-  /** Reset before each test, and reused by the tests of a file or worker. Concurrent tests each get their own. */
+  /**
+   * The test's server. It is reset before each test, and reused by the tests of a file or worker. Concurrent
+   * tests each get their own.
+   */
   readonly server: Server;
 }
 
@@ -202,7 +209,10 @@ export function serverTest(options: ServerTestOptions = {}): TestWithNodes<Serve
 }
 
 export interface SentinelFixtures {
-  /** Reset before each test, and reused by the tests of a file or worker. Concurrent tests each get their own. */
+  /**
+   * The test's Sentinel group. It is reset before each test, and reused by the tests of a file or worker.
+   * Concurrent tests each get their own.
+   */
   readonly group: SentinelGroup;
 }
 

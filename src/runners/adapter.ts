@@ -9,21 +9,27 @@ export type MochaHooks = Record<'beforeAll' | 'beforeEach' | 'afterAll', (() => 
 /** The runner that has loaded the setup entry. No test file has been loaded yet. */
 export interface Runner {
   readonly hooks: TestHooks;
-  /** The options are looked for from each of these folders upwards, in this order. */
+  /** The folders from which the project's options are searched for upwards, in this order. */
   readonly folders: readonly string[];
   /** The file that is about to run, if the setup runs again for each. */
   readonly file?: string | undefined;
-  /** The application's modules, and so its clients and timers, do not survive the file. */
+  /** Whether the application's modules, and so its clients and timers, are discarded after each test file. */
   readonly endsWithFile: boolean;
-  /** Set if a global setup runs in another process or sandbox: the usual names of its configuration files. */
+  /**
+   * Matches the usual names of the runner's configuration files. It is set only if the runner's global setup
+   * runs in another process or sandbox.
+   */
   readonly configFiles?: RegExp;
-  /** The absolute paths of its setup files in their order, if it tells them. */
+  /** The absolute paths of the runner's setup files in their order, if it exposes them. */
   readonly setupFiles?: readonly string[] | undefined;
-  /** Its main process replaces its command line with a title. */
+  /**
+   * Whether the runner's main process replaces its command line with a title, so that its flags cannot be
+   * read.
+   */
   readonly hidesFlags?: boolean;
-  /** False in all but a few of the processes of a run. */
+  /** Whether this is the first worker of the test run. In vitest, it can be true in more than one process. */
   readonly isFirstWorker?: boolean;
-  /** Why its release may not work. */
+  /** A warning for the user if the runner's version or configuration may not work. */
   readonly warning?: string | undefined;
   /** Calls `register` once the hooks can be used. Default: at once. */
   whenReady?(register: () => void): void;
@@ -31,30 +37,40 @@ export interface Runner {
   afterFile?(end: () => Promise<void>): void;
 }
 
-/** `timeout`: that of a test or a hook. */
+/** The kind of a timer that the runner itself has set: the timeout of a test or hook, or any other. */
 export type RunnerTimer = 'timeout' | 'other';
 
 export interface RunnerAdapter {
   /** The timeout of a hook of the present test. Undefined in another runner. */
   hookTimeoutMs?(): number | undefined;
-  /** Its files, in which it calls the hooks and starts its timers. */
+  /** Matches the runner's source files that call the hooks and start its timers. */
   readonly files?: RegExp;
-  /** The function that starts the timeout of a test or a hook. */
+  /** Matches the name of the runner's function that starts the timeout of a test or a hook. */
   readonly startsTimeout?: RegExp;
-  /** The function that clears that timeout and then reads the clock, to fail a test that has taken too long. */
+  /**
+   * Matches the runner's function that clears a test's timeout and then reads the clock, to fail a test that
+   * has taken too long.
+   */
   readonly checksDuration?: RegExp;
   /**
-   * The functions that wait for a time which the test has chosen. Their timers count as the test's, since the clock would jump
-   * far beyond the end of a real wait.
+   * Matches the runner's functions that wait for a time which the test has chosen. Their timers count as the
+   * test's, since the clock would jump far beyond the end of a real wait.
    */
   readonly startsWait?: RegExp;
-  /** Those of its files in which it also waits on behalf of the test, so that their timers may be the test's. */
+  /**
+   * Matches the runner's files with helpers such as vi.waitFor(), whose timers are the test's unless
+   * `isOwnCall()` holds.
+   */
   readonly waits?: { readonly files: RegExp; isOwnCall(near: CallSites): boolean };
   /**
+   * Detects whether this runner has loaded the setup entry.
    * @param mochaHooks gets the hooks that are registered for Mocha.
    * @returns 'launcher' in a process that only starts test files, and undefined if this is not the runner.
    */
   find?(given: TestHooks | undefined, mochaHooks: MochaHooks): Runner | 'launcher' | undefined;
-  /** @param self and @param context are what a beforeEach hook was called with. */
+  /**
+   * Finds the running test from the `this` and the first argument of a beforeEach hook; undefined in another
+   * runner.
+   */
   testOf?(self: unknown, context: unknown): RunningTest | undefined;
 }

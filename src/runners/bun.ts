@@ -1,4 +1,4 @@
-/** Bun's runner, which has no virtual time. */
+/** Support for Bun's test runner, in which virtual time is not available. */
 import { createRequire } from 'node:module';
 import type { TestHooks } from './hook-functions.js';
 import { RunningTest } from './running-test.js';
@@ -8,19 +8,25 @@ export function isInBun(): boolean {
   return 'bun' in process.versions && vitestWorker() === undefined;
 }
 
-/** @returns undefined in another runtime, and where the hooks are globals. */
+/** Returns the hooks of `bun:test`; undefined in another runtime, and where the hooks are globals. */
 export function hooksOfBun(): TestHooks | undefined {
   if (!('bun' in process.versions) || typeof (globalThis as TestHooks).beforeAll === 'function')
     return undefined;
   return createRequire(`${process.cwd()}/`)('bun:test') as TestHooks;
 }
 
-/** Bun runs after-hooks in the order of their definition, and the microtasks of a block before it leaves the block. */
+/**
+ * Defines a hook after the others of its describe block. Bun runs after-hooks in the order of their
+ * definition, and the microtasks of a block before it leaves the block.
+ */
 export function defineLastInBun(define: () => void): void {
   void Promise.resolve().then(define);
 }
 
-/** Bun does not tell a hook which test it runs for, so beginnings and ends are only counted. */
+/**
+ * Tracks running tests by counting their beginnings and ends, because Bun does not tell a hook which test it
+ * runs for.
+ */
 export function countedTests(
   afterEach: TestHooks['afterEach'],
   defineLast: (define: () => void) => void,
@@ -33,7 +39,7 @@ export function countedTests(
     if (test === undefined) return;
     test.release();
     ended.push(test);
-    // It is not known which of them has ended, so their calls last until all have.
+    // It is not known which concurrent test has ended, so their calls last until all have.
     if (running.length > 0) return;
     const all = ended;
     ended = [];
@@ -41,7 +47,8 @@ export function countedTests(
   };
   defineLast(() => afterEach(endOne));
   return () => {
-    // Every hook of one test finds the same number of other tests running.
+    // The number of other running tests serves as the identity, since it is the same in every hook of one
+    // test.
     const test = new RunningTest(running.length);
     running.push(test);
     return test;

@@ -6,19 +6,22 @@ import { captureCallSites, isOutsideNode } from '../runtime/call-sites.js';
 import { jestTestPath } from './jest-state.js';
 import { vitestWorker } from './vitest-worker.js';
 
-/** Enough to get from a start function through the user's helpers to the test. */
+/**
+ * The number of stack frames to capture: enough to get from a start function through the user's helpers to
+ * the test.
+ */
 const FRAMES = 50;
 
 /** The file that has defined the hook which is being called. Only the runner is on the stack of that call. */
 let fileOfHook: string | undefined;
 const names = new Map<string, string>([['', '']]);
 
-/** @returns '' if none of the user's code has made the call. */
+/** Returns the path of the test file that is calling, or '' if no user code is on the stack. */
 export function callingFile(): string {
   return vitestWorker()?.filepath ?? jestTestPath() ?? fileOfHook ?? outermostUserFile();
 }
 
-/** @returns a function that runs `hook` for the file that is calling now, until its first `await`. */
+/** Wraps `hook` so that callingFile() returns the current file in it, until its first `await`. */
 export function boundToCallingFile<Result>(hook: () => Result): () => Result {
   const file = callingFile();
   return () => {
@@ -31,7 +34,7 @@ export function boundToCallingFile<Result>(hook: () => Result): () => Result {
   };
 }
 
-/** The path within its package, which depends neither on the checkout nor on the working directory. */
+/** A file's path within its package, which depends neither on the checkout nor on the working directory. */
 export function portableNameOf(file: string): string {
   const name = names.get(file) ?? pathInPackage(file);
   names.set(file, name);

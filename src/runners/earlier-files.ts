@@ -9,7 +9,11 @@ const own = Object.prototype;
 const isInSandbox = own !== threadGlobals.Object.prototype;
 if (isInSandbox) sandboxes.add(own);
 
-/** @param callback that of a new timer. A sleep of node:timers/promises has none of its own, so the running promise tells its file. */
+/**
+ * Whether a new timer was set by code that an earlier test file has left running.
+ * @param callback the timer's callback. A sleep of node:timers/promises has none of its own, so the running
+ * promise identifies its file.
+ */
 export function isOfEarlierFile(callback: unknown): boolean {
   const sandbox = isInSandbox ? sandboxOf([callback, executionAsyncResource()]) : undefined;
   return sandbox !== undefined && sandbox !== own && sandboxes.has(sandbox);

@@ -1,6 +1,12 @@
-/** The arguments of vitest's test.extend(): `({ name: fixture })`, `({ name: [fixture, options] })` or `(name, options?, fixture)`. */
+/**
+ * Reads and rewrites the arguments of vitest's test.extend(): `({ name: fixture })`,
+ * `({ name: [fixture, options] })` or `(name, options?, fixture)`.
+ */
 
-/** @param helpers `use` in the object form, and `{ onCleanup }` in the builder form. */
+/**
+ * The function of a vitest fixture.
+ * @param helpers `use` in the object form, and `{ onCleanup }` in the builder form.
+ */
 export type Fixture = (context: object, helpers: never) => unknown;
 
 interface Definition {
@@ -9,7 +15,7 @@ interface Definition {
   readonly form: 'object' | 'builder';
 }
 
-/** @returns the same arguments, with each fixture function replaced. */
+/** Returns the arguments of test.extend() with each fixture function replaced. */
 export function mapFixtures(
   args: readonly unknown[],
   replace: (fixture: Fixture, definition: Definition) => Fixture,
@@ -30,12 +36,14 @@ export function mapFixtures(
   return [Object.fromEntries(entries), ...rest];
 }
 
-/** Any other array is the value of the fixture. */
+/** Whether a definition has the form `[fixture, options]`. Any other array is the fixture's value. */
 function hasOptions(value: unknown): value is [unknown, object] {
   return Array.isArray(value) && ['auto', 'injected', 'scope'].some((name) => name in Object(value[1]));
 }
 
-/** Vitest finds the dependencies of a fixture or a test in its source text. */
+/**
+ * Makes a wrapper's toString() return `source`, from which vitest reads the fixtures that a function needs.
+ */
 export function withSource<Callable extends object>(source: string, wrapper: Callable): Callable {
   return Object.assign(wrapper, { toString: () => source });
 }

@@ -7,11 +7,11 @@ type Hook = (run: () => Promise<void>, ...rest: never[]) => unknown;
 export interface TestHooks {
   /** Runs once before the tests: vitest and Jest. */
   readonly beforeAll?: Hook;
-  /** The name of this hook in Mocha and node:test. */
+  /** Runs once before the tests: Mocha and node:test. */
   readonly before?: Hook;
   /** Runs once after the tests: vitest and Jest. */
   readonly afterAll?: Hook;
-  /** The name of this hook in Mocha and node:test. */
+  /** Runs once after the tests: Mocha and node:test. */
   readonly after?: Hook;
   /** Runs before each test. */
   readonly beforeEach?: Hook;

@@ -1,4 +1,7 @@
-/** The state of jest-circus 29 and 30 in the globals of a test file, which has no public form. */
+/**
+ * Reads the internal state of jest-circus 29 and 30 from the globals of a test file. There is no public API
+ * for it.
+ */
 import { symbolOf } from '../runtime/internals/symbols.js';
 
 type Callable = (...args: unknown[]) => unknown;
@@ -33,7 +36,7 @@ export function stateOfJest(globals: object = globalThis): JestState | undefined
   return key && Reflect.get(globals, key);
 }
 
-/** @returns undefined while `setupFiles` run. */
+/** Returns the path of Jest's current test file; undefined in other runners, and while `setupFiles` run. */
 export function jestTestPath(globals: object = globalThis): string | undefined {
   return Reflect.get(globals, Symbol.for('$$jest-matchers-object'))?.state?.testPath;
 }

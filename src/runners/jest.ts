@@ -1,4 +1,7 @@
-/** Jest. The running test is known from the events of jest-circus, since its hooks get no argument that names the test. */
+/**
+ * The adapter for Jest. The running test is known from the events of jest-circus, since its hooks get no
+ * argument that names the test.
+ */
 import { dirname } from 'node:path';
 import type { RunnerAdapter } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
@@ -17,18 +20,18 @@ interface JestEvent {
 const tests = new Map<JestTest, { readonly test: RunningTest; readonly fn: JestTest['fn'] }>();
 const watchedBlocks = new WeakSet<JestBlock>();
 const lastHooks = new WeakSet<object>();
-/** Jest runs no beforeEach hook for a concurrent test. These are called instead. */
+/** Listeners for the start of a concurrent test, for which Jest runs no beforeEach hook. */
 export const onConcurrentJestTest = new Set<(test: RunningTest) => Promise<void>>();
 
-/** Called after the last hook of the file, and also if no hook has run. */
+/** Listeners that are called after the last hook of the file, and also if no hook has run. */
 const afterJestFile = new Set<() => Promise<void>>();
 
-// Jest declares `jest` in each file that it loads, so that name is taken.
+// The adapter for Jest. It cannot be named `jest`, which Jest declares in each file that it loads.
 export const jestAdapter: RunnerAdapter = {
   hookTimeoutMs: () => stateOfJest()?.testTimeout,
   files: /[\\/]node_modules[\\/](jest-(circus|runner|worker)|@jest[\\/](reporters|core))[\\/]/,
   startsTimeout: /(^|\.)callAsyncCircusFn$/,
-  // The option waitBeforeRetry, for a test and for a whole suite.
+  // These functions wait for the option waitBeforeRetry, for a test and for a whole suite.
   startsWait: /^(rerunTest|_runTestsForDescribeBlock)$/,
   find(given) {
     if (!isInJest()) return undefined;
@@ -54,7 +57,10 @@ export const jestAdapter: RunnerAdapter = {
 /** The callbacks that wait until Jest has defined its globals. */
 const onHooks: (() => void)[] = [];
 
-/** Jest 29 awaits only what `setupFiles` export, and defines its globals after them. The last of those is `expect`. */
+/**
+ * Calls `run` once Jest has defined its globals, of which `expect` is the last. Jest 29 awaits only what
+ * `setupFiles` export, and defines its globals after them.
+ */
 export function whenJestHasHooks(hooks: TestHooks, run: () => void): void {
   if (typeof hooks.beforeAll === 'function') {
     run();
@@ -84,7 +90,7 @@ function currentJestTest(): RunningTest | undefined {
   return [...tests].findLast(([{ concurrent }]) => !concurrent)?.[1].test;
 }
 
-/** Jest runs the afterAll hooks of a block in the order of their definition. This one goes behind the others. */
+/** Moves an after-hook behind the others of its block, which Jest runs in the order of their definition. */
 export function runLastInJest(hook: object): void {
   lastHooks.add(hook);
   if (followJest()) return;
@@ -96,7 +102,10 @@ export function runLastInJest(hook: object): void {
   };
 }
 
-/** In Jest 29, hooks take the place of the events. @returns a function that gives a beforeEach hook its test; undefined in other runners. */
+/**
+ * Tracks the running test with hooks in Jest 29, whose events cannot be subscribed to. @returns a function
+ * that gives a beforeEach hook its test; undefined in other runners.
+ */
 export function followJest29(
   afterEach: (hook: () => Promise<void>) => unknown,
 ): (() => RunningTest | undefined) | undefined {
@@ -122,7 +131,7 @@ export function followJest29(
 function watchSuitesOfJest29(block: JestBlock | undefined): boolean {
   if (block === undefined || watchedBlocks.has(block)) return block !== undefined;
   watchedBlocks.add(block);
-  // A hook that is a generator cannot wait, because Jest expects the generator at once.
+  // Generator hooks are not delayed, because Jest expects the generator at once.
   for (const hook of block.hooks.filter(
     ({ type, fn }) => type.endsWith('All') && fn.constructor.name !== 'GeneratorFunction',
   )) {
@@ -143,7 +152,9 @@ function nameOf({ name, parent }: JestTest | JestBlock): string {
   return parent === undefined ? '' : `${nameOf(parent)} > ${name}`;
 }
 
-/** In Jest 29, which has no events: the concurrent test that it is waiting for. */
+/**
+ * Returns the concurrent test that Jest 29 is waiting for. Jest 30 reports such tests with events instead.
+ */
 export function awaitedConcurrentJestTest(): { readonly name: string; hasFailed(): boolean } | undefined {
   const entry = isInJest() ? stateOfJest()?.currentlyRunningTest : undefined;
   if (entry?.concurrent !== true || tests.has(entry)) return undefined;
@@ -176,7 +187,7 @@ async function begin(entry: JestTest): Promise<void> {
   test.watchSuiteHooks = () => followJest() || watchSuitesOfJest29(stateOfJest()?.rootDescribeBlock);
   const { fn } = entry;
   tests.set(entry, { test, fn });
-  // Jest looks at the function's length and kind.
+  // A Proxy keeps the function's length and kind, which Jest inspects.
   entry.fn = new Proxy(fn, {
     apply: (target, self, args) => test.run(() => Reflect.apply(target, self, args)),
   });
@@ -193,11 +204,14 @@ function onFailure(entry: JestTest, error: unknown): void {
 }
 
 function addNote(entry: JestTest, text: string): void {
-  // The error of a timeout is a string, which Jest prints in quotes.
+  // The note is a separate error, because the error of a timeout is a string, which Jest prints in quotes.
   if (text !== '') entry.errors.push(Object.assign(new Error(text), { stack: text }));
 }
 
-/** A wrong snapshot or count of assertions is not thrown. Jest adds it when the test is done, which in Jest 29 is after our hook. */
+/**
+ * Finds a failure that was not thrown, such as a wrong snapshot or count of assertions. Jest adds it when the
+ * test is done, which in Jest 29 is after our hook.
+ */
 function lateErrorOf({ errors, concurrent, failing }: JestTest): unknown {
   type State = { readonly suppressedErrors?: readonly unknown[] };
   const { expect } = globalThis as { expect?: { getState?(): State | undefined } };

@@ -1,4 +1,6 @@
-/** Mocha. The running test is known from `this` of a hook. Mocha never runs two tests at once. */
+/**
+ * The adapter for Mocha. The running test is known from `this` of a hook. Mocha never runs two tests at once.
+ */
 import { sep } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 import { runAs } from '../api/calls/caller.js';
@@ -63,8 +65,9 @@ export function isMochaContext(given: unknown): given is MochaContext {
 }
 
 /**
- * `this.timeout()` starts Mocha's timer anew, but a test or a hook still fails at its end if it has taken longer as a whole. Mocha
- * measures that on the real clock.
+ * Measures the whole duration of Mocha's tests and hooks in virtual time. `this.timeout()` starts Mocha's
+ * timer anew, but a test or a hook still fails at its end if it has taken longer as a whole. Mocha measures
+ * that on the real clock.
  */
 export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
   let prototype: Runnable | null = Object.getPrototypeOf(hook);
@@ -81,7 +84,8 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
       const transitMs = stopwatch.transitMs - earlierTransitMs;
       const isLate = !error && !runnable.isPending() && timeoutMs > 0 && tookMs > timeoutMs;
       const hookTitle = runnable.type === 'hook' ? runnable.title : undefined;
-      // The hook's timer would blame the test. The hook either has failed, or is named below.
+      // Drops the warning of the timeout's timer, which would blame the test for a slow hook. Such a hook
+      // either has failed, or is named below.
       if (tookMs > timeoutMs) stopwatch.forgetOverrun(timeoutMs);
       done(
         isLate && stopwatch.onOverrun({ timeoutMs, tookMs, transitMs }, hookTitle)
@@ -103,13 +107,13 @@ function afterDueWork(runnable: Runnable, run: () => unknown): unknown {
 
 let hookTimeoutMs: number | undefined;
 
-/** @param context of a beforeEach hook. */
+/** Returns the test that a Mocha beforeEach hook runs for, given the hook's `this`. */
 function mochaTestOf(context: MochaContext): RunningTest | undefined {
   const { currentTest: runnable } = context;
   if (runnable === undefined) return undefined;
   hookTimeoutMs = context.timeout?.();
   if (latest?.runnable === runnable) return latest.test;
-  // A hook of the previous test has failed, and Mocha has skipped ours.
+  // The previous test has not ended yet if one of its hooks failed, and Mocha skipped our afterEach.
   void latest?.test.end();
   const test = new RunningTest();
   test.name = runnable.fullTitle();
@@ -122,7 +126,7 @@ function mochaTestOf(context: MochaContext): RunningTest | undefined {
     runnable.run = run;
     test.run(() =>
       run.call(runnable, (error) => {
-        // Mocha goes on from here, and its next hooks are no part of this test.
+        // Mocha calls its next hooks from `done`, and they must not run in this test's async context.
         runAs(undefined, () => (error ? void fail(test, error, done) : done(error)));
       }),
     );
@@ -130,7 +134,10 @@ function mochaTestOf(context: MochaContext): RunningTest | undefined {
   return test;
 }
 
-/** Reporters read the error as soon as `done` is called, so the report is written first. */
+/**
+ * Adds notes and the path of the failure report to a test's error. Reporters read the error as soon as `done`
+ * is called, so the report is written first.
+ */
 async function fail(test: RunningTest, error: unknown, done: Done): Promise<void> {
   const notes = [test.fail(Object(error).code === 'ERR_MOCHA_TIMEOUT', error), await test.writeReports()];
   const note = notes.filter((text) => text !== '').join('\n');
@@ -159,12 +166,15 @@ function copyOf(error: unknown): unknown {
   }
 }
 
-/** Mocha shortens the paths in a stack, and prints the message twice if the stack then no longer contains it. */
+/**
+ * Shortens the paths in a note as Mocha does in a stack. Mocha prints the message twice if the stack then no
+ * longer contains it.
+ */
 function withShortPaths(note: string): string {
   return note.replaceAll(`(${process.cwd()}${sep}`, '(');
 }
 
-/** The afterEach hooks of the root suite run last, in the order of their definition. */
+/** Ends each test in a new afterEach hook of the root suite, which runs after all other hooks. */
 function endAfterAllHooks(suite: MochaSuite): void {
   let root = suite;
   while (root.parent !== undefined) root = root.parent;

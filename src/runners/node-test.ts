@@ -1,6 +1,6 @@
 /**
- * node:test. Its tests and hooks are async resources, so a hook can reach their classes. Where it cannot, as in
- * Deno, only the context of the test is used.
+ * The adapter for node:test. Its tests and hooks are async resources, so a hook can reach their classes.
+ * Where it cannot, as in Deno, only the context of the test is used.
  */
 import { executionAsyncResource } from 'node:async_hooks';
 import { readFileSync, writeSync } from 'node:fs';
@@ -26,13 +26,13 @@ interface NodeTestContext {
   diagnostic?(message: string): void;
 }
 
-/** The class `Test` of Node.js, from which that of the hooks derives. */
+/** The internal class `Test` of node:test, which is also the base class of its hooks. */
 interface NodeTest {
   readonly timeout?: number | null;
   readonly passed?: boolean;
   readonly hookType?: string;
   readonly error?: { readonly failureType?: string } | null;
-  /** Of a hook: the test or suite that has it. The root of a file has no `parent`. */
+  /** The test or suite that a hook belongs to. The root of a file has no `parent`. */
   readonly parentTest?: {
     readonly parent: object | null;
     readonly activeSubtests?: number;
@@ -41,7 +41,7 @@ interface NodeTest {
   runInAsyncScope(fn: Callable, self: unknown, ...args: unknown[]): unknown;
 }
 
-/** By context: how to run the function of its test. */
+/** The wrapper that runs each test's function, by the test's context. */
 const functions = new WeakMap<object, (resource: NodeTest, run: () => unknown) => unknown>();
 const tests = new WeakMap<object, RunningTest>();
 let ownsFunctions = false;
@@ -55,10 +55,10 @@ const IN_ONE_PROCESS = /^--(experimental-)?test-isolation[= ]none\b/m;
 const TOP_LEVEL_AWAIT = /^(\S.*)?\bawait\b|\bawait\s+(test|it|describe|suite)\b/m;
 
 export const nodeTest: RunnerAdapter = {
-  // The timers of its mocks are not the runner's.
+  // The files of mock.timers are excluded, because their timers are not the runner's.
   files: /^node:internal\/test_runner\/(?!mock)/,
   startsTimeout: /(^|\.)stopTest$/,
-  // The timeout and the interval of t.waitFor(), and the option wait of t.plan().
+  // These functions set the timeout and the interval of t.waitFor(), and the option wait of t.plan().
   startsWait: /(^|\.)(waitFor|poller|#createTimeout)$/,
   find(given) {
     const context = process.env['NODE_TEST_CONTEXT'];
@@ -67,14 +67,17 @@ export const nodeTest: RunnerAdapter = {
     if (!isMainThread && !IN_ONE_PROCESS.test(flags)) return undefined;
     if (hasTestFlag && context === undefined && !IN_ONE_PROCESS.test(flags)) return 'launcher';
     if (context === undefined && !hasTestFlag && !importsNodeTest(mainFile())) return undefined;
-    // Loaded now, so that the clocks that it keeps are the real ones.
+    // node:test is loaded now, so that it captures the real timers and clocks.
     const hooks = given ?? (process.getBuiltinModule('node:test') as TestHooks);
     return { hooks, folders: [process.cwd()], endsWithFile: false };
   },
   testOf: (_self, context) => (isNodeTestContext(context) ? nodeTestOf(context) : undefined),
 };
 
-/** Before Node.js 24, `--test-timeout` limits a whole file, and its timer is in the process that has started this one. */
+/**
+ * Returns `--test-timeout` where it limits a whole file, which is before Node.js 24, and otherwise null. Its
+ * timer is in the parent process.
+ */
 export function fileTimeoutOfNodeTest(): number | null {
   if (process.env['NODE_TEST_CONTEXT'] === undefined || Number.parseInt(process.versions.node, 10) >= 24)
     return null;
@@ -82,7 +85,7 @@ export function fileTimeoutOfNodeTest(): number | null {
   return Number(flags.at(-1)?.[1]) || null;
 }
 
-/** Ends this process, as the one that has started it does after that timeout. */
+/** Exits with a message, as the parent process would end this one after `--test-timeout`. */
 export function endFileOfNodeTest(timeoutMs: number): void {
   writeSync(
     2,
@@ -91,7 +94,10 @@ export function endFileOfNodeTest(timeoutMs: number): void {
   process.exit(1);
 }
 
-/** For `node --import ... a.test.js`, which runs the tests without `--test`. */
+/**
+ * Whether a file imports node:test. This detects `node --import ... a.test.js`, which runs the tests without
+ * `--test`.
+ */
 function importsNodeTest(file: string): boolean {
   return /['"]node:test['"]/.test(textOf(file));
 }
@@ -108,18 +114,23 @@ function isNodeTestContext(given: unknown): given is NodeTestContext {
   return typeof Object(given).after === 'function';
 }
 
-/** Call it in a hook, before the first `await`. */
+/** Whether the caller is a hook of node:test. It works only before the hook's first `await`. */
 export function isInNodeTestHook(): boolean {
   return hookPrototype() !== undefined;
 }
 
-/** Makes later hooks tell `beforeSuiteHook`. Call it in a hook, before the first `await`. @returns false in other runners. */
+/**
+ * Makes later suite hooks of node:test wait for `beforeSuiteHook`. Call it in a hook, before the first
+ * `await`. @returns false in other runners.
+ */
 export function watchNodeTestHooks(): boolean {
   ownFunctions();
   return isInNodeTestHook();
 }
 
-/** Call it in a beforeEach hook, before the first `await`. */
+/**
+ * Returns the RunningTest for a context of node:test. Call it in a beforeEach hook, before the first `await`.
+ */
 function nodeTestOf(context: NodeTestContext): RunningTest {
   const known = tests.get(context);
   if (known !== undefined) return known;
@@ -130,12 +141,12 @@ function nodeTestOf(context: NodeTestContext): RunningTest {
   ownFunctions();
   test.watchSuiteHooks = () => ownsFunctions;
   let resource: NodeTest | undefined;
-  // The error of a timeout is printed without its message's further lines.
+  // Notes are printed as diagnostics, because node:test prints only the first line of a timeout's error.
   const print = (text: string): void => {
     for (const line of text === '' ? [] : text.split('\n')) context.diagnostic?.(line);
   };
   const noticeFailure = (): void => {
-    // After a beforeEach hook has failed, the test's function never runs.
+    // The error is on the context if a beforeEach hook has failed, since the test's function then never runs.
     const { error } = resource ?? context;
     if (!error) return;
     test.isAbandoned = error.failureType === 'cancelledByParent';
@@ -162,7 +173,8 @@ function nodeTestOf(context: NodeTestContext): RunningTest {
       isOver = true;
     };
     context.signal?.addEventListener('abort', () => {
-      // Node.js also aborts after the last hook, or in place of the rest when one has failed.
+      // Node.js also aborts the signal after the test's last hook, or after a failed hook, when it skips the
+      // rest.
       if (isOver) void test.end();
       onOver();
     });
@@ -204,11 +216,14 @@ export async function endAfterNodeTests(end: () => Promise<void>, defineAgain: (
   // A test is queued a few microtasks after its definition.
   await new Promise((resolve) => unmockedImmediate(resolve));
   if (!hasTests()) return await end();
-  // A hook that is defined within this one would run at once.
+  // The hook is defined in a later turn, because one defined inside a running after hook would run at once.
   unmockedImmediate(() => (hasTests() ? defineAgain() : void end()));
 }
 
-/** False wherever an import of the main file could evaluate it a second time. */
+/**
+ * Whether the main file may have a top-level `await`. It is false wherever an import of the main file could
+ * evaluate it a second time.
+ */
 function mayAwaitAtTopLevel(): boolean {
   const flags = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
   const isModule = process.mainModule === undefined && !/--(preserve-symlinks|test |test$)/.test(flags);
@@ -242,13 +257,13 @@ function ownFunctions(): void {
   ownsFunctions = true;
   const ofTests = Object.getPrototypeOf(ofHooks) as NodeTest;
   const inherited = Object.getPrototypeOf(ofTests) as NodeTest;
-  // Newer releases override the method, to find the test that an uncaught error belongs to.
+  // Newer releases of Node.js override runInAsyncScope(), to find the test that an uncaught error belongs to.
   const isOverridden = Object.hasOwn(ofTests, 'runInAsyncScope');
   const owning: Handler = (next, resource, given) => {
     const [fn, self, ...args] = given as [Callable, unknown, ...unknown[]];
     const runTest = Object.getPrototypeOf(resource) === ofTests ? functions.get(Object(self)) : undefined;
     const run = runTest === undefined ? fn : () => runTest(resource as NodeTest, () => fn.apply(self, args));
-    // The inherited method gets and loses a wrapper of its own later.
+    // The inherited method is looked up on each call, because it is patched and restored later.
     const call = () => (isOverridden ? next : inherited.runInAsyncScope).call(resource, run, self, ...args);
     const { hookType } = resource as NodeTest;
     if (hookType !== 'before' && hookType !== 'after') return call();

@@ -1,17 +1,20 @@
-/** The timeouts of Playwright Test under `run`. It has no hooks and no setup entry here. */
+/** The timeouts of Playwright Test under `run`. Our hooks and the setup entry do not support that runner. */
 import { createRequire } from 'node:module';
 import type { RunnerDeadline } from '../runtime/clocks/timeout-holders.js';
 
 const WORKER = /[\\/]node_modules[\\/]playwright[\\/]lib[\\/]/;
 
-/** What its TimeoutManager keeps of the running test, hook or fixture. */
+/** What Playwright's TimeoutManager keeps of the running test, hook or fixture. */
 interface Running {
   readonly timer?: object;
   start: number;
   deadline: number;
 }
 
-/** Holding its timer is not enough: expect.poll(), toPass() and test.slow() compare the clock with these fields. */
+/**
+ * Returns the deadline of the running Playwright test, so that it can be postponed. Delaying its timer is not
+ * enough: expect.poll(), toPass() and test.slow() compare the clock with `start` and `deadline`.
+ */
 export function deadlineOfPlaywright(): RunnerDeadline | undefined {
   const running = findRunning();
   if (running?.timer === undefined) return undefined;

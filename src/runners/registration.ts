@@ -20,7 +20,10 @@ interface RunnerHooks {
   readonly after: Hook;
   readonly beforeEach: Hook | undefined;
   readonly afterEach: Hook | undefined;
-  /** Its hooks are named as in Jest, vitest and Bun, and take a timeout as their second argument. */
+  /**
+   * Whether the runner's hooks are named as in Jest, vitest and Bun, and take a timeout as their second
+   * argument.
+   */
   readonly isLikeJest: boolean;
 }
 
@@ -30,11 +33,15 @@ export interface FoundHooks {
    * @param timeoutMs replaces the runner's timeout for `begin`.
    */
   around(begin: Work, end: Work, timeoutMs?: number): void;
-  /** Does nothing if the hook was not passed. @param run `isInHook` is false for a concurrent test of Jest, which has no hooks. */
+  /**
+   * Calls `run` before each test. It does nothing if no beforeEach hook was passed. @param run `isInHook` is
+   * false for a concurrent test of Jest, which has no hooks.
+   */
   beforeEach(run: (test: RunningTest, isInHook: boolean) => Promise<void>): void;
 }
 
-// The hooks below declare no parameter: Jest and Mocha would pass `done`, and vitest would look for fixtures in it.
+// Wraps a runner's hooks so that they behave alike everywhere. The registered functions declare no parameter:
+// Jest and Mocha would pass `done`, and vitest would look for fixtures in it.
 export function registrationOf(hooks: RunnerHooks): FoundHooks {
   const isJest = hooks.isLikeJest && followJest();
   ownFunctionsOfGlobalVitest();
@@ -62,14 +69,18 @@ export function registrationOf(hooks: RunnerHooks): FoundHooks {
         // A file with a top-level await may have defined hooks after the start.
         if (isFirst && isInNodeTestHook()) for (const defineAgain of afterHooks) defineAgain();
         isFirst = false;
-        // biome-ignore lint/complexity/noArguments: see above.
+        // biome-ignore lint/complexity/noArguments: a declared parameter would be taken for `done`.
         return run(ofJest29?.() ?? testOf(this, arguments[0]) ?? counted(), true);
       });
     },
   };
 }
 
-/** @returns a function that defines the after-hook again, for runners that run them in the order of their definition. */
+/**
+ * Registers `begin` before the tests of a suite, and `teardown` after its other hooks.
+ * @returns a function that defines the after-hook again, for runners that run them in the order of their
+ * definition.
+ */
 function registerAround(
   hooks: RunnerHooks,
   begin: Work,
@@ -84,7 +95,7 @@ function registerAround(
   const defineAfterHook = (): void => {
     const own = ++latestHook;
     const hook = async function (this: unknown): Promise<void> {
-      // biome-ignore lint/complexity/noArguments: see above.
+      // biome-ignore lint/complexity/noArguments: a declared parameter would be taken for `done`.
       if (own !== latestHook || callsCleanupsOf(vitestSuiteAmong([...arguments]))) return;
       if (isInNodeTestHook()) await endAfterNodeTests(end, defineAfterHook);
       else if (!(isMochaContext(this) && runLastInMocha(this, end))) await end();
@@ -96,12 +107,12 @@ function registerAround(
   const beforeHook = async function (
     this: { timeout?(ms: number): unknown } | undefined,
   ): Promise<Work | undefined> {
-    // node:test has no default timeout.
+    // Mocha takes the timeout through `this`. node:test needs none, since it has no default timeout.
     if (timeoutMs !== undefined && !isLikeJest && typeof this?.timeout === 'function')
       this.timeout(timeoutMs);
     if (isMochaContext(this)) timeRunnablesOfMocha(this);
     const isNodeTest = isInNodeTestHook();
-    // biome-ignore lint/complexity/noArguments: see above.
+    // biome-ignore lint/complexity/noArguments: a declared parameter would be taken for `done`.
     const vitestSuite = vitestSuiteAmong([...arguments]);
     if (vitestSuite !== undefined) end = ensureTeardown(vitestSuite, teardown);
     await holdingNodeTestHooks(begin);

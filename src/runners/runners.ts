@@ -1,4 +1,4 @@
-/** The test runners that are known, and the questions that are put to all of them. */
+/** The list of runner adapters, and the functions that ask them for the current runner, test and timers. */
 import { RedisTestClusterError } from '../base/error.js';
 import { type CallSites, captureCallSites } from '../runtime/call-sites.js';
 import type { RunnerFrames } from '../runtime/clocks/timeout-holders.js';
@@ -13,20 +13,27 @@ import { vitest } from './vitest-adapter.js';
 
 const ADAPTERS: readonly RunnerAdapter[] = [vitest, jestAdapter, mocha, nodeTest];
 
-/** What lies between the caller of setTimeout() and our hook. vitest 5 keeps its spies among the files of its runner. */
+/**
+ * Matches the files of the stack frames between the caller of setTimeout() and our hook. vitest 5 keeps its
+ * spies among the files of its runner.
+ */
 const PLUMBING =
   /^node:(internal\/(async_hooks|timers|per_context)|timers)|[\\/]node_modules[\\/]vitest[\\/]dist[\\/]chunks[\\/]spy\./;
 const BROWSERS = filesWith('browser');
-/** The function that starts a timeout is at most this far from the call. */
+/** The most stack frames between a call of setTimeout() and the runner's function that starts a timeout. */
 const NEAR_FRAMES = 3;
-/** Enough to get from a hook through the functions of this package to the runner. */
+/**
+ * The number of stack frames to capture: enough to get from a hook through the functions of this package to
+ * the runner.
+ */
 const HOOK_FRAMES = 30;
-/** That of Bun, for a runner that does not tell its own. */
+/** The hook timeout to assume if the runner does not expose its own. It is Bun's default. */
 const USUAL_TIMEOUT_MS = 5000;
 
 /**
- * @param isChild tells whether a test has started this process or thread. It then inherits the signs of node:test, but not those
- *   of the other runners.
+ * Detects the test runner of this process.
+ * @param isChild tells whether a test has started this process or thread. It then inherits the variables and
+ * flags that indicate node:test, but nothing that indicates another runner.
  * @returns 'launcher' in a process that only starts test files, and null for an unknown runner.
  */
 export function findRunner(
@@ -42,7 +49,9 @@ export function findRunner(
   return null;
 }
 
-/** @param self and @param context are what a beforeEach hook was called with. */
+/**
+ * Finds the running test from the `this` and the first argument of a beforeEach hook, in any known runner.
+ */
 export function testOf(self: unknown, context: unknown): RunningTest | undefined {
   for (const adapter of ADAPTERS) {
     const test = adapter.testOf?.(self, context);
@@ -56,7 +65,10 @@ export function hookTimeoutMs(): number {
   return ADAPTERS.flatMap((adapter) => adapter.hookTimeoutMs?.() ?? [])[0] ?? USUAL_TIMEOUT_MS;
 }
 
-/** @param sites the callers of our async hook. @returns null for a timer of the test or the application. */
+/**
+ * Tells from the call stack whether the runner itself has set a timer, and of which kind.
+ * @param sites the callers of our async hook. @returns null for a timer of the test or the application.
+ */
 export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
   const first = sites.findIndex(
     (site) => fileOf(site) !== '' && !PLUMBING.test(fileOf(site)) && !BROWSERS.test(fileOf(site)),
@@ -71,7 +83,8 @@ export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
   if (startsWait?.test(setter?.getFunctionName() ?? '')) return null;
   if (near.some((site) => startsTimeout?.test(site.getFunctionName() ?? '')) && !waits?.files.test(file))
     return 'timeout';
-  // A wait may sleep with a helper from another file.
+  // All nearby frames are checked, because a function such as vi.waitFor() may sleep with a helper from
+  // another file.
   const isWait = near.some((site) => waits?.files.test(fileOf(site)));
   return isWait && !waits?.isOwnCall(near) ? null : 'other';
 }
@@ -91,7 +104,8 @@ export const RUNNER_FRAMES: RunnerFrames = {
 };
 
 /**
- * Call it from a hook. A runner starts its timeouts in the file that calls the hooks, so they are recognised if that file is.
+ * Throws unless a known runner has called the current hook. A runner starts its timeouts in the file that
+ * calls the hooks, so they are recognised if that file is.
  * @throws RedisTestClusterError UNSUPPORTED
  */
 export function assertCalledByRunner(): void {

@@ -1,4 +1,7 @@
-/** For the timeouts that a runner enforces without a timer in this process, and that a file's clock therefore cannot see. */
+/**
+ * Measures tests and hooks in virtual time, for timeouts that a runner enforces without a timer in this
+ * process.
+ */
 
 /** The virtual time that a test or a hook has taken, beside its timeout. */
 export interface Timing {
@@ -12,11 +15,14 @@ export interface Stopwatch {
   readonly nowMs: number;
   /** The part of `nowMs` in which commands and replies were on their way. */
   readonly transitMs: number;
-  /** A test or a hook has passed after more than its timeout. @returns true if it has to fail. */
+  /**
+   * Reports a test or hook that passed, but took more virtual time than its timeout. @returns true if it has
+   * to fail.
+   */
   onOverrun(timing: Timing, hookTitle?: string): boolean;
-  /** The test or hook that has just ended gets no warning from its timer. */
+  /** Drops the warning that the timeout's timer has recorded for the test or hook that has just ended. */
   forgetOverrun(timeoutMs: number): void;
 }
 
-/** Those of the files and suites whose tests are running in virtual time. The last one counts. */
+/** The stopwatches of the files and suites whose tests are running in virtual time. The last one is used. */
 export const stopwatches = new Set<Stopwatch>();

@@ -4,7 +4,10 @@ import { runAs } from '../api/calls/caller.js';
 export type SuiteHook = 'beforeAll' | 'afterAll';
 
 class DueWork {
-  /** By owner, functions that are asked before each hook. The work that they return runs after the work of set(). */
+  /**
+   * Listeners that are called before each suite hook, by owner. The work that they return runs after the work
+   * of set().
+   */
   readonly watchers = new Map<object, (hook: SuiteHook) => (() => Promise<void>) | undefined>();
   /** The work by owner, so that each test replaces the work of the one before it. */
   readonly #due = new Map<object, () => Promise<void>>();
@@ -19,7 +22,10 @@ class DueWork {
     this.#due.delete(owner);
   }
 
-  /** @returns undefined if there is nothing to wait for. Hooks that run in parallel wait for the same work. */
+  /**
+   * Runs the work that is due before a suite hook.
+   * @returns undefined if there is nothing to wait for. Hooks that run in parallel wait for the same work.
+   */
   run(hook?: SuiteHook): Promise<void> | undefined {
     if (hook !== undefined && this.#running === undefined)
       for (const [owner, watcher] of this.watchers) {
@@ -31,8 +37,8 @@ class DueWork {
   }
 
   /**
-   * Calls `hook` after the work, and at once if there is none.
-   * @param args of a hook that may take the callback `done` last, and must then return no promise.
+   * Calls `hook` after the due work, and at once if there is none.
+   * @param args the hook's arguments. If the last is the callback `done`, the hook must return no promise.
    */
   before(kind: SuiteHook, hook: () => unknown, args: readonly unknown[] = []): unknown {
     const done = args.at(-1);

@@ -1,16 +1,23 @@
-/** Adds to the errors of a file that has none of our hooks. Only vitest and Jest 30 let a plain function do that. */
+/**
+ * Adds notes to the errors of failed tests in a file without our hooks. Only vitest and Jest 30 allow that.
+ */
 import type { JestTest } from './jest-state.js';
 import { addToError } from './running-test.js';
 import { vitestWorker } from './vitest-worker.js';
 
-/** @param printed the messages of the test's errors, or null if it has passed. @returns the text to add. */
+/**
+ * A function that is called after each test, and can add a note to its error.
+ * @param printed the messages of the test's errors, or null if it has passed. @returns the text to add.
+ */
 type Listener = (printed: string | null) => string;
 
 interface VitestTask {
   readonly type: string;
   readonly file: VitestTask;
   readonly result?: { readonly startTime?: number; readonly errors?: readonly unknown[] };
-  /** These run after the hooks and fixtures, and the first one runs last. */
+  /**
+   * The callbacks of onTestFinished(). They run after the hooks and fixtures, and the first one runs last.
+   */
   onFinished?: (() => void)[];
 }
 
@@ -24,7 +31,8 @@ interface VitestSuites {
 const watched = new WeakSet<object>();
 
 /**
- * Calls `listener` after the running test and the later ones of its file. Each call must pass the same one.
+ * Calls `listener` after the running test and the later ones of its file. Each call must pass the same
+ * listener.
  * @returns false if the runner offers no way.
  */
 export function watchTestEndings(listener: Listener): boolean {
@@ -45,7 +53,7 @@ function watchVitest(current: VitestTask, listener: Listener): void {
     });
   };
   const { file } = current;
-  // Vitest 3 lacks it, so only the running test can be reached there.
+  // Vitest 3 lacks `TestRunner`, so only the running test can be reached there.
   const suites: VitestSuites | undefined = Reflect.get(globalThis, '__vitest_index__')?.TestRunner;
   if (suites === undefined) {
     if (current.type === 'test') watchTest({ task: current });

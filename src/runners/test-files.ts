@@ -5,21 +5,36 @@ import { threadGlobals } from '../runtime/thread.js';
 import { isInJest, jestTestPath, stateOfJest } from './jest-state.js';
 import { vitestWorker } from './vitest-worker.js';
 
-/** Enough to get from a connection through nested imports to the test file. */
+/**
+ * The number of stack frames to capture: enough to get from a connection through nested imports to the test
+ * file.
+ */
 const IMPORT_FRAMES = 200;
-/** The contexts to keep. Tests create them too, and a file's own may then not be the last. */
+/**
+ * The number of vm contexts to track before the list is pruned. Tests create contexts too, so the newest need
+ * not be a test file's.
+ */
 const MAX_CONTEXTS = 1000;
 
-/** @template Guarded what a file that uses the entry has. */
+/**
+ * Maps calls to the test files that have loaded the setup entry.
+ * @template Guarded the state that is kept for each such file.
+ */
 export class TestFiles<Guarded> {
-  /** That of the last file that has used the entry. */
+  /** The state of the last file that loaded the setup entry. */
   latest: Guarded | undefined;
   readonly #patches: Patches;
-  /** By the `Object.prototype` of a sandbox. */
+  /** The state of each test file, by the `Object.prototype` of its sandbox. */
   readonly #bySandbox = new WeakMap<object, Guarded>();
-  /** Those that were created since the latest file began, newest first; null until a file has had a sandbox. */
+  /**
+   * The vm contexts that were created since the latest file began, newest first; null until a file has had a
+   * sandbox.
+   */
   #contexts: WeakRef<object>[] | null = null;
-  /** Of the latest file, in vitest. Another project has others. */
+  /**
+   * vitest's `setupFiles` for the latest file. A different list shows that a file of another project is
+   * running.
+   */
   #setupFiles: string | undefined;
 
   constructor(patches: Patches) {
@@ -36,9 +51,9 @@ export class TestFiles<Guarded> {
   }
 
   /**
-   * A client of an ended file stays with that file, whichever runs now.
-   * @param args of the call. An object among them shows the sandbox that has created it.
-   * @returns undefined for a later file that does not use the entry.
+   * Returns the state of the test file that is calling. A client of an ended file still belongs to that file.
+   * @param args the call's arguments. An object among them shows the sandbox that has created it.
+   * @returns undefined for a later file that does not use the setup entry.
    */
   ofCaller(args: readonly unknown[]): Guarded | undefined {
     const sandbox = this.#contexts === null ? undefined : sandboxOf(args);
@@ -51,7 +66,8 @@ export class TestFiles<Guarded> {
     const setupFiles = setupFilesOf(globals);
     if (setupFiles !== undefined) return this.#setupFiles !== undefined && setupFiles !== this.#setupFiles;
     if (!isInJest(globals)) return false;
-    // Until the file itself is loaded, its entry may still come, and the caller may be left over from the file before.
+    // Until Jest loads the test file itself, the setup entry may still run for it, and the caller may be left
+    // over from the file before.
     if (isCalledInSandbox || stateOfJest(globals)?.rootDescribeBlock.children.length) return true;
     const path = jestTestPath(globals);
     return captureCallSites(this.ofCaller, IMPORT_FRAMES).some((site) => site.getFileName() === path);

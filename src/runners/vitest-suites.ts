@@ -1,11 +1,11 @@
 /** What vitest runs once for a file or a suite: its `beforeAll` and `afterAll` hooks, and our teardown. */
 import { beforeSuiteHook } from './suite-hooks.js';
 
-/** `original` is vitest's own function, if we have wrapped it. */
+/** A hook as vitest stores it. `original` is vitest's own function, if we have wrapped it. */
 type Hook = ((...args: unknown[]) => unknown) & { readonly original?: Hook };
 
 export interface VitestSuite {
-  /** Undefined for a test. */
+  /** The suite's tests and nested suites; undefined if this is a test. */
   readonly tasks?: readonly VitestSuite[];
   /** The enclosing describe block. */
   readonly suite?: VitestSuite | undefined;
@@ -18,7 +18,7 @@ export interface VitestHooks {
   readonly afterAll: Hook[];
   readonly beforeEach: Hook[];
   readonly afterEach: Hook[];
-  /** vitest has it from 4.1 on. */
+  /** The aroundAll() hooks, which exist from vitest 4.1 on. */
   readonly aroundAll?: Hook[];
   readonly aroundEach: object[];
 }
@@ -39,7 +39,8 @@ export function watchVitestSuites(file: VitestSuite, hooksOf: (suite: VitestSuit
   const visit = (suite: VitestSuite): void => {
     if (suite.tasks === undefined) return;
     const { beforeAll, afterAll, aroundAll = [] } = hooksOf(suite);
-    // This empty hook announces the cleanups of those hooks and of the file's fixtures, which follow it.
+    // An empty afterAll hook makes `beforeSuiteHook` also run before the cleanups of beforeAll hooks,
+    // aroundAll hooks and the file's fixtures.
     if (suite === file || [...beforeAll, ...aroundAll].some(isUsers)) afterAll.push(() => undefined);
     for (const hooks of [beforeAll, afterAll, aroundAll]) {
       const kind = hooks === afterAll ? 'afterAll' : 'beforeAll';
@@ -55,7 +56,10 @@ export function watchVitestSuites(file: VitestSuite, hooksOf: (suite: VitestSuit
   visit(file);
 }
 
-/** beforeAll() and aroundAll() keep a timeout on the function. The hooks that this package adds directly have none. */
+/**
+ * Whether the user has defined a hook. beforeAll() and aroundAll() keep a timeout on the function. The hooks
+ * that this package adds directly have none.
+ */
 function isUsers(hook: Hook): boolean {
   return Object.getOwnPropertySymbols(hook).length > 0;
 }
@@ -74,7 +78,10 @@ export function ensureTeardown(suite: object, teardown: () => Promise<void>): ()
   return run;
 }
 
-/** Call it when the suite has ended. Errors are ignored, because vitest has its result by now. */
+/**
+ * Runs our teardowns that vitest has skipped, once the suite has ended. Errors are ignored, because vitest
+ * has its result by now.
+ */
 export async function runSkippedTeardowns(suite: object): Promise<void> {
   for (const run of [...(teardowns.get(suite) ?? [])].reverse()) await run().catch(() => undefined);
 }
