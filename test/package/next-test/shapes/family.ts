@@ -48,7 +48,8 @@ async function runShape(seed: number, folder: string): Promise<Verdict> {
 export const shapes: Family = {
   name: 'shapes',
   needs: redisServer(),
-  // In the last two, tests follow an afterAll with MULTI, RPUSH, a DEL of a deleted key, or XGROUP DESTROY.
-  seedsOfCi: `${SEED}-${SEED + 11},23,41`,
+  // In 23 and 41, tests follow an afterAll with MULTI, RPUSH, a DEL of a deleted key, or XGROUP DESTROY.
+  // In 62, an afterAll searches for keys of which the last test has deleted one.
+  seedsOfCi: `${SEED}-${SEED + 11},23,41,62`,
   run: (seeds, folder) => mapSeeds(seeds, (seed) => runShape(seed, folder)),
 };
