@@ -217,8 +217,8 @@ function isOptionsObject(value: unknown): value is ClusterOptions {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** The latest allowed `startTime`, in the year 9999, which leaves room for expiry times after it. */
-const LATEST_START_MS = 253_402_214_400_000; // 9999-12-31. This file can load while a test has a stub of Date.
+/** The latest allowed `startTime`, 9999-12-31, which leaves room for expiry times after it. */
+const LATEST_START_MS = 253_402_214_400_000; // A literal, because a test may have stubbed Date.
 /** Directives of redis.conf that follow from other options. */
 const OWN_DIRECTIVES = new Set([
   'port',

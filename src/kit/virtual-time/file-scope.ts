@@ -50,7 +50,7 @@ const NOTABLE_FAKED_TRANSIT_MS = 100;
 /** A command within this much real time before a timeout shows that the test was not idle. */
 const RECENT_TRANSIT_MS = 50;
 /**
- * How many deliveries in a row count as a polling loop. A single command after a long computation must not.
+ * How many deliveries in a row count as a polling loop. One command after a long computation is no loop.
  */
 const POLLING_TRANSITS = 10;
 /**

@@ -6,7 +6,7 @@ import { CONFIG_FILE, PID_FILE } from './server-runner.js';
 
 /**
  * Whether the server that replies is the one that we started. Any one proof is enough, because a wrapper can
- * move either file, and a server with `--aclfile` lacks the handle's user.
+ * move the configuration or pid file, and a server with `--aclfile` lacks the handle's user.
  * @param ownUser the handle's ACL user, whose password is random.
  */
 export async function isOwnServer(
