@@ -301,7 +301,7 @@ interface PeerView {
 export interface BackendTime {
   readonly nowMs: number;
   /** The default timeout of waits for clients, in real time. */
-  readonly patienceMs: number;
+  readonly clientWaitTimeoutMs: number;
   advanceBy(durationMs: number, timers: SteppedTimers | null, skipsIdle: boolean): Promise<void>;
   /**
    * Lets time pass until the condition holds.
@@ -331,7 +331,7 @@ export interface SteppedTimers {
 export interface UnderWay {
   readonly words: string;
   /** Whether the activity soon ends by itself. */
-  readonly isPassing: boolean;
+  readonly isTransient: boolean;
   /** How long the activity can take to end, if that is more than ten seconds. */
   readonly withinMs?: number;
 }

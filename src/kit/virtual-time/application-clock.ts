@@ -10,11 +10,11 @@ const WAITING_READS_PER_MS = 100;
 
 /**
  * A fallback for a busy-wait that works between its reads, for which READS_PER_MS would be too slow. After
- * this many reads in one turn of the event loop, and PATIENCE_MS of real time, the clock follows real time
+ * this many reads in one turn of the event loop, and LOOP_TIMEOUT_MS of real time, the clock follows real time
  * until the turn ends. Such a run does not repeat exactly, so both are generous.
  */
 const MIN_READS = 32;
-const PATIENCE_MS = 400;
+const LOOP_TIMEOUT_MS = 400;
 /** How many times slower than real time the clock may run while it is moved by the count of its reads. */
 const SLOWDOWN = 20;
 /**
@@ -23,9 +23,9 @@ const SLOWDOWN = 20;
  */
 const MAX_LAG_MS = 1000;
 /**
- * Replaces PATIENCE_MS after the first fallback to real time, when the run is no longer repeatable anyway.
+ * Replaces LOOP_TIMEOUT_MS after the first fallback to real time, when the run is no longer repeatable anyway.
  */
-const SHORT_PATIENCE_MS = 2;
+const SHORT_LOOP_TIMEOUT_MS = 2;
 /** Where performance.now() starts if it must be the same in every run. It is later than any value read before the call. */
 const FIXED_START_MS = 86_400_000;
 
@@ -115,7 +115,7 @@ export class ApplicationClock {
    * the clock was following real time already.
    */
   #loopStartMs: number | null = null;
-  #patienceMs = PATIENCE_MS;
+  #loopTimeoutMs = LOOP_TIMEOUT_MS;
 
   /** The clock of timers and of performance.now(), in whole milliseconds. */
   get monotonicMs(): number {
@@ -284,7 +284,7 @@ export class ApplicationClock {
     this.#loopStartMs = null;
     this.#waitedUntilMs = 0;
     this.#blockedSinceMs = null;
-    this.#patienceMs = PATIENCE_MS;
+    this.#loopTimeoutMs = LOOP_TIMEOUT_MS;
     this.#offsetMs = startMs - nodes.steadyMs();
     this.#lagMs = 0;
     this.#freezes = 0;
@@ -358,9 +358,12 @@ export class ApplicationClock {
     this.#loopStartMs ??= nowMs;
     const countedMs = reads / READS_PER_MS;
     // A loop that does nothing but read moves the clock fast enough by its reads, and stays repeatable.
-    if (nowMs - this.#loopStartMs < this.#patienceMs + Math.min(SLOWDOWN * countedMs, countedMs + MAX_LAG_MS))
+    if (
+      nowMs - this.#loopStartMs <
+      this.#loopTimeoutMs + Math.min(SLOWDOWN * countedMs, countedMs + MAX_LAG_MS)
+    )
       return;
-    this.#patienceMs = SHORT_PATIENCE_MS;
+    this.#loopTimeoutMs = SHORT_LOOP_TIMEOUT_MS;
     this.#isLooping = true;
     this.followRealTime();
   }

@@ -55,7 +55,7 @@ const storage = new AsyncLocalStorage<ApplicationParts | null>();
  * The applications of files that run wholly in virtual time. The last one owns all code that has no other
  * application and has not explicitly left virtual time.
  */
-export const ambients: ApplicationParts[] = [];
+export const fileApplications: ApplicationParts[] = [];
 /** The applications that are on a virtual clock now. */
 export const active = new Set<ApplicationParts>();
 /** The applications that are on a virtual clock now, or between two scopes of virtual time. */
@@ -75,7 +75,7 @@ let caller: ApplicationParts | undefined;
 export function current(): ApplicationParts | undefined {
   const application = storage.getStore();
   if (application === null) return undefined;
-  return application?.isActive === true ? application : ambients.at(-1);
+  return application?.isActive === true ? application : fileApplications.at(-1);
 }
 
 /** The application that started the running code, if it is between two scopes of virtual time. */
@@ -86,7 +86,7 @@ export function lingering(): ApplicationParts | undefined {
 
 /** Whether the running code was started neither by an application nor by this package, as a hook of the runner is. */
 export function hasNoContext(): boolean {
-  return storage.getStore() === undefined && ambients.length === 0;
+  return storage.getStore() === undefined && fileApplications.length === 0;
 }
 
 /** Puts the rest of the running callback in virtual time. */

@@ -9,7 +9,7 @@ export interface DriverState {
   /** The number of the driver's rounds since the application was last idle. */
   readonly rounds: number;
   /** Whether the application has been busy for so long that the test's waits end without it becoming idle. */
-  readonly isRestless: boolean;
+  readonly isNeverIdle: boolean;
   /** The clock runs at real speed. */
   readonly isFlowing: boolean;
   /** Whether a timer, a wait of the test or a blocked client needs time to pass. */

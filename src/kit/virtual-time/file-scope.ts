@@ -18,7 +18,7 @@ import type { Kit } from '../testkit/kit.js';
 import { runOf, type SeededRun } from '../testkit/repeat/repeat-hint.js';
 import { RunDates } from '../testkit/repeat/run-dates.js';
 import { Application } from './application.js';
-import { ambients } from './context.js';
+import { fileApplications } from './context.js';
 import { isErrorReply } from './error-replies.js';
 import { FileRun } from './file-run.js';
 import { Followers } from './followers.js';
@@ -192,7 +192,7 @@ export class FileScope implements FileClockPolicy {
     if (!this.#firesTimeouts) this.application.beforeAdvance = (durationMs) => this.#saveKeys(durationMs);
     this.application.clock.onSkipped = (durationMs) => {
       this.#followers.skip(durationMs);
-      for (const application of ambients) {
+      for (const application of fileApplications) {
         const outer = files.get(application);
         if (outer !== undefined && outer !== this) outer.#onMissed(durationMs);
       }
@@ -206,7 +206,7 @@ export class FileScope implements FileClockPolicy {
     this.run.open();
     if (this.run.isExact) this.#stillImports = new StillImports(this.application);
     this.application.clock.followRealTime();
-    ambients.push(this.application);
+    fileApplications.push(this.application);
     return this;
   }
 
@@ -328,8 +328,8 @@ export class FileScope implements FileClockPolicy {
   }
 
   /** Names the test or hook whose timeout the runner has just started. */
-  nameLatestTimeout(subject: Overrun['subject'], isMoot?: () => boolean): void {
-    this.#timeouts.nameLatest(subject, isMoot);
+  nameLatestTimeout(subject: Overrun['subject'], isObsolete?: () => boolean): void {
+    this.#timeouts.nameLatest(subject, isObsolete);
   }
 
   /** The tests and hooks that have ended since the last call, and that their timeouts would have ended in real time. */
@@ -375,7 +375,7 @@ export class FileScope implements FileClockPolicy {
     const scope = this.#scope;
     if (scope === undefined) return;
     this.#scope = undefined;
-    ambients.splice(ambients.indexOf(this.application), 1);
+    fileApplications.splice(fileApplications.indexOf(this.application), 1);
     scope.close();
     this.run.close();
     await scope.closed;
@@ -386,7 +386,7 @@ export class FileScope implements FileClockPolicy {
   get demandForRealSpeed(): SlowCause | null {
     if (!this.#areTestsRunning) return OUTSIDE_TESTS;
     if (this.#budgetLeftMs <= 0) return USED_UP_TIMEOUT;
-    return ambients.at(-1) === this.application ? null : INNER_SUITE;
+    return fileApplications.at(-1) === this.application ? null : INNER_SUITE;
   }
 
   get msToLimit(): number {
@@ -501,7 +501,7 @@ export class FileScope implements FileClockPolicy {
     }
     const earlierKits = this.#kits.length;
     timeout.beforeFiring(() => {
-      if (this.#timeouts.isMoot(timeout)) return;
+      if (this.#timeouts.isObsolete(timeout)) return;
       const waiting = this.#scope?.describePending() ?? '';
       // Once the nodes have started, their handle adds this list to the error.
       if (this.#kits.length === 0) this.#hang ??= `${this.#explain()}\n${waiting}`;

@@ -23,7 +23,7 @@ const REQUESTS = new Set<unknown>([
 /** The sockets to which code in virtual time has written. */
 const clients = new Map<Socket, ApplicationParts>();
 /** True in the request handlers of servers that began to listen outside virtual time. */
-const visiting = new AsyncLocalStorage<boolean>();
+const inOutsideHandler = new AsyncLocalStorage<boolean>();
 
 export function noteClient(socket: Socket, application: ApplicationParts): void {
   if (!clients.has(socket)) socket.once('close', () => clients.delete(socket));
@@ -35,7 +35,7 @@ export function noteClient(socket: Socket, application: ApplicationParts): void 
  * handler may use Redis clients that connected there too.
  */
 export function isHandlerOfOutsideServer(): boolean {
-  return visiting.getStore() === true;
+  return inOutsideHandler.getStore() === true;
 }
 
 export function patchServers(patches: Patches): void {
@@ -49,7 +49,7 @@ export function patchServers(patches: Patches): void {
     const isOutside = current() !== application || isHandlerOfOutsideServer();
     if (isOutside) application.sockets.add(socket, true);
     const enter = (run: () => unknown): unknown =>
-      inside(application, isOutside ? () => visiting.run(true, run) : run);
+      inside(application, isOutside ? () => inOutsideHandler.run(true, run) : run);
     // The arguments are the request, the response, the stream or the upgraded socket. Their events come from
     // native code, in another context.
     for (const emitter of args.slice(1)) if (isEmitter(emitter)) emitInside(emitter, application, enter);
@@ -64,7 +64,7 @@ export function patchServers(patches: Patches): void {
   });
   patches.onUndo(() => {
     clients.clear();
-    visiting.disable();
+    inOutsideHandler.disable();
   });
 }
 

@@ -1,7 +1,7 @@
 /**
  * While the application is never idle, the clock advances slowly by the count of the driver's rounds, so that
  * the run repeats. With slow turns, as when React renders, that outlasts the test. So in a whole file, once
- * waiting has cost PATIENCE_MS, a timer fires as soon as it would have in real time.
+ * waiting has cost MAX_SLOW_MS, a timer fires as soon as it would have in real time.
  */
 import type { Application } from './application.js';
 import type { DriverState } from './driver-state.js';
@@ -10,7 +10,7 @@ import type { DriverState } from './driver-state.js';
  * The real time of waiting after which late timers fire as they would in real time. With half this value,
  * fewer runs repeat on a busy machine. With double, the default timeout of Jest and vitest comes first.
  */
-const PATIENCE_MS = 2500;
+const MAX_SLOW_MS = 2500;
 /** After this many busy rounds without a command, the application is taken to be in a busy loop. */
 const SPINNING_ROUNDS = 4;
 
@@ -41,21 +41,21 @@ export class LateTimers {
     const { clock, slowClock } = this.#application;
     const driver = this.#driver;
     const wasRead = clock.takeWasRead();
-    if (hasFired && this.isSpinning && driver.isRestless && !slowClock.isOutOfPatience) {
+    if (hasFired && this.isSpinning && driver.isNeverIdle && !slowClock.hasWaitedTooLong) {
       slowClock.onFiredInLoop();
-      slowClock.isOutOfPatience = slowClock.lateMs >= PATIENCE_MS;
+      slowClock.hasWaitedTooLong = slowClock.lateMs >= MAX_SLOW_MS;
     }
     this.#spinningRounds = isSpinning ? this.#spinningRounds + 1 : 0;
     const isLoopWaiting = this.isSpinning && (wasRead || driver.isTimeAwaited);
     const isLate = slowClock.isLate(clock.monotonicMs, driver.msToNextWakeUp);
     if (isLoopWaiting || (driver.isFlowing ? hasFired : isLate)) this.onWait();
-    return isLoopWaiting && isLate && slowClock.isOutOfPatience;
+    return isLoopWaiting && isLate && slowClock.hasWaitedTooLong;
   }
 
   /** Records that the application is waiting for time to pass. */
   onWait(): void {
     const { slowClock } = this.#application;
     slowClock.onWait(this.#driver.steadyMs, this.isSpinning ? this.#turnsPerRound : 1);
-    slowClock.isOutOfPatience ||= slowClock.slowMs >= PATIENCE_MS;
+    slowClock.hasWaitedTooLong ||= slowClock.slowMs >= MAX_SLOW_MS;
   }
 }

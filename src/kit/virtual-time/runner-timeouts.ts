@@ -42,7 +42,7 @@ export class RunnerTimeouts implements Stopwatch {
   onEnforced: ((timing: Timing) => void) | undefined;
   #pending: Deadline[] = [];
   readonly #overruns: Overrun[] = [];
-  readonly #mootChecks = new WeakMap<Timeout, () => boolean>();
+  readonly #obsoleteChecks = new WeakMap<Timeout, () => boolean>();
   readonly #readMs: () => number;
   readonly #areFired: boolean;
 
@@ -100,23 +100,23 @@ export class RunnerTimeouts implements Stopwatch {
   }
 
   /** Names the test or hook whose timeout has just been added. */
-  nameLatest(subject: Overrun['subject'], isMoot?: () => boolean): void {
+  nameLatest(subject: Overrun['subject'], isObsolete?: () => boolean): void {
     const latest = this.#pending.at(-1);
     if (latest === undefined || latest.subject !== undefined) return;
     latest.subject = subject;
-    if (isMoot !== undefined) this.#mootChecks.set(latest.timeout, isMoot);
+    if (isObsolete !== undefined) this.#obsoleteChecks.set(latest.timeout, isObsolete);
   }
 
   /**
    * Whether a pending timeout no longer applies. node:test leaves the timer of a test running during the
    * hooks after it, but ignores it there.
    */
-  isMoot(timeout: Timeout): boolean {
-    return this.#mootChecks.get(timeout)?.() === true;
+  isObsolete(timeout: Timeout): boolean {
+    return this.#obsoleteChecks.get(timeout)?.() === true;
   }
 
   #applies({ timeout }: Deadline): boolean {
-    return timeout.isPending && !this.isMoot(timeout);
+    return timeout.isPending && !this.isObsolete(timeout);
   }
 
   /** The virtual time at which the earliest timeout is due; infinite if none is pending. */

@@ -395,7 +395,7 @@ export class Scope implements DriverHost {
 
   get msToTimeout(): number | null {
     if (!this.application.clock.isRunning || this.isBusy()) return null;
-    if (this.#actions.size === 0) return this.#ruler?.msToLimit ?? null;
+    if (this.#actions.size === 0) return this.#activeFilePolicy?.msToLimit ?? null;
     let leftMs = Number.POSITIVE_INFINITY;
     for (const action of this.#actions) leftMs = Math.min(leftMs, this.#leftMs(action));
     return Math.max(0, leftMs);
@@ -403,9 +403,9 @@ export class Scope implements DriverHost {
 
   get demandForRealSpeed(): SlowCause | null {
     if (this.options.outsidePeers === 'always-real-time') return ALWAYS_REAL_TIME;
-    const ruler = this.#ruler;
-    if (ruler === undefined) return null;
-    return this.#hasGlideClient ? GLIDE_CLIENT : ruler.demandForRealSpeed;
+    const activeFilePolicy = this.#activeFilePolicy;
+    if (activeFilePolicy === undefined) return null;
+    return this.#hasGlideClient ? GLIDE_CLIENT : activeFilePolicy.demandForRealSpeed;
   }
 
   check(): boolean {
@@ -423,25 +423,25 @@ export class Scope implements DriverHost {
         ),
       );
     }
-    return this.#actions.size < size || this.#ruler?.check() === true;
+    return this.#actions.size < size || this.#activeFilePolicy?.check() === true;
   }
 
   fireDueTimeout(): boolean {
-    return this.#ruler?.fireDueTimeout() === true;
+    return this.#activeFilePolicy?.fireDueTimeout() === true;
   }
 
   onAdvanced(durationMs: number, caughtUpMs: number): void {
     // The start of a runner's timeout includes the time that the nodes had yet to catch up on.
-    this.#background?.onAdvanced(this.#ruler === undefined ? caughtUpMs : durationMs);
+    this.#background?.onAdvanced(this.#activeFilePolicy === undefined ? caughtUpMs : durationMs);
   }
 
   beforeTransit(durationMs: number): void {
-    this.#ruler?.beforeTransit(durationMs);
+    this.#activeFilePolicy?.beforeTransit(durationMs);
   }
 
   onStuck(): void {
-    if (this.#ruler !== undefined) {
-      this.#ruler.onStuck();
+    if (this.#activeFilePolicy !== undefined) {
+      this.#activeFilePolicy.onStuck();
       return;
     }
     this.#failAll(
@@ -452,7 +452,7 @@ export class Scope implements DriverHost {
   }
 
   /** The file's clock policy, unless the test has asked for time to pass. */
-  get #ruler(): FileClockPolicy | undefined {
+  get #activeFilePolicy(): FileClockPolicy | undefined {
     const isAsked = this.#actions.size > 0 || this.#nodes.msToNextWait !== Number.POSITIVE_INFINITY;
     return isAsked ? undefined : this.#background;
   }

@@ -12,13 +12,13 @@ import type { RealTimePump } from '../../server/io/real-time-pump.js';
  * A wait without a timer, such as a blocking command, is recognised after this many polls without traffic.
  * They are counted and not timed, so that a computation or a stall of the process is only one of them.
  */
-const IDLE_NAPS = 20;
+const IDLE_POLLS = 20;
 /**
  * The clock restarts after this many polls in any case, because code that keeps sending commands may be
  * waiting for a key to expire.
  */
-const MAX_NAPS = 200;
-const NAP_MS = 5;
+const MAX_POLLS = 200;
+const POLL_INTERVAL_MS = 5;
 /** Enough stack frames to recognise a timer of the runner. */
 const FRAMES = 16;
 
@@ -28,7 +28,7 @@ export class Standstill {
   /** By async id, the timers and child processes that were started since watch(). */
   readonly #waits = new Map<number, { readonly resource: object; readonly startMs: number }>();
   readonly #hook;
-  #nap: RealTimer | undefined;
+  #pollTimer: RealTimer | undefined;
 
   /** @param includesSetUp a set-up runs meanwhile in real time, where a child process is a wait like a sleep. */
   constructor(pump: RealTimePump, includesSetUp: boolean, onEnd: () => void) {
@@ -51,20 +51,20 @@ export class Standstill {
   watch(): void {
     this.unwatch();
     const startMs = realMonotonicMs();
-    let [naps, idleNaps, traffic] = [0, 0, -1];
-    const nap = (): void => {
-      idleNaps = traffic === this.#pump.traffic ? idleNaps + 1 : 0;
+    let [polls, idlePolls, traffic] = [0, 0, -1];
+    const poll = (): void => {
+      idlePolls = traffic === this.#pump.traffic ? idlePolls + 1 : 0;
       traffic = this.#pump.traffic;
-      if (idleNaps === IDLE_NAPS || naps++ === MAX_NAPS) this.end(realMonotonicMs() - startMs);
-      else this.#nap = startRealTimer(NAP_MS, nap);
+      if (idlePolls === IDLE_POLLS || polls++ === MAX_POLLS) this.end(realMonotonicMs() - startMs);
+      else this.#pollTimer = startRealTimer(POLL_INTERVAL_MS, poll);
     };
-    nap();
+    poll();
     this.#hook.enable();
   }
 
   /** Stops watching for waits, because virtual time is about to move the clock. */
   unwatch(): void {
-    this.#nap?.cancel();
+    this.#pollTimer?.cancel();
     this.#hook.disable();
     this.#waits.clear();
   }

@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net';
 import { bytesOfWrite } from '../../runtime/internals/sockets.js';
 import { Patches } from '../../runtime/patches.js';
-import { type Invitation, invitationIn, useOfClock } from '../waiting/databases/statements.js';
+import { type PushTrigger, pushTriggerIn, useOfClock } from '../waiting/databases/statements.js';
 
 /** Only the start of each write is searched. */
 const SEARCHED_BYTES = 4096;
@@ -28,7 +28,7 @@ export function hasSubscribed(socket: Socket): boolean {
 export function noteWrite(socket: Socket, write: readonly unknown[]): boolean {
   const texts = bytesOfWrite(write).map((bytes) => bytes.toString('latin1', 0, SEARCHED_BYTES));
   if (texts.some(subscribes)) subscribed.add(socket);
-  return texts.some((text) => useOfClock(text) !== null || invitationOf(text) !== null);
+  return texts.some((text) => useOfClock(text) !== null || pushTriggerOf(text) !== null);
 }
 
 /** Also notes the writes outside virtual time, such as those of a `beforeAll`. @returns a function that ends this. */
@@ -43,9 +43,9 @@ export function watchAllWrites(): () => void {
 
 function subscribes(text: string): boolean {
   if (REDIS_SUBSCRIPTION.test(text) || PUSH_PROTOCOL.test(text)) return true;
-  return invitationOf(text)?.reach === 'own';
+  return pushTriggerOf(text)?.reach === 'own';
 }
 
-function invitationOf(text: string): Invitation | null {
-  return invitationIn(STATEMENT.exec(text)?.[1] ?? '');
+function pushTriggerOf(text: string): PushTrigger | null {
+  return pushTriggerIn(STATEMENT.exec(text)?.[1] ?? '');
 }

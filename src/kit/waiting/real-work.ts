@@ -34,7 +34,7 @@ interface Tracked extends Work {
    * Set for a request that Node.js may have dropped without starting it: the real times of its creation and
    * of the next check.
    */
-  readonly doubt?: { readonly sinceMs: number; checkAtMs: number };
+  readonly gcCheck?: { readonly sinceMs: number; checkAtMs: number };
 }
 
 /** The types of async resources that end with one callback. */
@@ -251,11 +251,12 @@ export class RealWork {
    */
   #collectDropped(): void {
     if (this.#requests.size === 0) return;
-    const doubts = [...this.#tracked.values()].flatMap(({ doubt }) => doubt ?? []);
-    if (!doubts.some(({ checkAtMs }) => checkAtMs <= realMonotonicMs())) return;
+    const gcChecks = [...this.#tracked.values()].flatMap(({ gcCheck }) => gcCheck ?? []);
+    if (!gcChecks.some(({ checkAtMs }) => checkAtMs <= realMonotonicMs())) return;
     collectGarbage();
     const nowMs = realMonotonicMs();
-    for (const doubt of doubts) doubt.checkAtMs = nowMs + Math.max(FIRST_CHECK_MS, nowMs - doubt.sinceMs);
+    for (const gcCheck of gcChecks)
+      gcCheck.checkAtMs = nowMs + Math.max(FIRST_CHECK_MS, nowMs - gcCheck.sinceMs);
   }
 
   #addRequest(id: number, work: Tracked): void {
@@ -327,6 +328,6 @@ function requestOf(what: string, type: string, reference: WeakRef<object>): Trac
     what,
     isSelfContained: true,
     isBusy,
-    doubt: { sinceMs, checkAtMs: sinceMs + FIRST_CHECK_MS },
+    gcCheck: { sinceMs, checkAtMs: sinceMs + FIRST_CHECK_MS },
   };
 }

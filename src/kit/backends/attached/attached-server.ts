@@ -12,7 +12,7 @@ import { untilServing } from '../process/server-start.js';
 
 export class AttachedServer extends ServerProcess implements Instance {
   readonly disk: Disk = { files: [], erase: () => undefined };
-  protected readonly patienceMs = 2000;
+  protected readonly replyTimeoutMs = 2000;
   protected readonly isAlive = false;
   protected readonly nodesConf: () => string;
 
@@ -40,7 +40,7 @@ export class AttachedServer extends ServerProcess implements Instance {
 
   async replies(): Promise<boolean> {
     const probe = new ServerCommands(this.place);
-    const reply = await within(this.patienceMs, probe.run('PING')).catch(() => undefined);
+    const reply = await within(this.replyTimeoutMs, probe.run('PING')).catch(() => undefined);
     probe.close();
     return reply !== undefined;
   }
@@ -65,7 +65,7 @@ export class AttachedServer extends ServerProcess implements Instance {
   loseIdentity(): void {}
 
   protected async launch(control: ServerCommands): Promise<void> {
-    const problem = await untilServing({ startLimitMs: this.patienceMs }, control, true);
+    const problem = await untilServing({ startLimitMs: this.replyTimeoutMs }, control, true);
     if (problem !== null) throw new RedisTestClusterError('START_FAILED', problem);
   }
 }

@@ -42,7 +42,7 @@ export interface Listing {
 
 const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 /** Real time that a seed has to answer. */
-const PATIENCE_MS = 3000;
+const SEED_TIMEOUT_MS = 3000;
 
 /**
  * Reads the cluster's description from the first seed that replies.
@@ -75,12 +75,12 @@ async function ask(commands: ServerCommands, seed: Address): Promise<Listing> {
     if (replies === undefined) throw new Error(`no reply within ${limitMs / 1000} s`);
     return replies;
   };
-  const [server] = await run(PATIENCE_MS, 'INFO server');
+  const [server] = await run(SEED_TIMEOUT_MS, 'INFO server');
   const info = textOf(commands.loginError ?? server);
   const valkey = infoField(info, 'valkey_version');
   const version = releaseOf(valkey === '' ? 'redis' : 'valkey', valkey || infoField(info, 'redis_version'));
   const [members, slots, timeout, known] = await run(
-    5 * PATIENCE_MS,
+    5 * SEED_TIMEOUT_MS,
     'CLUSTER NODES',
     'CLUSTER SLOTS',
     'CONFIG GET cluster-node-timeout',

@@ -11,7 +11,7 @@ export const MOUNT = '/mnt/redis-test-cluster';
 const LOG_FILE = 'server.log';
 
 export class ContainerServer implements ServerRunner {
-  readonly patienceMs = 10_000;
+  readonly replyTimeoutMs = 10_000;
   readonly startLimitMs = 10_000;
   readonly disk: ServerDisk;
   /** The path of the disk inside the container. */

@@ -4,7 +4,7 @@ import type { ServerCommands } from './server-commands.js';
 import { DATA_FILE, type ServerDisk } from './server-disk.js';
 
 const BACKUP_FILE = 'at-its-end.rdb';
-const PATIENCE_MS = 2000;
+const SAVE_TIMEOUT_MS = 2000;
 /** The delay between attempts to SAVE, which fails while a child process saves for a replica. */
 const RETRY_MS = 10;
 
@@ -15,7 +15,7 @@ const RETRY_MS = 10;
 export async function saveLastData(disk: ServerDisk, control: ServerCommands): Promise<void> {
   const saved = disk.find(DATA_FILE);
   disk.erase(BACKUP_FILE);
-  const isDone = await Promise.race([save(control), pause(PATIENCE_MS).then(() => false)]);
+  const isDone = await Promise.race([save(control), pause(SAVE_TIMEOUT_MS).then(() => false)]);
   const data = isDone ? disk.find(DATA_FILE) : null;
   if (data !== null) disk.save(BACKUP_FILE, data);
   if (saved !== null) disk.save(DATA_FILE, saved);

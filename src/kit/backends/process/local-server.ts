@@ -14,7 +14,7 @@ import { CONFIG_FILE, PID_FILE, type RunnerEvents, type ServerRunner } from './s
 const DAEMON_MS = 3000;
 
 export class LocalServer implements ServerRunner {
-  readonly patienceMs = 5000;
+  readonly replyTimeoutMs = 5000;
   readonly startLimitMs = 30_000;
   readonly disk: ServerDisk;
   readonly #engine: Program;
@@ -88,7 +88,7 @@ export class LocalServer implements ServerRunner {
   async end(): Promise<void> {
     this.signal('SIGKILL');
     this.#child = null;
-    await within(this.patienceMs, this.#exited);
+    await within(this.replyTimeoutMs, this.#exited);
     for (const endMs = realNowMs() + DAEMON_MS; this.#serverPid() !== null && realNowMs() < endMs; )
       await pause(10);
     this.#unguard();

@@ -43,7 +43,7 @@ export class ManagedServer extends ServerProcess implements Instance {
   readonly bus: Place;
   readonly addressForNodes: NodeAddress;
   finishLoading: Instance['finishLoading'];
-  protected readonly patienceMs: number;
+  protected readonly replyTimeoutMs: number;
   readonly #runner: ServerRunner;
   readonly #configuration: () => string;
   /**
@@ -65,7 +65,7 @@ export class ManagedServer extends ServerProcess implements Instance {
     this.disk = plan.runner.disk;
     this.bus = plan.bus;
     this.addressForNodes = plan.addressForNodes;
-    this.patienceMs = plan.runner.patienceMs;
+    this.replyTimeoutMs = plan.runner.replyTimeoutMs;
     this.#runner = plan.runner;
     this.#configuration = plan.configuration;
   }

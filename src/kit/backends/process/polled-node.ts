@@ -17,7 +17,7 @@ import { changesOf } from './view-events.js';
 interface Polling {
   readonly control: ServerCommands;
   /** How long callers wait for a poll before the server counts as frozen. */
-  readonly patienceMs: number;
+  readonly replyTimeoutMs: number;
   onUnreachable(): void;
 }
 
@@ -123,7 +123,7 @@ export class PolledNode implements NodeView {
     const paused = new Promise<boolean>((resolve) => {
       this.#giveUp = () => resolve(true);
     });
-    this.isFrozen = (await within(polling.patienceMs, Promise.race([poll, paused]))) === undefined;
+    this.isFrozen = (await within(polling.replyTimeoutMs, Promise.race([poll, paused]))) === undefined;
   }
 
   async #poll({ control, onUnreachable }: Polling): Promise<void> {

@@ -105,7 +105,7 @@ export abstract class ServerProcess implements RelayHost {
   abstract get state(): ProcessState;
   abstract kill(): void;
   /** Real time after which a server that does not reply counts as frozen. */
-  protected abstract readonly patienceMs: number;
+  protected abstract readonly replyTimeoutMs: number;
   /**
    * Whether the server's process is known to exist. Otherwise a server that cannot be reached counts as
    * stopped.
@@ -288,7 +288,11 @@ export abstract class ServerProcess implements RelayHost {
     }
     this.#control = control;
     if (this.#node !== node) return;
-    node.polling = { control, patienceMs: this.patienceMs, onUnreachable: () => this.isAlive || onExit() };
+    node.polling = {
+      control,
+      replyTimeoutMs: this.replyTimeoutMs,
+      onUnreachable: () => this.isAlive || onExit(),
+    };
     await node.refresh();
   }
 

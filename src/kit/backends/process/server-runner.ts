@@ -14,7 +14,7 @@ export interface RunnerEvents {
 export interface ServerRunner {
   readonly disk: ServerDisk;
   /** Real time after which a server that does not reply counts as frozen. */
-  readonly patienceMs: number;
+  readonly replyTimeoutMs: number;
   /** Real time within which a started server has to reply for the first time. */
   readonly startLimitMs: number;
   /** Whether the server's process exists, if that is known. */

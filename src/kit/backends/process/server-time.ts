@@ -20,14 +20,14 @@ interface TimeOwner extends Abilities {
 /** Real time between polls during a wait. It grows as the wait goes on. */
 const FIRST_POLL_MS = 10;
 const LAST_POLL_MS = 40;
-const LONGEST_REST_MS = 500;
+const MAX_BACKOFF_MS = 500;
 const GROWTH = 1.1;
 /** The longest that advance() waits in real time. */
 const LONGEST_WAIT_MS = 10_000;
 
 export class ServerTime implements BackendTime {
   /** The default timeout of waits for clients. It is long enough for a failover. */
-  readonly patienceMs = 20_000;
+  readonly clientWaitTimeoutMs = 20_000;
   /** Returns the time-dependent activity in progress, such as a failover. TTLs do not count. */
   underWay: () => UnderWay | null = () => null;
   /** The time that advance() has skipped. The cluster's clock is that far ahead of the servers'. */
@@ -70,9 +70,9 @@ export class ServerTime implements BackendTime {
   /** Lets a failover or a synchronization finish. @returns how long that took. */
   async #untilSkippable(): Promise<number> {
     const startMs = this.nowMs;
-    const isPassing = (): boolean => this.#obstacle()?.isPassing === true;
-    if (isPassing())
-      await this.advanceUntil(() => !isPassing(), this.#obstacle()?.withinMs ?? LONGEST_WAIT_MS);
+    const isTransient = (): boolean => this.#obstacle()?.isTransient === true;
+    if (isTransient())
+      await this.advanceUntil(() => !isTransient(), this.#obstacle()?.withinMs ?? LONGEST_WAIT_MS);
     const obstacle = this.#obstacle();
     if (obstacle === null) return this.nowMs - startMs;
     throw unsupported(
@@ -83,7 +83,7 @@ export class ServerTime implements BackendTime {
 
   #obstacle(): UnderWay | null {
     const words = this.#running.map(agingObstacle).find((reason) => reason !== null);
-    return words === undefined ? this.underWay() : { words, isPassing: false };
+    return words === undefined ? this.underWay() : { words, isTransient: false };
   }
 
   get #running(): ServerProcess[] {
@@ -123,7 +123,7 @@ export class ServerTime implements BackendTime {
       if (await condition()) return true;
       if (realNowMs() >= endMs) return false;
       // On a busy machine, polling must leave this process time to relay the heartbeats.
-      const restMs = Math.min(3 * (realNowMs() - startMs), LONGEST_REST_MS);
+      const restMs = Math.min(3 * (realNowMs() - startMs), MAX_BACKOFF_MS);
       await holdProcessFor(pause(Math.max(pollMs, restMs)));
       await timers?.advance(Math.round(realNowMs() - startMs));
     }

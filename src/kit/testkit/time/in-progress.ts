@@ -14,7 +14,7 @@ interface Parts extends Core {
 /** Null if nothing is in progress. */
 export function whatIsInProgress(kit: Parts): UnderWay | null {
   const lasting = whatLasts(kit);
-  return lasting === null ? kit.topology.whatIsPending() : { words: lasting, isPassing: false };
+  return lasting === null ? kit.topology.whatIsPending() : { words: lasting, isTransient: false };
 }
 
 function whatLasts({ members, faults, clients, network }: Parts): string | null {

@@ -291,7 +291,7 @@ export class Time {
   async waitInRealTime(
     condition: () => boolean | Promise<boolean>,
     what: () => string,
-    timeoutMs: number = this.#control.patienceMs,
+    timeoutMs: number = this.#control.clientWaitTimeoutMs,
   ): Promise<void> {
     this.#kit.assertRunning();
     // The clock of idle nodes catches up with real time only when it is read.

@@ -17,17 +17,17 @@ import type {
 } from '../../testkit/types.js';
 import { stateOf } from './cluster-state-of.js';
 import type { ClusterKit } from './cluster-topology.js';
-import {
-  problemApartFromLag,
-  untilOkApartFromLag,
-  untilReplicasAreListed,
-  untilSettled,
-} from './moves/calm.js';
 import { failover } from './moves/failover.js';
 import { lacksElection } from './moves/failover-plan.js';
 import { join, leave } from './moves/membership.js';
 import { checkMaster } from './moves/node-commands.js';
 import { moveSlots, planRebalance, planReshard, slotsOf } from './moves/resharding.js';
+import {
+  problemApartFromLag,
+  untilOkApartFromLag,
+  untilReplicasAreListed,
+  untilSettled,
+} from './moves/settling.js';
 import { createInstance, librariesToCopy, planNewNode } from './new-node.js';
 import { readinessProblem } from './readiness.js';
 
@@ -121,9 +121,9 @@ export async function removeNode(kit: ClusterKit, node: TestNode, successor?: Te
   // A stopped node's slots are known only from the views of running ones.
   if (!kit.members.some(({ isRunning }) => isRunning))
     invalid(call, 'no node is running; restart() one first');
-  const heir =
+  const newMaster =
     successor ?? others.toSorted((one, other) => one.replicas.length - other.replicas.length)[0] ?? null;
-  await leave(kit, node, node.role === 'master' || slots.length > 0 ? heir : null);
+  await leave(kit, node, node.role === 'master' || slots.length > 0 ? newMaster : null);
   await node.kill();
   kit.topology.drop(node.instance);
   kit.clients.onNodeRemoved();

@@ -16,8 +16,8 @@ import type { MissedNews } from '../../testkit/types.js';
 import { isOutOfTouch, isStarting } from '../replication.js';
 import { stateOf } from './cluster-state-of.js';
 import type { ClusterKit } from './cluster-topology.js';
-import { problemApartFromLag, untilOkApartFromLag, untilSettled } from './moves/calm.js';
 import { checkMaster } from './moves/node-commands.js';
+import { problemApartFromLag, untilOkApartFromLag, untilSettled } from './moves/settling.js';
 import { isNews, withoutNews } from './moves/stale-view.js';
 import { createInstance } from './new-node.js';
 

@@ -8,9 +8,9 @@ import { invalid } from '../../../base/arguments.js';
 import type { AtomicMigrateOptions, MigrateSlotOptions } from '../../testkit/types.js';
 import type { ClusterKit } from './cluster-topology.js';
 import { AtomicMove } from './moves/atomic-move.js';
-import { hasStaleAddress, untilSettled } from './moves/calm.js';
 import { checkMaster } from './moves/node-commands.js';
 import { DEFAULT_BATCH } from './moves/pace.js';
+import { hasStaleAddress, untilSettled } from './moves/settling.js';
 import { SlotMove } from './moves/slot-move.js';
 
 export async function migrateSlotAtomically(

@@ -9,8 +9,8 @@ export function pendingFailures(nodes: readonly TestNode[], problem: string | nu
   if (problem === null) return unnoticedFailure(nodes);
   const lost = nodes.find((node) => !node.isRunning && isIrreplaceable(node, nodes));
   return lost === undefined
-    ? { words: problem, isPassing: true }
-    : { words: `${lost.name} is stopped`, isPassing: false };
+    ? { words: problem, isTransient: true }
+    : { words: `${lost.name} is stopped`, isTransient: false };
 }
 
 /** Reports a stopped node that not all others have flagged as failing yet; null if there is none. */
@@ -21,7 +21,7 @@ function unnoticedFailure(nodes: readonly TestNode[]): UnderWay | null {
   );
   return stopped === undefined
     ? null
-    : { words: `the failure of ${stopped.name} has not been detected`, isPassing: true };
+    : { words: `the failure of ${stopped.name} has not been detected`, isTransient: true };
 }
 
 /** Whether the node is a master that no automatic failover can replace. */

@@ -45,7 +45,7 @@ export function startTogether(
 
   // With the first ping in its master's stream a replica has an offset, and is listed.
   if (startTimeMs === null) pump.input(() => pingReplicas(processes));
-  else restUntil(pump, processes, startTimeMs);
+  else skipIdleUntil(pump, processes, startTimeMs);
   pump.input(() => {
     const introductions = new Map(members.map(({ state }) => [state.myself.id, introductionOf(state)]));
     for (const { process, state } of members) process.deliver(() => hearIntroductions(state, introductions));
@@ -53,7 +53,7 @@ export function startTogether(
 }
 
 /** Skips the clock forward to `timeMs`, unless an event is due before then. */
-export function restUntil(pump: RealTimePump, processes: readonly NodeProcess[], timeMs: number): void {
+export function skipIdleUntil(pump: RealTimePump, processes: readonly NodeProcess[], timeMs: number): void {
   const restMs = timeMs - pump.clock.nowMs();
   if (restMs <= 0 || pump.clock.nextEventMs <= timeMs) return;
   const nodes = processes.map(({ node }) => node);

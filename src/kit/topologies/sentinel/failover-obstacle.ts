@@ -92,11 +92,13 @@ export function failoverTimeoutAdvice(
     );
   if (hasNoCandidate) return 'No Sentinel has contact with a replica that it could promote.';
   if (views.some(({ postponesFailover }) => postponesFailover)) return advice(2, 'repeat a failover');
-  const isAstray = (node: TestNode): boolean =>
+  const followsWrongMaster = (node: TestNode): boolean =>
     node !== primary &&
     node.state === 'running' &&
     node.role === 'replica' &&
     node.master !== primary &&
     sentinels.some((sentinel) => group.reaches(sentinel, node));
-  return dataNodes.some(isAstray) ? advice(1, 'correct a replica that follows another node') : undefined;
+  return dataNodes.some(followsWrongMaster)
+    ? advice(1, 'correct a replica that follows another node')
+    : undefined;
 }

@@ -34,7 +34,7 @@ export async function untilAheadOfLoading({ topology, time }: Kit<SentinelTopolo
 }
 
 /** Waits until the leader would promote a replica that answers. @returns whether it had to wait. */
-export async function untilChoosesWell(
+export async function untilPrefersLiveReplica(
   kit: Kit<SentinelTopology>,
   leader: TestNode,
   candidates: readonly TestNode[],
@@ -52,7 +52,7 @@ export async function untilChoosesWell(
   // The Sentinel closes a silent link, but the kernel of a frozen replica accepts the next one. So does a loading replica.
   const isAboutToReturn = (node: TestNode): boolean =>
     (node.state === 'paused' || isStarting(node)) && peerOf(node)?.isConnected === false && mayChoose(node);
-  const choosesWell = (): boolean => {
+  const prefersLiveReplica = (): boolean => {
     const view = topology.viewOf(leader);
     // A real Sentinel does not say whom it prefers, so it has to rule out every silent replica.
     if (view?.preferredPort === undefined) return !topology.dataNodes.filter(isSilent).some(mayChoose);
@@ -64,8 +64,8 @@ export async function untilChoosesWell(
       (node) => node.port === port && !isSilent(node) && !hasMoved(node) && topology.reaches(leader, node),
     );
   };
-  if (choosesWell() || candidates.every(isSilent)) return false;
-  await time.runUntil(choosesWell, {
+  if (prefersLiveReplica() || candidates.every(isSilent)) return false;
+  await time.runUntil(prefersLiveReplica, {
     timeout:
       candidates.some(hasMoved) || topology.dataNodes.some(isStarting)
         ? RECONNECT_MS + rediscoveryMs(kit, candidates)

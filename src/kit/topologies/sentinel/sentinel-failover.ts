@@ -13,7 +13,7 @@ import type { SentinelFailoverOptions } from '../../testkit/types.js';
 import { replicaObstacles } from '../replica-obstacles.js';
 import { isHeldBack, isStarting, priorityOf, syncProblem, warnUnlessHandedOver } from '../replication.js';
 import { unknownReplicas } from './failover-obstacle.js';
-import { untilAheadOfLoading, untilChoosesWell } from './replica-choice.js';
+import { untilAheadOfLoading, untilPrefersLiveReplica } from './replica-choice.js';
 import { whilePreferring } from './replica-priority.js';
 import type { SentinelTopology } from './sentinel-topology.js';
 
@@ -187,7 +187,7 @@ async function request(
   const isFree = (): boolean => topology.viewOf(leader)?.failoverState !== 'reconf_slaves';
   const wasBusy = !isFree();
   if (wasBusy) await time.runUntil(isFree, { timeout: limitMs });
-  const hasWaited = (await untilChoosesWell(kit, leader, candidates)) || wasBusy;
+  const hasWaited = (await untilPrefersLiveReplica(kit, leader, candidates)) || wasBusy;
   // A coordinated failover needs votes, and a Sentinel that has lost its file knows nobody to ask until the next hello messages.
   const knowsVoters = (): boolean =>
     watching.filter(reaches(leader)).every((node) => node === leader || topology.reaches(leader, node));

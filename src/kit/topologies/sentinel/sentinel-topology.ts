@@ -192,12 +192,13 @@ export class SentinelTopology implements Topology {
     const canFailOver =
       watching.length >= Math.max(shape.quorum, (sentinels.length >> 1) + 1) &&
       primary.replicas.some(({ isRunning }) => isRunning);
-    if (!primary.isRunning && !canFailOver) return { words: `${primary.name} is stopped`, isPassing: false };
+    if (!primary.isRunning && !canFailOver)
+      return { words: `${primary.name} is stopped`, isTransient: false };
     const words =
       watching.length === 0
         ? syncProblem(this.dataNodes)
         : (this.problem('ok') ?? watching.map((one) => this.#unsettled(one)).find((text) => text !== null));
-    return words == null ? null : { words, isPassing: true, withinMs: SETTLING_MS };
+    return words == null ? null : { words, isTransient: true, withinMs: SETTLING_MS };
   }
 
   remember(): void {

@@ -120,9 +120,9 @@ export class StandaloneTopology implements Topology {
 
   whatIsPending(): UnderWay | null {
     const { primary } = this;
-    if (!primary.isRunning) return { words: `${primary.name} is stopped`, isPassing: false };
+    if (!primary.isRunning) return { words: `${primary.name} is stopped`, isTransient: false };
     const problem = this.problem('ok');
-    return problem === null ? null : { words: problem, isPassing: true };
+    return problem === null ? null : { words: problem, isTransient: true };
   }
 
   remember(): void {

@@ -21,7 +21,7 @@ function cause<Kind extends SlowKind>(kind: Kind, what: string): Cause<Kind> {
 
 export const WORKER_REPLY = cause('worker-reply', 'a reply from a worker thread');
 export const EARLIER_TIMER = cause('earlier-timer', 'a timer of a client that connected before the call');
-export const RESTLESS_LOOP = cause(
+export const IMMEDIATE_LOOP = cause(
   'immediate-loop',
   'code that never waits, such as a loop around setImmediate()',
 );

@@ -14,15 +14,15 @@ import {
   CROWDED_TIMERS,
   describeRealSpeed,
   EARLIER_TIMER,
+  IMMEDIATE_LOOP,
   LONG_COMPUTATION,
   MESSAGE_LOOP,
-  RESTLESS_LOOP,
   type SlowCause,
   TRAFFIC_LOOP,
   topicOf,
   WORK_LOOP,
 } from './causes.js';
-import { HeldTime, Restlessness, SlowReplies, SlowSleeps, Stalls } from './totals.js';
+import { BusyPeriod, HeldTime, SlowReplies, SlowSleeps, Stalls } from './totals.js';
 
 /**
  * The real time after which a slow clock is reported. It comes before a runner's timeout, which says nothing
@@ -68,7 +68,7 @@ export class SpeedObserver {
   /** The real time since which postMessage() calls have moved the clock. */
   #messagingSinceMs: number | null = null;
   #seenMessages = 0;
-  #restlessness: Restlessness | null = null;
+  #busyPeriod: BusyPeriod | null = null;
   /** Whether no bytes were in flight before the present move of the clock. */
   #wasSilent = false;
   #toExpiryMs: number | null = null;
@@ -154,7 +154,7 @@ export class SpeedObserver {
    */
   onWaited(): void {
     const { slowClock } = this.#application;
-    if (slowClock.isExplained || !slowClock.isOutOfPatience) return;
+    if (slowClock.isExplained || !slowClock.hasWaitedTooLong) return;
     const { cause, slowMs, lateMs } = slowClock;
     if (cause.kind !== 'work-loop' || slowMs > this.#driver.options.maxHoldMs)
       this.#report(cause, Math.max(slowMs, lateMs));
@@ -165,11 +165,11 @@ export class SpeedObserver {
    * @param isCreeping only the count of rounds moves the clock.
    */
   onBusyRound(isCreeping: boolean, hasExchanged: boolean): void {
-    this.#restlessness = isCreeping ? (this.#restlessness ?? new Restlessness()) : null;
-    if (this.#restlessness === null) return;
-    this.#restlessness.onRound(hasExchanged);
+    this.#busyPeriod = isCreeping ? (this.#busyPeriod ?? new BusyPeriod()) : null;
+    if (this.#busyPeriod === null) return;
+    this.#busyPeriod.onRound(hasExchanged);
     if (this.#driver.rounds % ROUNDS_PER_LOOK === 0 && this.#driver.isTimeAwaited)
-      this.#report(RESTLESS_LOOP, this.#restlessness.realMs);
+      this.#report(IMMEDIATE_LOOP, this.#busyPeriod.realMs);
   }
 
   /** Called when a loop of postMessage() calls moves the clock. */
@@ -251,7 +251,7 @@ export class SpeedObserver {
     const { slowClock, messages } = this.#application;
     if (this.#cause !== undefined) slowClock.onRound(this.#cause);
     else if (isHeld) slowClock.onRound(WORK_LOOP);
-    else if (isSpinning) slowClock.onRound(messages > this.#seenMessages ? MESSAGE_LOOP : RESTLESS_LOOP);
+    else if (isSpinning) slowClock.onRound(messages > this.#seenMessages ? MESSAGE_LOOP : IMMEDIATE_LOOP);
     else slowClock.onRound(this.#driver.rounds > LOOPING_ROUNDS ? COMMAND_LOOP : CROWDED_TIMERS);
     this.#seenMessages = messages;
   }

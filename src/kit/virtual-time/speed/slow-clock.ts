@@ -22,7 +22,7 @@ export class SlowClock {
   /** A warning has named a cause in this test. */
   isExplained = false;
   /** Whether this test has waited so long that late timers fire even during a busy loop. */
-  isOutOfPatience = false;
+  hasWaitedTooLong = false;
   #start: { readonly realMs: number; readonly steadyMs: number } | null = null;
   /** The real time of the last call of onWait(). */
   #lastWaitMs = 0;
@@ -77,7 +77,7 @@ export class SlowClock {
     this.#restart();
     this.#next = null;
     this.isExplained = false;
-    this.isOutOfPatience = false;
+    this.hasWaitedTooLong = false;
     this.busyWaitsMs = 0;
   }
 

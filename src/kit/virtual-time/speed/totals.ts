@@ -169,7 +169,7 @@ export class SlowReplies {
  * A period in which the application is never idle, so that only the count of the driver's rounds moves the
  * clock.
  */
-export class Restlessness {
+export class BusyPeriod {
   readonly #startMs = realMonotonicMs();
   #rounds = 0;
   #exchanges = 0;

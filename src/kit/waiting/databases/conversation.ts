@@ -13,7 +13,7 @@ export class Conversation {
    * database.
    */
   #protocol: Protocol | null | undefined;
-  #doubt: string | null = null;
+  #parseProblem: string | null = null;
 
   constructor(onStatement: OnStatement) {
     this.#onStatement = onStatement;
@@ -29,19 +29,20 @@ export class Conversation {
     const protocol = this.#protocol;
     if (!protocol) return null;
     const isPartial = protocol.requests.isInsideMessage || protocol.replies.isInsideMessage;
-    return this.#doubt ?? protocol.owed ?? (isPartial ? OWES_REPLY : null);
+    return this.#parseProblem ?? protocol.owed ?? (isPartial ? OWES_REPLY : null);
   }
 
   add(direction: Direction, bytes: Buffer): void {
     if (bytes.length === 0) return;
     if (this.#protocol === undefined) this.#protocol = this.#recognize(direction, bytes);
-    if (this.#doubt !== null) return;
+    if (this.#parseProblem !== null) return;
     try {
       this.#protocol?.[direction].add(bytes);
     } catch (error) {
       // The error is not rethrown: the database driver gets the same bytes, and reports what is wrong with
       // them.
-      this.#doubt = error instanceof CannotFollow ? error.message : 'has exchanged a malformed message';
+      this.#parseProblem =
+        error instanceof CannotFollow ? error.message : 'has exchanged a malformed message';
     }
   }
 

@@ -9,7 +9,7 @@ import { tapSocket } from '../../../runtime/net/socket-tap.js';
 import { warn } from '../../../runtime/warning.js';
 import { Conversation } from './conversation.js';
 import { OWES_REPLY } from './protocol.js';
-import { type Invitation, invitationIn, useOfClock } from './statements.js';
+import { type PushTrigger, pushTriggerIn, useOfClock } from './statements.js';
 
 /** The smallest difference between virtual time and a database's clock that is reported. */
 const MIN_GAP_MS = 1000;
@@ -40,7 +40,7 @@ interface Connection {
   readonly number: number;
   /** A name such as "PostgreSQL at 127.0.0.1:5432"; null unless the peer is known to be a database. */
   name: string | null;
-  invitation: Invitation | null;
+  trigger: PushTrigger | null;
   /**
    * Whether the connection has sent a writing statement. It stays set, because a prepared statement runs
    * again without its text.
@@ -61,7 +61,7 @@ export class Databases {
    * The statements that let a server send unsolicited messages on the connections numbered up to `upTo`. They
    * are keyed by product, since one server can have several addresses.
    */
-  readonly #invitations = new Map<string | null, Invitation & { readonly upTo: number }>();
+  readonly #pushTriggers = new Map<string | null, PushTrigger & { readonly upTo: number }>();
   /** The number of open connections, by product. */
   readonly #open = new Map<string, number>();
   /** The connections that may be writing, and have had no reply since their last request. */
@@ -82,7 +82,7 @@ export class Databases {
   /** Watches a socket for database traffic. Call it before the socket connects. */
   follow(socket: Socket): void {
     const conversation = new Conversation((statement) => this.#onStatement(connection, statement));
-    const connection: Connection = { conversation, number: ++this.#opened, name: null, invitation: null };
+    const connection: Connection = { conversation, number: ++this.#opened, name: null, trigger: null };
     this.#connections.set(socket, connection);
     tapSocket(socket, (direction, bytes) => {
       conversation.add(direction, bytes);
@@ -119,10 +119,9 @@ export class Databases {
     const connection = this.#connections.get(socket);
     if (connection === undefined || connection.name === null) return undefined;
     const { conversation, number, name } = connection;
-    const shared = this.#invitations.get(conversation.product);
-    const invitation =
-      connection.invitation ?? (shared !== undefined && number <= shared.upTo ? shared : null);
-    const why = invitation ? `can send at any time after "${invitation.word}"` : conversation.whyActive;
+    const shared = this.#pushTriggers.get(conversation.product);
+    const trigger = connection.trigger ?? (shared !== undefined && number <= shared.upTo ? shared : null);
+    const why = trigger ? `can send at any time after "${trigger.word}"` : conversation.whyActive;
     return why === null ? null : `${name}, which ${why}`;
   }
 
@@ -153,7 +152,8 @@ export class Databases {
         );
       const left = (this.#open.get(product) ?? 0) - 1;
       this.#open.set(product, left);
-      if (left === 0 && this.#invitations.get(product)?.isLasting !== true) this.#invitations.delete(product);
+      if (left === 0 && this.#pushTriggers.get(product)?.isLasting !== true)
+        this.#pushTriggers.delete(product);
     });
   }
 
@@ -161,14 +161,11 @@ export class Databases {
     const { product } = connection.conversation;
     connection.hasWritten ||= WRITES.test(statement);
     connection.hasLocked ||= LOCKS.test(statement);
-    const invitation = invitationIn(statement, product === 'MySQL');
-    if (invitation?.reach === 'own') connection.invitation = invitation;
-    else if (
-      invitation !== null &&
-      (invitation.isLasting || this.#invitations.get(product)?.reach !== 'all')
-    ) {
-      const upTo = invitation.reach === 'all' ? Number.POSITIVE_INFINITY : this.#opened;
-      this.#invitations.set(product, { ...invitation, upTo });
+    const trigger = pushTriggerIn(statement, product === 'MySQL');
+    if (trigger?.reach === 'own') connection.trigger = trigger;
+    else if (trigger !== null && (trigger.isLasting || this.#pushTriggers.get(product)?.reach !== 'all')) {
+      const upTo = trigger.reach === 'all' ? Number.POSITIVE_INFINITY : this.#opened;
+      this.#pushTriggers.set(product, { ...trigger, upTo });
     }
     if (this.clockInUse !== null || !this.#application.isActive) return;
     const use = useOfClock(statement);

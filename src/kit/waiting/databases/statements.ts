@@ -50,7 +50,7 @@ const SET = String.raw`${START}(?:alter\s+(?:role|user|database|system)\b[^;]{0,
 /** The first variable of a SET, or a further one after a comma. */
 const VARIABLE = String.raw`(?:[^;]{0,1000}?,)?\s*(?:(?:session|local|global|persist)\s+|@@(?:\w+\.)?)?"?`;
 
-const INVITATIONS = [
+const PUSH_TRIGGERS = [
   {
     reach: 'all',
     pattern: new RegExp(String.raw`(?:${SET}${VARIABLE}|\bset_config\s*\(\s*')${TIMEOUT}${NOT_ZERO}`, 'i'),
@@ -72,7 +72,7 @@ const INVITATIONS = [
   { reach: 'own', pattern: new RegExp(String.raw`${START}(listen)[\s"]`, 'i') },
 ] as const;
 const OF_SERVER = /\b(?:alter|global|persist)\b/i;
-const NAMES_INVITATION = /[-_]timeout|pg_terminate_backend|kill|force|listen/i;
+const NAMES_PUSH_TRIGGER = /[-_]timeout|pg_terminate_backend|kill|force|listen/i;
 /** Matches PostgreSQL's startup message, whose parameter names and values are separated by NULs. */
 const STARTUP = /(?:^|\0)user\0/;
 /**
@@ -99,7 +99,7 @@ const NO_CODE_OF_MYSQL = new RegExp(
 const ONE_WORD = /^'\w{1,60}'$/;
 
 /** A statement, such as LISTEN, after which the server may send without being asked. */
-export interface Invitation {
+export interface PushTrigger {
   readonly word: string;
   /** The affected connections: the statement's own, those that are open now, or also later ones. */
   readonly reach: 'own' | 'open' | 'all';
@@ -176,14 +176,14 @@ function unmatched(text: string, from: number, step: 1 | -1): number {
  * Finds a statement after which the server may send without being asked; null if there is none.
  * @param isMySql strings have backslash escapes, and may be in double quotes.
  */
-export function invitationIn(statement: string, isMySql = false): Invitation | null {
-  if (!NAMES_INVITATION.test(statement)) return null;
+export function pushTriggerIn(statement: string, isMySql = false): PushTrigger | null {
+  if (!NAMES_PUSH_TRIGGER.test(statement)) return null;
   const parameter = STARTUP.test(statement) ? STARTUP_TIMEOUT.exec(statement)?.[1] : undefined;
   if (parameter !== undefined) return { word: parameter, reach: 'all', isLasting: false };
   const code = statement.replace(isMySql ? NO_CODE_OF_MYSQL : NO_CODE, (text) =>
     ONE_WORD.test(text) ? text : /^[-/#]/.test(text) ? ' ' : "''",
   );
-  for (const { reach, pattern } of INVITATIONS) {
+  for (const { reach, pattern } of PUSH_TRIGGERS) {
     const word = pattern.exec(code)?.slice(1).find(Boolean);
     if (word !== undefined) return { word, reach, isLasting: reach === 'all' && OF_SERVER.test(code) };
   }

@@ -3,7 +3,7 @@ import { BSON } from 'mongodb';
 import { describe, expect, it } from 'vitest';
 import { Conversation, type Direction } from '../../../../src/kit/waiting/databases/conversation.js';
 import { MongoDb } from '../../../../src/kit/waiting/databases/mongodb.js';
-import { invitationIn, useOfClock } from '../../../../src/kit/waiting/databases/statements.js';
+import { pushTriggerIn, useOfClock } from '../../../../src/kit/waiting/databases/statements.js';
 import { mongodb, mysql, POSTGRES_SSL_REQUEST, POSTGRES_STARTUP, postgres } from './messages.js';
 
 type Step = readonly [Direction, Buffer];
@@ -43,7 +43,7 @@ describe('the PostgreSQL reader', () => {
     const values = [name, value].map((text) => `\0\0\0${String.fromCharCode(text.length)}${text}`).join('');
     const parse = postgres('P', 'set\0SELECT set_config($1, $2, false)\0\0\0');
     following([...POSTGRES, send(parse), send(postgres('B', `\0set\0\0\0\0\x02${values}\0\0`))], statements);
-    expect(statements.map((text) => invitationIn(text)).find(Boolean)?.reach).toBe(reach);
+    expect(statements.map((text) => pushTriggerIn(text)).find(Boolean)?.reach).toBe(reach);
   });
 
   it.for([
@@ -276,11 +276,11 @@ describe('the search in statements', () => {
     ['user\0app\0database\0wait_timeout_tests\0', undefined],
     ['user\0app\0options\0--idle-session-timeout=500\0', 'all'],
   ])('tells which connections %j affects', ([statement = '', reach]) => {
-    expect(invitationIn(statement)?.reach).toBe(reach);
+    expect(pushTriggerIn(statement)?.reach).toBe(reach);
   });
 
   it('reads the strings of MySQL with their escapes', () => {
-    expect(invitationIn(String.raw`SELECT 'it\'s; KILL 1', "a; KILL 2"`, true)).toBeNull();
-    expect(invitationIn(String.raw`SELECT 'it\'s'; KILL 1`, true)?.reach).toBe('open');
+    expect(pushTriggerIn(String.raw`SELECT 'it\'s; KILL 1', "a; KILL 2"`, true)).toBeNull();
+    expect(pushTriggerIn(String.raw`SELECT 'it\'s'; KILL 1`, true)?.reach).toBe('open');
   });
 });

@@ -9,17 +9,17 @@ import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { replicaObstacles } from '../../replica-obstacles.js';
 import { isHeldBack, isOutOfTouch, isStarting, warnUnlessHandedOver } from '../../replication.js';
 import type { ClusterKit } from '../cluster-topology.js';
+import { type FailoverPlan, planFailover } from './failover-plan.js';
 import {
   electableAtMs,
-  followsWell,
   hasLinkedVoters,
+  isFullyLinked,
   untilLinkedToMaster,
   untilSettled,
   untilSettledForLoss,
   untilVotersAreLinked,
   votesExpireAtMs,
-} from './calm.js';
-import { type FailoverPlan, planFailover } from './failover-plan.js';
+} from './settling.js';
 
 /** The outcome of a failover. */
 export type FailoverResult = FailoverResultOf<TestNode, Partition>;
@@ -29,7 +29,7 @@ export type FailoverResult = FailoverResultOf<TestNode, Partition>;
  * seconds; elections may have to be repeated.
  */
 const TIMEOUTS_TO_WAIT = 8;
-const SYNC_PATIENCE_MS = 15_000;
+const SYNC_TIMEOUT_MS = 15_000;
 const REAL_RETRY_MS = 2000;
 const LEAST_LIMIT_MS = 60_000;
 const NO_FAILOVER = 'cluster-replica-no-failover';
@@ -78,7 +78,7 @@ async function untilReplicaCanWin({ links, time }: ClusterKit, target: TestNode)
     );
     return running.some(canWin) || !running.some(canSync);
   };
-  if (!isReady()) await time.runUntil(isReady, { timeout: SYNC_PATIENCE_MS });
+  if (!isReady()) await time.runUntil(isReady, { timeout: SYNC_TIMEOUT_MS });
 }
 
 class Failover {
@@ -262,7 +262,9 @@ class Failover {
     const atMs = Math.max(0, ...this.#candidates.map((node) => electableAtMs(node, master, nodes)));
     const isReady = (): boolean =>
       this.#kit.time.now() >= atMs &&
-      (mode !== 'graceful' || links.isCutting || this.#candidates.every((node) => followsWell(node, master)));
+      (mode !== 'graceful' ||
+        links.isCutting ||
+        this.#candidates.every((node) => isFullyLinked(node, master)));
     if (!isReady()) await this.#waitUntil(isReady, `${master.name} to be ready for a failover`);
     if (candidate === null) return;
     if (mode === 'graceful') await untilLinkedToMaster(this.#kit, candidate, master);
@@ -306,11 +308,11 @@ class Failover {
    */
   async #untilSeen(promoted: TestNode): Promise<void> {
     const { master, oldMaster } = this.#plan;
-    const patienceEndsAtMs = this.#kit.time.now() + this.#nodeTimeoutMs;
+    const deadlineMs = this.#kit.time.now() + this.#nodeTimeoutMs;
     const demotedWell = (): boolean =>
       oldMaster !== 'replica' || master.role === 'replica' || this.#cannotHearOf(promoted, master);
     await this.#waitUntil(
-      () => demotedWell() && (this.#isSeenByAll(promoted) || this.#kit.time.now() >= patienceEndsAtMs),
+      () => demotedWell() && (this.#isSeenByAll(promoted) || this.#kit.time.now() >= deadlineMs),
       `all nodes to see the failover of ${master.name}`,
     );
   }

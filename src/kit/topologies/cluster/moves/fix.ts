@@ -6,8 +6,8 @@ import type { Kit } from '../../../testkit/kit.js';
 import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { stateOf } from '../cluster-state-of.js';
-import { untilSettled } from './calm.js';
 import { keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
+import { untilSettled } from './settling.js';
 
 /** The number of keys per MIGRATE. */
 const BATCH = 100;

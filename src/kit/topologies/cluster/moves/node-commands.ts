@@ -83,8 +83,8 @@ export async function tellNewOwner(
     // The node has learnt from the bus meanwhile that its last slot is gone, and is a replica now.
     if (node.role !== 'master') return;
     // Valkey waits for replicas that have followed the last slot to its owner. In a transaction it does not wait.
-    const isDeserted = node.replicas.length === 0 && (error as Error).message.startsWith('NOREPLICAS');
-    if (!isDeserted) throw error;
+    const hasLostReplicas = node.replicas.length === 0 && (error as Error).message.startsWith('NOREPLICAS');
+    if (!hasLostReplicas) throw error;
     await pipelineOn(node, pump, [
       ['MULTI'],
       ['CLUSTER', 'SETSLOT', ...slots.slice(-1), 'NODE', owner.id],

@@ -15,12 +15,12 @@ import { disagreement, readinessProblem } from '../readiness.js';
  * How long a topology change waits for the previous one, in virtual time. It then begins anyway, and reports
  * any obstacle itself.
  */
-const PATIENCE_MS = 60_000;
+const SETTLE_TIMEOUT_MS = 60_000;
 /**
  * The shorter wait for the previous change while a fault delays or drops bus messages, which may never
  * arrive.
  */
-const DISTURBED_PATIENCE_MS = 15_000;
+const FAULTY_BUS_TIMEOUT_MS = 15_000;
 /**
  * How long to wait for a bus link. Nodes reconnect in their next cron run, so a link that is still missing
  * after this time has another cause.
@@ -40,7 +40,7 @@ export async function untilSettled(kit: Kit): Promise<void> {
       stateOf(node)?.ok !== false || (isBusDisturbed && seesFailure(node, running));
     return !isCovered(running) || running.every(isUp);
   });
-  const timeout = isBusDisturbed ? DISTURBED_PATIENCE_MS : RECONNECT_MS;
+  const timeout = isBusDisturbed ? FAULTY_BUS_TIMEOUT_MS : RECONNECT_MS;
   if (hasStaleAddress(kit)) await kit.time.runUntil(() => !hasStaleAddress(kit), { timeout });
 }
 
@@ -92,7 +92,7 @@ export async function untilReplicasHearOfSlots(kit: Kit, masters: readonly TestN
     isHeldBack(kit.links, replica) ||
     replica.instance.node.replication.isMasterLinkUp();
   const isReady = (): boolean => masters.every(({ replicas }) => replicas.every(hears));
-  if (!isReady()) await kit.time.runUntil(isReady, { timeout: DISTURBED_PATIENCE_MS });
+  if (!isReady()) await kit.time.runUntil(isReady, { timeout: FAULTY_BUS_TIMEOUT_MS });
 }
 
 /**
@@ -147,7 +147,7 @@ export async function untilReplicasAreListed(kit: Kit): Promise<void> {
     (node) => isOutOfTouch(kit.links, node) || hasStreamFault(kit.links, node),
   );
   if (!isOk() && (hasCutReplica || readinessProblem(kit, () => true) === null))
-    await kit.time.runUntil(isOk, { timeout: hasBusFault(kit) ? DISTURBED_PATIENCE_MS : PATIENCE_MS });
+    await kit.time.runUntil(isOk, { timeout: hasBusFault(kit) ? FAULTY_BUS_TIMEOUT_MS : SETTLE_TIMEOUT_MS });
 }
 
 /** The end of a topology change: waits for `'ok'`, but not for replicas that a fault keeps behind. */
@@ -175,7 +175,7 @@ async function untilAgreed(kit: Kit, isReady: (running: readonly TestNode[]) => 
     );
   };
   if (isSettled()) return;
-  await time.runUntil(isSettled, { timeout: hasBusFault(kit) ? DISTURBED_PATIENCE_MS : PATIENCE_MS });
+  await time.runUntil(isSettled, { timeout: hasBusFault(kit) ? FAULTY_BUS_TIMEOUT_MS : SETTLE_TIMEOUT_MS });
 }
 
 /** Whether the node flags one of the running nodes as PFAIL or FAIL. */
@@ -254,7 +254,7 @@ export function votesExpireAtMs(replica: TestNode): number {
  * Whether the master knows the replica, and their bus and replication links are up. A graceful failover needs
  * that.
  */
-export function followsWell(replica: TestNode, master: TestNode): boolean {
+export function isFullyLinked(replica: TestNode, master: TestNode): boolean {
   const seen = stateOf(master)?.nodes.get(replica.id);
   return (
     seen?.replicaOf?.id === master.id &&
