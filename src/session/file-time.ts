@@ -1,4 +1,6 @@
-/** What the setup entry and `useServer({ virtualTime: true })` share: a file's hooks and tests on the nodes' clock. */
+/**
+ * Runs a file's hooks and tests in virtual time, for the setup entry and for hooks with `virtualTime: true`.
+ */
 
 import { checkFileTime } from '../api/file-time-options.js';
 import type { OutsidePeers } from '../api/types/time.js';
@@ -24,38 +26,48 @@ export interface FileTimeOptions {
   readonly roundTrip?: Duration;
   /** Virtual time in one test after which the clock stops jumping. Default: one hour, plus the longest timer and all advances. */
   readonly timeout?: Duration;
-  /** Real time for which files, DNS and crypto stop the clock without a break. Default `'2s'`. */
+  /**
+   * The longest real time for which pending file, DNS and crypto operations stop the clock at a stretch.
+   * Default `'2s'`.
+   */
   readonly maxHold?: Duration;
-  /** What an open socket to a peer outside means for the clock. Default `'databases'`. */
+  /** How an open socket to a server outside of virtual time affects the clock. Default `'databases'`. */
   readonly outsidePeers?: OutsidePeers;
 }
 
-/** What the time of a file needs to know of the setup entry. @internal */
+/** What FileTime needs to know of the setup entry. @internal */
 interface SetupEntry {
-  /** The entry resets or rolls back the nodes between tests. */
+  /** Whether the setup entry resets or rolls back the nodes between tests. */
   readonly resets: boolean;
 }
 
-/** @internal */
+/** @internal The virtual time of one test file or suite. */
 export class FileTime {
   readonly #options: FileTimeOptions;
   readonly #entry: SetupEntry | undefined;
   #scope: FileScope | null = null;
   #notes: TimeoutNotes | undefined;
 
-  /** @param given the option `virtualTime`. @returns null if it is off. @throws RedisTestClusterError INVALID_ARGUMENT */
+  /**
+   * Creates the FileTime for a hook such as useServer().
+   * @param given the option `virtualTime`. @returns null if it is off. @throws RedisTestClusterError
+   * INVALID_ARGUMENT
+   */
   static of(call: string, given: boolean | FileTimeOptions = false): FileTime | null {
     if (typeof given !== 'boolean') checkFileTime(call, given);
     return given === false ? null : new FileTime(given === true ? {} : given);
   }
 
-  /** @param entry undefined for a hook. */
+  /** @param entry the setup entry's settings; undefined for a hook such as useServer(). */
   constructor(options: FileTimeOptions, entry?: SetupEntry) {
     this.#entry = entry;
     this.#options = options;
   }
 
-  /** The file's scope, or null before open() and after close(). */
+  /**
+   * The scope that runs the file's timers and sockets in virtual time, or null before open() and after
+   * close().
+   */
   get scope(): FileScope | null {
     return this.#scope;
   }
@@ -106,7 +118,10 @@ export class FileTime {
     if (scope !== null) noteRun(test, scope.run);
   }
 
-  /** Fixes the test's date and random values. @param isPrepared a reset or a flush has run since beginTest(). */
+  /**
+   * Sets the test's start date, and seeds its random values. @param isPrepared whether a reset or a flush has
+   * run since beginTest().
+   */
   async handOver(test: RunningTest, isPrepared: boolean): Promise<void> {
     await this.#scope?.handOver(test.name, isPrepared);
   }

@@ -1,4 +1,7 @@
-/** Hooks and fixtures redirect nothing, so an application that has missed their address can pass its tests on another Redis. */
+/**
+ * Warns if a file's clients use only other Redis servers. Hooks and fixtures redirect nothing, so an
+ * application that has missed their address can pass its tests on another Redis.
+ */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { type EventEmitter, errorMonitor } from 'node:events';
 import type { Socket } from 'node:net';
@@ -65,7 +68,10 @@ export function watchForOtherServers(call: string): () => void {
   };
 }
 
-/** A server's reply, a node's message to another node and a line on stdout can all look like a command. */
+/**
+ * Whether a socket is a client's connection to a server. A server's reply, a node's message to another node
+ * and a line on stdout can all look like a command.
+ */
 function isOutgoing(socket: Socket): boolean {
   return (
     !Reflect.get(socket, 'server') &&

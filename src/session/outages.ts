@@ -1,4 +1,7 @@
-/** The reset comes only before the next test. A `beforeAll` or `afterAll` hook in between must not find the last test's outage. */
+/**
+ * Ends a test's outage before a `beforeAll` or `afterAll` hook, because the reset comes only before the next
+ * test.
+ */
 
 import type { Deployment, RemoteCluster } from '../index.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
@@ -6,12 +9,13 @@ import { beforeSuiteHook } from '../runners/suite-hooks.js';
 import { clientWaitMs } from './client-wait.js';
 import { betweenFixtureTests } from './test-setup.js';
 
-/** Call it when the test begins. */
+/** Arranges for the test's outage to end before the next suite hook. Call it when the test begins. */
 export function endOutageAfter(test: RunningTest, handle: WithCalls): void {
   const { parts } = handle as Deployment | RemoteCluster;
   beforeSuiteHook.cancel(handle);
   test.afterEnd(async () => {
-    // Only their own process knows the state of shared nodes.
+    // Shared nodes are always asked to end their outage, because only their own process knows whether they
+    // have one.
     if (parts.calls.owners.size > 0 || ('life' in parts && !parts.life.hasOutage)) return;
     const waitMs = clientWaitMs();
     beforeSuiteHook.set(handle, async () => {

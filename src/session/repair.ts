@@ -17,12 +17,17 @@ const REJOIN = '5s';
 /** A Sentinel reconnects and pings within this time. If it left TILT mode sooner, it could take healthy nodes for down. */
 const TILT_RECOVERY = '2s';
 
-/** @param waitMs the longest wait for clients to reconnect. */
+/**
+ * A function that undoes a test's faults, and waits for the nodes and clients to recover.
+ * @param waitMs the longest wait for clients to reconnect.
+ */
 export type Repairer = (waitMs?: number) => Promise<void>;
 
 /**
- * @param onUnhealthy is told what is still wrong after the repair, if the nodes are healthy now.
- * @returns a function that undoes the disturbances that begin from now on, and waits until the nodes are healthy.
+ * Records the nodes' state before a test, for the repair after it.
+ * @param onUnhealthy gets the problem if nodes that were healthy before the test do not recover.
+ * @returns a function that undoes the disturbances that begin from now on, and waits until the nodes are
+ * healthy.
  */
 export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) => void): Repairer {
   const { parts } = handle;
@@ -47,7 +52,7 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
         for (const process of tilting()) process.deliver(() => process.node.sentinel?.endTilt());
       });
     }
-    // A test may have changed roles or slots for good, so this is no error.
+    // A test may have changed roles or slots for good, so nodes that do not recover cause no error.
     if (formerProblem === null) {
       const options = { timeout: handle.hasVirtualTime ? MAX_RECOVERY : '30s' } as const;
       if (isBusy()) await parts.time.runUntil(() => !isBusy(), options);
@@ -66,7 +71,7 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
   };
   const recover = async (): Promise<void> => {
     await keepingClockOffset(parts, untilHealthy);
-    // A name that follows the primary may have begun to move meanwhile.
+    // A hostname from followPrimary() may have got another delayed DNS change during the recovery.
     await disturbances.undo(['delayedNames']);
   };
   const repair = async (): Promise<void> => {
@@ -102,7 +107,10 @@ function problemAtStart({ topology, links }: Kit, isExcused: (node: TestNode) =>
   return topology.problem('ok', (node) => isCatchingUp(node) || isExcused(node));
 }
 
-/** FAILOVER and CLUSTER FAILOVER swap the roles only after the replica has caught up, and so after the nodes are 'ok'. */
+/**
+ * Whether a manual failover is in progress. FAILOVER and CLUSTER FAILOVER swap the roles only after the
+ * replica has caught up, and so after the nodes are 'ok'.
+ */
 function isFailingOver({ topology }: Kit): boolean {
   return topology.dataNodes.some(({ state, instance }) => {
     if (state !== 'running') return false;
@@ -112,7 +120,7 @@ function isFailingOver({ topology }: Kit): boolean {
   });
 }
 
-/** A node in DEBUG SLEEP counts as running, but answers nobody. */
+/** Whether a node is in DEBUG SLEEP, where it counts as running but answers nobody. */
 function isSleeping({ builtIn, pump }: Kit): boolean {
   return builtIn.some(({ isRunning, frozenUntilMs }) => isRunning && frozenUntilMs > pump.clock.nowMs());
 }

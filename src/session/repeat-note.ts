@@ -5,12 +5,18 @@ import { rootOf } from '../kit/testkit/repeat/default-seed.js';
 import { hintFor, hintForRuns, runOf, type SeededRun } from '../kit/testkit/repeat/repeat-hint.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
 
-/** Tells the test files how the global setup has seeded the shared nodes. Unlike the public variable, it fixes none of their own seeds. */
+/**
+ * The environment variable that tells the test files how the global setup has seeded the shared nodes. Unlike
+ * REDIS_TEST_CLUSTER_SEED, it fixes none of their own seeds.
+ */
 const SHARED_SEED = 'REDIS_TEST_CLUSTER_SHARED_SEED';
 
 const runsByTest = new WeakMap<RunningTest, SeededRun[]>();
 
-/** Includes a run in the test's hint. Call it before the test uses the nodes. */
+/**
+ * Includes a deployment's seed and dates in the hint on how to repeat the test. Call it before the test uses
+ * the nodes.
+ */
 export function noteRun(test: RunningTest, run: SeededRun): void {
   const runs = runsByTest.get(test) ?? [];
   runsByTest.set(test, runs);

@@ -1,4 +1,4 @@
-/** A snapshot as the value of `betweenTests`. */
+/** Implements the option `betweenTests` with a snapshot as its value. */
 import type { BetweenTestsPlan } from '../api/between-tests-plan.js';
 import type { ClusterSnapshot, Deployment } from '../index.js';
 import type { WithCalls } from '../runners/running-test.js';
@@ -6,7 +6,7 @@ import { isBuiltIn } from './rollback.js';
 
 export type Resettable = Pick<Deployment, 'betweenTests' | 'restore'> & WithCalls;
 
-/** Only built-in nodes of this process can be reset and restored in one step. */
+/** Resets the nodes and restores a snapshot. For built-in nodes of this process, it does both in one step. */
 export async function resetAndRestore(
   handle: Resettable,
   plan: BetweenTestsPlan,

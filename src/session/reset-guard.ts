@@ -2,12 +2,15 @@
 import type { RunningTest } from '../runners/running-test.js';
 import { warn } from '../runtime/warning.js';
 
-/** By deployment: suites of one process share the handle of a shared cluster. */
+/**
+ * The guard of each deployment. It is not per suite, because suites of one process share the handle of a
+ * shared cluster.
+ */
 const trackers = new WeakMap<object, ResetGuard>();
 
 export class ResetGuard {
   readonly #running = new Set<RunningTest>();
-  /** The latest preparation. It never rejects. */
+  /** The latest reset or other preparation for a test, which concurrent tests wait for. It never rejects. */
   #prepared: Promise<unknown> = Promise.resolve();
   #hasHadTests = false;
   #hasWarned = false;
@@ -43,7 +46,7 @@ export class ResetGuard {
     return done;
   }
 
-  /** Warns once. */
+  /** Warns once that concurrent tests share the nodes, so that nothing is reset between them. */
   warnOfConcurrency(call: string): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;

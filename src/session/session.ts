@@ -7,7 +7,7 @@ import { endOutageAfter } from './outages.js';
 import { ResetGuard } from './reset-guard.js';
 
 export interface SessionOptions {
-  /** Names the entry or the hook in warnings. */
+  /** The name that warnings use for the setup entry, hook or fixture, such as `useServer()`. */
   readonly call: string;
   /** Puts the hooks and tests in virtual time. */
   readonly time?: FileTime | null;
@@ -15,9 +15,12 @@ export interface SessionOptions {
   readonly coming?: ComingNodes | undefined;
   /** Runs before each test, unless another one is using the nodes. */
   readonly prepare?: ((test: RunningTest) => Promise<void>) | undefined;
-  /** A test's outage ends before the next `beforeAll` or `afterAll` hook. */
+  /** Whether a test's outage ends before the next `beforeAll` or `afterAll` hook. */
   readonly endsOutages?: boolean;
-  /** Runs before the first of the tests that overlap. @returns what runs after the last of them and its hooks. */
+  /**
+   * Runs before a test, or before the first of several concurrent tests. @returns a function that runs after
+   * the last of them and its hooks.
+   */
   readonly aroundTests?: () => () => Promise<void>;
 }
 
@@ -28,15 +31,18 @@ type Handle = WithCalls & {
 export class Session {
   readonly #handles: Handle[];
   readonly #options: SessionOptions;
-  /** They own their calls of a deployment that joins while they run. */
+  /** The running tests that began before there was a deployment. join() ties its pending calls to them. */
   readonly #tests = new Set<RunningTest>();
-  /** The tests that are running or whose repair is. */
+  /** The tests that are still running, or after which the nodes are still being repaired. */
   readonly #unfinished = new Set<RunningTest>();
   readonly #resetGuard: ResetGuard;
   #runningTests = 0;
   #afterTests: (() => Promise<void>) | undefined;
 
-  /** @param handles the first one's clock leads. */
+  /**
+   * Creates the instance, and enters virtual time if the options ask for it.
+   * @param handles the deployments. The others follow the first one's clock.
+   */
   static async open(handles: readonly Handle[], options: SessionOptions): Promise<Session> {
     await options.time?.open(handles, options.coming);
     return new Session(handles, options);
@@ -48,25 +54,28 @@ export class Session {
     this.#resetGuard = ResetGuard.of(handles[0] ?? this);
   }
 
-  /** The suites of one process can share a handle, so this is kept with the handle. */
+  /** Prevents a reset while a test is running. All suites that share a handle share its guard. */
   get resetGuard(): ResetGuard {
     return this.#resetGuard;
   }
 
-  /** @param handle of a deployment that has just started, for a session that was opened without one. */
+  /** Adds a deployment that has started on first use, after open() was called without one. */
   join(handle: Handle): void {
     this.#handles.push(handle);
     this.#options.time?.join(handle);
     for (const test of this.#tests) void useInTest(test, handle);
   }
 
-  /** From now on the clock jumps. Call it from a hook of the runner, before any `await`. */
+  /** Lets the virtual clock jump from now on. Call it from a hook of the runner, before any `await`. */
   beginTests(): Promise<void> | undefined {
     this.#options.time?.beginTests();
     return this.#options.time?.finishImports();
   }
 
-  /** The test owns its calls of the handles from now on. @param isInHook false for a concurrent test of Jest. */
+  /**
+   * Prepares the nodes and the clock for a test, and ties the handles' pending calls to it. @param isInHook
+   * false for a concurrent test of Jest.
+   */
   async beginTest(test: RunningTest, isInHook = true): Promise<void> {
     const { call, time, prepare, aroundTests, endsOutages } = this.#options;
     for (const earlier of this.#unfinished) if (earlier.isAbandoned) await earlier.end();
@@ -91,17 +100,17 @@ export class Session {
     });
   }
 
-  /** The clock runs at real speed again. */
+  /** Makes the virtual clock run at real speed again, after the last test. */
   endTests(): void {
     this.#options.time?.endTests();
   }
 
-  /** No further test of this file uses the nodes, which may keep running for its clients. */
+  /** Tells the deployments that the file's last test has ended. They may keep running for its clients. */
   endUse(): void {
     for (const { parts } of this.#handles) parts.life?.endUse();
   }
 
-  /** Timers are real again. The nodes keep running. */
+  /** Leaves virtual time, so that timers are real again. The nodes keep running. */
   async close(): Promise<void> {
     await this.#options.time?.close();
   }

@@ -10,7 +10,7 @@ export type { TestHooks };
 /** What is done before each test. */
 export type BetweenTests = 'reset' | 'rollback' | 'flush' | 'nothing' | ClusterSnapshot;
 
-/** Whether it has the hooks of a runner, as the function `test` of node:test does too. */
+/** Whether a value has the hooks of a runner, as the function `test` of node:test does too. */
 export function areHooks(given: unknown): given is TestHooks {
   const hooks = Object(given) as TestHooks;
   return ['beforeAll', 'before', 'afterAll', 'after', 'beforeEach'].some(
@@ -27,8 +27,9 @@ export function optionsAmong(hooks: TestHooks | undefined, names: readonly strin
 }
 
 /**
- * @param example shows in an error how to pass the hooks.
- * @param hooks default: the global ones.
+ * Finds and checks the runner's hooks.
+ * @param example a sample call that passes the hooks, for the error message.
+ * @param hooks the hooks that the user has passed. The default is the global ones.
  * @throws RedisTestClusterError INVALID_ARGUMENT when some are missing.
  */
 export function hooksOf(

@@ -1,4 +1,7 @@
-/** Lets the entries for vitest, which are built apart, load this part of virtual time on first use. */
+/**
+ * Connects the vitest fixtures to virtual time. It lets their separately built entry points load that code on
+ * first use.
+ */
 import { resolveStrict, type Strict } from '../base/strict.js';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
 import type { FixtureTime, SetUp } from '../kit/virtual-time/fixture-time.js';
@@ -10,19 +13,23 @@ import { ensureTeardown } from '../runners/vitest-suites.js';
 const watches = new Map<object, () => void>();
 const times = new WeakMap<Deployment, FixtureTime>();
 
-/** @param handle has just been started for a fixture. @param options its option `virtualTime`. */
+/**
+ * Prepares virtual time for a deployment that a fixture has just started.
+ * @param options the fixture's option `virtualTime`.
+ */
 export async function withFixtureTime<Handle extends Deployment>(
   handle: Handle,
   options: boolean | VirtualTimeOptions,
 ): Promise<Handle> {
-  // inVirtualTime() explains why real servers cannot be used.
+  // Real servers pass here, because inVirtualTime() later throws an error that explains why they cannot be
+  // used.
   if (options === false || !handle.hasVirtualTime) return handle;
   const { FixtureTime } = await import('../kit/virtual-time/fixture-time.js');
   times.set(handle, new FixtureTime(handle.parts, options === true ? {} : options));
   return handle;
 }
 
-/** @param given a fixture's option `strict`, which the setup entry or the environment can also set. */
+/** Whether a fixture runs with `strict: 'latest'`, by its own option, the setup entry or the environment. */
 export function isLatest(given: Strict | undefined): boolean {
   return resolveStrict(given) === 'latest';
 }
@@ -30,7 +37,8 @@ export function isLatest(given: Strict | undefined): boolean {
 /** Notes subscriptions from now until the end of a vitest file, whose `beforeAll` hooks precede the fixture's start. */
 export function watchSubscriptionsOf(file: object): void {
   if (watches.has(file)) return;
-  // vitest reports no end for a file that is skipped or fails to load.
+  // Earlier files' watches end here, because vitest reports no end for a file that is skipped or fails to
+  // load.
   endWatches();
   watches.set(file, watchAllWrites());
   ensureTeardown(file, async () => endWatches());
@@ -49,7 +57,7 @@ export function betweenFixtureTests<Result>(
   return times.get(handle)?.betweenTests(work) ?? work();
 }
 
-/** Call it right after the reset. */
+/** Tells the fixture's virtual time that a test begins. Call it right after the reset. */
 export function beginFixtureTest(handle: Deployment, test: RunningTest): void {
   const time = times.get(handle);
   time?.beginTest(test);

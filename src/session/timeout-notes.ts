@@ -37,20 +37,24 @@ export class TimeoutNotes {
     test.onTimeoutStarted = (isMoot) => this.#scope.nameLatestTimeout(subject, isMoot);
     test.onEnd(() => {
       this.#running.delete(test);
-      // The error of a test that has timed out has the list already, and an expected timeout needs none.
+      // The error of a test that has timed out already says what it waited for, and an expected timeout needs
+      // no warning.
       if (test.outcome === 'timed out' || test.expectsFailure) this.#waits.shift();
       this.#reportOverrun(subject);
       if (this.#running.size === 0) this.#reportWaits(test.isAbandoned);
     });
   }
 
-  /** Reports on the hooks that have run outside the tests. */
+  /** Warns of hooks outside the tests that timed out, or exceeded their timeout in virtual time. */
   reportHooks(): void {
     this.#reportOverrun(() => 'A hook or a suite');
     this.#reportWaits();
   }
 
-  /** @param subject returns null if it has failed anyway. */
+  /**
+   * Warns of each timeout that was exceeded in virtual time.
+   * @param subject returns the name of the test or hook, or null if it has failed anyway.
+   */
   #reportOverrun(subject: () => string | null): void {
     for (const one of this.#scope.takeOverruns()) this.#warnOf(one, (one.subject ?? subject)());
   }
@@ -59,7 +63,7 @@ export class TimeoutNotes {
     if (subject === null || !this.#reportsOverruns) return;
     const transit = noteOnTransit(overrun);
     if (transit !== null) {
-      // With the quicker round trips of a local server, it would have ended in time.
+      // With the quicker round trips of a local server, the test would have ended in time.
       if (overrun.tookMs === overrun.timeoutMs) return;
       warn(
         `${subject} passed after ${overrun.tookMs} ms of virtual time, which is more than its timeout of ${overrun.timeoutMs} ms. ${transit}`,

@@ -20,10 +20,13 @@ export class BuiltInBaseline implements Baseline {
   readonly #kit: Parts;
   readonly #nodes: readonly NodeBaseline[];
   #checkpoints: readonly (readonly [TestNode, Checkpoint])[] = [];
-  /** Any event (a fault, a restart, a role change) rules out the shortcut. */
+  /**
+   * The number of logged events at the last checkpoint. After any further event, such as a fault or a
+   * restart, reset() has to replace the nodes.
+   */
   #eventCount = 0;
 
-  /** Every node has to be running. */
+  /** Records the state that reset() returns to. Every node has to be running. */
   constructor(kit: Parts) {
     this.#kit = kit;
     this.#nodes = kit.members.map((node) => ({ node, position: positionOf(node) }));
@@ -32,7 +35,7 @@ export class BuiltInBaseline implements Baseline {
 
   async restore(): Promise<void> {
     const { pump, log } = this.#kit;
-    // What clients have sent already belongs to the previous test.
+    // Commands in flight belong to the previous test, so they run before the reset.
     if (this.#nodes.some(({ node }) => node.connectionCount > 0)) await this.#kit.time.settle();
     this.#kit.assertRunning();
     if (log.total === this.#eventCount && this.#checkpoints.every(([, { canRewind }]) => canRewind)) {

@@ -5,7 +5,9 @@ import type { Time } from '../time/time.js';
 
 type Parts = Core & { readonly time: Time };
 
-/** Sets the nodes' date back afterwards, if the application's Date has not taken part in the fast-forward. */
+/**
+ * Runs a fast-forward, and then sets the nodes' date back, unless the application's Date has moved with it.
+ */
 export async function keepingClockOffset(kit: Parts, fastForward: () => Promise<unknown>): Promise<void> {
   const offsetMs = clockOffsetOf(kit);
   await fastForward();

@@ -1,6 +1,6 @@
 /**
- * The list of what a test can disturb besides data, roles and slots, with the way to undo each entry. The repair
- * and the end of an outage both use it. It reads the nodes, because a cancelled call leaves no handle.
+ * The list of what a test can disturb besides data, roles and slots, with the way to undo each entry.
+ * session/repair.ts and outage.ts both use it. It reads the nodes, because a cancelled call leaves no handle.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
@@ -21,12 +21,15 @@ export type DisturbedParts = Core & {
 interface Disturbance<Item> {
   /** What has to follow if something was undone: the nodes recover, or the released commands run. */
   readonly needs?: 'recovery' | 'settling';
-  /** Runs first on real servers, whose state is known only after they have been asked. */
+  /** Runs before find() on real servers, whose state is known only after they have been asked. */
   refresh?(kit: DisturbedParts): Promise<unknown>;
   find(kit: DisturbedParts): readonly Item[];
   /** Compares an item with one from before the test. Default: by identity. */
   isSame?(item: Item, earlier: Item): boolean;
-  /** Also runs if nothing was found. @param earlier the items from before the test, which stay. */
+  /**
+   * Undoes the items that find() has returned. It also runs if nothing was found. @param earlier the items
+   * from before the test, which stay.
+   */
   undo(kit: DisturbedParts, found: readonly Item[], earlier: readonly Item[]): unknown;
 }
 
@@ -39,7 +42,7 @@ const DISTURBANCES = {
     undo: (_kit, [time]) => time?.resume(),
   }),
 
-  // These connections would stay silent in the next test.
+  // Connections to the former address of a rescheduled node would get no replies in the next test.
   connectionsToOldAddresses: entry({
     find: ({ builtIn, network }) =>
       network.unansweredClients.size === 0
@@ -145,14 +148,14 @@ const DISTURBANCES = {
       ),
   }),
 
-  // These connections cannot continue, so they are closed.
+  // Connections that a node has never accepted cannot continue, so they are closed.
   unacceptedConnections: entry({
     needs: 'settling',
     find: ({ network }) => [...network.unansweredClients],
     undo: (kit, links) => atOnce(kit, links, (link) => link.destroy()),
   }),
 
-  // A stall outlives the fault that caused it.
+  // A connection stays stalled after the fault that caused it has ended.
   stalledConnections: entry({
     needs: 'settling',
     find: ({ members }) =>
@@ -185,7 +188,7 @@ export class Disturbances {
   readonly #kit: DisturbedParts;
   readonly #earlier = new Map<Name, readonly unknown[]>();
 
-  /** @param keepsPresent what exists now, such as the fault of a `beforeAll` hook, is never undone. */
+  /** @param keepsPresent whether to leave alone what exists now, such as the fault of a `beforeAll` hook. */
   constructor(kit: DisturbedParts, keepsPresent: boolean) {
     this.#kit = kit;
     if (keepsPresent && !kit.isStopped)
@@ -197,7 +200,9 @@ export class Disturbances {
   }
 
   /**
-   * @param names default: all but the migrations, which can end only after the nodes have recovered.
+   * Ends faults, and resumes or restarts nodes.
+   * @param names the kinds of disturbance to undo. The default is all but the migrations, which can end only
+   * after the nodes have recovered.
    * @returns whether the nodes need time to recover.
    */
   async undo(names = NAMES.filter((name) => name !== 'migrations') as Name[]): Promise<boolean> {
@@ -235,7 +240,10 @@ function atOnce<Item>({ pump }: Core, items: readonly Item[], handle: (item: Ite
   if (items.length > 0) pump.input(() => items.forEach(handle));
 }
 
-/** Throws the first error only at the end, so that a node that cannot start does not keep the others down. */
+/**
+ * Handles every item, and throws the first error only at the end, so that a node that cannot start does not
+ * keep the others down.
+ */
 async function despiteErrors<Item>(
   items: readonly Item[],
   handle: (item: Item) => Promise<void> | undefined,

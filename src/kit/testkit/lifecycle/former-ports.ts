@@ -21,7 +21,7 @@ interface FormerPort {
 export class FormerPorts {
   readonly #kit: Core;
   readonly #ports = new Map<number, FormerPort>();
-  /** Since the last reset, also those that have left again. */
+  /** The nodes added since the last reset, including those that have been removed again. */
   readonly #added = new Set<TestNode>();
   #listening: Promise<void> = Promise.resolve();
   #creations = 0;
@@ -34,12 +34,16 @@ export class FormerPorts {
     this.#added.add(node);
   }
 
-  /** The node that a port leads to; undefined for any other port. */
+  /** The master to which a removed node's port is forwarded; undefined for any other port. */
   nodeAt(port: number): TestNode | undefined {
     return this.#ports.has(port) ? this.#kit.nodes.masters[0] : undefined;
   }
 
-  /** Call it before reset() removes nodes. @returns a function to call when the others have started. */
+  /**
+   * Records the ports that clients know, before reset() removes nodes.
+   * @returns a function that forwards the removed nodes' ports. Call it when the remaining nodes have
+   * started.
+   */
   beforeReset(): () => Promise<void> {
     const { members } = this.#kit;
     for (const [port, former] of this.#ports) {
@@ -61,7 +65,10 @@ export class FormerPorts {
     };
   }
 
-  /** Frees the ports while new nodes choose theirs: with the option `port`, those are the same again. */
+  /**
+   * Frees the forwarded ports while new nodes are created, because with the option `port` they need the same
+   * ones.
+   */
   async whileClosed<Result>(createNodes: () => Promise<Result>): Promise<Result> {
     if (this.#ports.size === 0) return await createNodes();
     this.#creations++;
@@ -74,7 +81,7 @@ export class FormerPorts {
     }
   }
 
-  /** The nodes own the open connections, and close them. */
+  /** Stops listening on the forwarded ports. The open connections belong to the nodes, which close them. */
   close(): void {
     for (const former of this.#ports.values()) {
       former.server?.close();
@@ -101,7 +108,7 @@ export class FormerPorts {
         await outsideVirtualTime(() => onListening(server, { host: former.host, port }));
         former.server = server;
       } catch {
-        // A new node or another program has taken it.
+        // A new node or another program has taken the port.
         this.#ports.delete(port);
       }
     }

@@ -9,8 +9,9 @@ import type { Time } from '../time/time.js';
 const MAX_POLLS = 5;
 
 /**
- * Faults can outlive their handles in a connection. A stalled one continues, so that its commands run before the data is deleted:
- * after a close, the client would send them again during the next test. One that was never accepted is closed.
+ * Ends the effects that faults have left on client connections. A stalled connection continues, so that its
+ * commands run before the data is deleted: after a close, the client would send them again during the next
+ * test. One that was never accepted is closed.
  */
 export async function repairConnections(kit: Core & { readonly time: Time }): Promise<void> {
   for (let poll = 0; poll < MAX_POLLS && kit.members.some(awaitsFaultyReply); poll++) await kit.time.settle();
@@ -21,13 +22,18 @@ export async function repairConnections(kit: Core & { readonly time: Time }): Pr
   forEachClient(kit, (session) => session.endFaults());
 }
 
-/** Real servers answer the commands that faults have just released. If they were stopped first, clients would send those again. */
+/**
+ * Waits for real servers to answer the commands that faults have just released. If they were stopped first,
+ * clients would send those again.
+ */
 export async function awaitReleasedCommands(kit: Core & { readonly time: Time }): Promise<void> {
   const owesReply = ({ state, instance }: TestNode): boolean => state === 'running' && !instance.hasAnswered;
   for (let poll = 0; poll < MAX_POLLS && kit.members.some(owesReply); poll++) await kit.time.settle();
 }
 
-/** Built-in nodes run the commands that have been sent, and then no further ones until releaseClients(). */
+/**
+ * Lets built-in nodes run the commands that have been sent, and then no further ones until releaseClients().
+ */
 export async function holdClients({ time, pump, members }: Core & { readonly time: Time }): Promise<void> {
   await time.settle();
   pump.input(() => {

@@ -4,24 +4,29 @@
  */
 import type { Session } from '../../../server/commands/session.js';
 
-/** A test that closes more connections than this has no more clients to wait for. */
+/**
+ * The most lost connections that are tracked. A test that closes more does not have that many clients to wait
+ * for.
+ */
 const MAX_KEPT = 10_000;
 
 export interface LostConnection {
-  /** On the clients' clock. */
+  /** When the connection was lost, on the clients' clock. */
   readonly atMs: number;
   readonly subscriptions: readonly string[];
-  /** An ioredis Cluster connects to a node only when it has a command for it. */
+  /** Whether the client reconnects only when it has a command for the node, as an ioredis Cluster does. */
   readonly isOnDemand: boolean;
-  /** Its client's retry timers show whether it is coming back. */
+  /** Whether RetryTimers can see the client's retry timers, which show whether it is going to reconnect. */
   readonly isWatched: boolean;
-  /** For this long after it has reconnected, its client may still send a failed command again. */
+  /** How long after its reconnect the client may still send a failed command again. */
   readonly resendMs: number;
 }
 
 export class LostConnections {
   #missing: LostConnection[] = [];
-  /** Those that a handshake has replaced after the test. Their clients may have yet to subscribe. */
+  /**
+   * The lost connections that a new one has replaced after the test. Their clients may have yet to subscribe.
+   */
   #replaced: LostConnection[] = [];
 
   get missing(): readonly LostConnection[] {
@@ -38,7 +43,8 @@ export class LostConnections {
 
   onHandshake(isAfterTest: boolean): void {
     const missing = this.#missing;
-    // The handshake of a watched client must not pass for that of another one.
+    // Clients with visible retry timers are matched first, so that their reconnect does not end the wait for
+    // another client.
     const watched = missing.findIndex(({ isWatched, isOnDemand }) => isWatched && !isOnDemand);
     const index = watched >= 0 ? watched : missing.findIndex(({ isOnDemand }) => !isOnDemand);
     const replaced = missing.splice(Math.max(0, index), 1);

@@ -5,20 +5,27 @@ import { Disturbances, type DisturbedParts } from './disturbances.js';
 import { releaseClients, repairConnections } from './kept-clients.js';
 import { importsFromReplacedMaster } from './unfinished-migrations.js';
 
-/** With the default node timeout, a master that was flagged as failed is accepted again after 30 s. */
+/**
+ * The longest wait for the nodes to recover. With the default node timeout, a master that was flagged as
+ * failed is accepted again after 30 s.
+ */
 const MAX_RECOVERY = '40s';
 
-/** @param realEndMs the real time at which it stops waiting for the nodes to serve again. */
+/**
+ * Ends all faults, brings the nodes back with their data, and waits until they serve clients.
+ * @param realEndMs the real time at which it stops waiting for the nodes to serve again.
+ */
 export async function endOutage(kit: DisturbedParts, realEndMs: number): Promise<void> {
   // The next reset would end every disturbance, so none is kept.
   const disturbances = new Disturbances(kit, false);
   // Clients do not need the replicas to be in sync.
   const isOver = (): boolean => realNowMs() >= realEndMs || kit.topology.problem('ok', () => true) === null;
   const recover = (): Promise<unknown> => kit.time.runUntil(isOver, { timeout: MAX_RECOVERY });
-  // A restarted master would answer CLUSTERDOWN for two seconds, which is longer than ioredis retries.
+  // Clients' commands wait until the recovery, because a restarted master would answer CLUSTERDOWN for two
+  // seconds, which is longer than ioredis retries.
   for (const { isRunning, instance } of kit.members) if (!isRunning) instance.builtIn?.holdClients();
   try {
-    // The next reset reports a node that cannot start.
+    // An error is ignored here, because the next reset reports a node that cannot start.
     await disturbances.undo().catch(() => undefined);
     await repairConnections(kit);
     if (!importsFromReplacedMaster(kit)) await keepingClockOffset(kit, recover);

@@ -8,20 +8,20 @@ import type { Time } from '../time/time.js';
 const POLL_MS = 10;
 /** After this long without a connection or a command, clients have subscribed, and have sent what they had queued. */
 const QUIET_MS = 30;
-/** An application that polls never goes quiet. */
+/** The longest wait for connected clients to go quiet, which an application that polls never does. */
 const MAX_BUSY_MS = 300;
 
 interface QuietWait {
   /** The wait ends silently after this long on the clients' clock, or after `realLimitMs` of real time. */
   readonly limitMs: number;
   readonly realLimitMs: number;
-  /** Grows with each connection and command. */
+  /** Returns a counter that grows with each connection and command. */
   activity(): number;
   /** The connections whose handshakes are awaited. */
   newSessions(): readonly Session[];
   /** Runs before each sleep. @returns whether it has given the clients something to do. */
   wake?(): boolean;
-  /** Silence counts only once this holds. */
+  /** Whether the expected clients have reconnected. Until then, a lack of traffic does not end the wait. */
   areBack?(waitedMs: number): boolean;
 }
 
@@ -46,12 +46,18 @@ export function isSilent({ bytesIn }: Session): boolean {
   return bytesIn === 0;
 }
 
-/** A silent client may be fetching its credentials. One that needs no login may also have no handshake at all. */
+/**
+ * Whether to go on waiting for a connection's first command. A silent client may be fetching its credentials.
+ * One that needs no login may also have no handshake at all.
+ */
 function owesHandshake(session: Session, waitedMs: number): boolean {
   return isSilent(session) && (!session.authenticated || waitedMs < SHORT_WAIT_MS);
 }
 
-/** Under `run` the clients are in other processes, and share the clock of the nodes. */
+/**
+ * Sleeps for one poll interval on the clients' clock. Under `run`, that is the nodes' clock, which all
+ * processes share.
+ */
 function sleep(time: Time): Promise<void> {
   if (time.hasCommonClock) return time.advance(POLL_MS);
   return holdProcessFor(new Promise((resolve) => startClientTimer(POLL_MS, resolve)));

@@ -10,15 +10,27 @@ import { LIBRARIES, RETRY_SLEEP_FILES } from '../../../runtime/libraries.js';
 import { SavedContext } from '../../../runtime/saved-context.js';
 import { type FakeClock, timersOf } from '../../../server/io/fake-timers.js';
 
-/** Enough to get from the async hook through Node.js to the function that sleeps. */
+/**
+ * The number of stack frames to capture: enough to get from the async hook through Node.js to the function
+ * that sleeps.
+ */
 const STACK_FRAMES = 8;
 
 export class RetryTimers {
-  /** Telling a client's sleep from other sleeps costs a stack trace, so this is set only where such a client can exist. */
+  /**
+   * Whether to look for retries that sleep on a promise, as in node-redis. That costs a stack trace per
+   * sleep, so it is set only where such a client can exist.
+   */
   includesSleeps = false;
-  /** False if the clients have their retries turned off, so that the application may reconnect them itself. */
+  /**
+   * Whether any retry timer has been seen. If not, retries may be turned off, and the application may
+   * reconnect by itself.
+   */
   areInUse = false;
-  /** The context decides whether a client reconnects in memory, as it has to in virtual time. */
+  /**
+   * The retry timers with their async contexts. The context decides whether a client reconnects in memory, as
+   * it has to in virtual time.
+   */
   #timers: { readonly timeout: RunningTimeout; readonly context: SavedContext }[] = [];
   readonly #hook: AsyncHook;
 
@@ -37,13 +49,16 @@ export class RetryTimers {
     return this.#timers.some(({ timeout }) => !timeout.hasEnded) || fakeRetries().length > 0;
   }
 
-  /** @returns what tells whether the retries that are pending now have all been made. */
+  /** Returns a function that tells whether the retries that are pending now have all been made. */
   watchPending(): () => boolean {
     const timers = [...this.#timers];
     return () => timers.every(({ timeout }) => timeout.hasEnded);
   }
 
-  /** Also fires those among the fake timers of sinon, Jest or vitest, which would be lost when the test turns them off. */
+  /**
+   * Fires the pending retry timers now. That includes those among the fake timers of sinon, Jest or vitest,
+   * which would be lost when the test turns them off.
+   */
   fire(): void {
     for (const { timeout, context } of this.#timers.splice(0))
       context.runInAsyncScope(() => timeout.fireNow());

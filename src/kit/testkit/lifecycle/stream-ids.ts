@@ -18,7 +18,10 @@ export class StreamIds implements GeneratedStreamIds {
   readonly readers: StreamReaders;
   /** By key, the id that new ids must exceed. */
   readonly #ofEarlierTests = new Map<ByteString, StreamId>();
-  /** By key, the last generated id. Null until a hook resets the nodes, because it would only grow. */
+  /**
+   * By key, the last generated id. Null until a hook resets the nodes, because without resets the map would
+   * only grow.
+   */
   #ofThisTest: Map<ByteString, StreamId> | null = null;
   readonly #readKeys = new Set<ByteString>();
 
@@ -45,7 +48,10 @@ export class StreamIds implements GeneratedStreamIds {
     return raised;
   }
 
-  /** Call it at the end of a reset. @param isInHook false for a direct reset(). */
+  /**
+   * Decides which ids the next test's entries must exceed. Call it at the end of a reset. @param isInHook
+   * false for a direct reset().
+   */
   beginTest(rising: RisingStreams, isInHook: boolean): void {
     const earlier = this.#ofEarlierTests;
     for (const [key, id] of this.#ofThisTest ?? []) if (this.#readKeys.has(key)) earlier.set(key, id);

@@ -8,12 +8,18 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 import { MIN_STREAM_ID, millisecondsOf, type StreamId } from '../../../server/structures/stream-id.js';
 import type { Core } from '../core.js';
 
-/** Bounds the memory for a client that reads ever new streams. The least recent reader is dropped. */
+/**
+ * The most readers that are tracked, which bounds the memory for a client that reads ever new streams. The
+ * least recent reader is dropped.
+ */
 const MAX_READERS = 1000;
 
 interface Reader {
   readonly key: ByteString;
-  /** Null after a node has closed the connection. The next new reader of the stream takes this one's place. */
+  /**
+   * Identifies the reader's connection; null after a node has closed it. The next new reader of the stream
+   * takes this one's place.
+   */
   connection: string | null;
   /** The reader gets only the entries after this id. */
   position: StreamId;
@@ -22,12 +28,15 @@ interface Reader {
 
 export class StreamReaders {
   readonly #kit: Core;
-  /** By connection and key, the least recent first. */
+  /** The readers by connection and key, the least recent first. */
   readonly #readers = new Map<string, Reader>();
   #phase: 'start' | 'reset' | 'test' = 'start';
   /** The latest date of any read, which a rewind does not lower. */
   #latestMs = 0;
-  /** `exceeded`: a reader has been dropped because of MAX_READERS, and no warning has said so yet. */
+  /**
+   * The state of the warning about too many readers. `exceeded` means that a reader has been dropped because
+   * of MAX_READERS, and no warning has said so yet.
+   */
   #limit: 'respected' | 'exceeded' | 'reported' = 'respected';
 
   constructor(kit: Core) {
@@ -83,7 +92,7 @@ export class StreamReaders {
       }
   }
 
-  /** @returns the kept readers. */
+  /** Marks the start of a test, and returns the readers that are kept between tests. */
   beginTest(): Pick<Reader, 'key' | 'position'>[] {
     this.#phase = 'test';
     return [...this.#readers.values()].filter(({ isKept }) => isKept);

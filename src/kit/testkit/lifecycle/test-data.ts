@@ -15,7 +15,10 @@ export function dataOfSnapshot({ nodes, pump }: Core, saved: ClusterSnapshot): T
   return () => restoreBuiltIn(new Masters('restore()', nodes), saved, pump, true);
 }
 
-/** @throws RedisTestClusterError INVALID_ARGUMENT if a master is down. */
+/**
+ * Saves the nodes' data and settings, and returns a function that restores them.
+ * @throws RedisTestClusterError INVALID_ARGUMENT if a master is down.
+ */
 export function savePresentData({ nodes, members, pump, life }: DisturbedParts): TestData {
   pump.sync();
   const putBack = saveBuiltIn(new Masters(ROLLBACK, nodes), pump);
@@ -28,7 +31,8 @@ export function savePresentData({ nodes, members, pump, life }: DisturbedParts):
   return () => {
     for (const member of members) {
       life.savedSettings.get(member)?.();
-      // To a subscriber, these keys have been there all along.
+      // Keyspace notifications are off during the restore, because to a subscriber the keys have been there
+      // all along.
       member.process.node.keyspaceEvents.configure('');
     }
     putBack(new Masters(ROLLBACK, nodes));

@@ -8,7 +8,7 @@ import { remediesFor, type WaitingNodes } from '../time/remedies.js';
 const MAX_LINES = 10;
 const LONGEST_KEY = 80;
 const MAX_ERRORS = 5;
-/** Clients send these in each handshake, and ignore an error. */
+/** Matches the commands that clients send in each handshake, and whose errors they ignore. */
 const OPTIONAL_COMMAND = /^client (setinfo|maint_notifications)$/i;
 
 interface Parts extends WaitingNodes {

@@ -11,7 +11,9 @@ interface Parts extends Core {
   readonly clients: { readonly blockedClients: readonly BlockedClient[] };
 }
 
-/** Null if nothing is in progress. */
+/**
+ * Describes what would change as time passes, such as a blocked client or a failover; null if nothing would.
+ */
 export function whatIsInProgress(kit: Parts): UnderWay | null {
   const lasting = whatLasts(kit);
   return lasting === null ? kit.topology.whatIsPending() : { words: lasting, isTransient: false };

@@ -37,18 +37,21 @@ export class Time {
   readonly twoClocks: TwoClocks;
   /** The timers of the user's code while it runs in virtual time. */
   clientTimers: { readonly msToNext: number } | null = null;
-  /** Null outside virtual time. */
+  /** Lets commands in flight finish at the end of a test's wait; null outside virtual time. */
   completion: CommandCompletion | null = null;
-  /** With `strict: 'latest'`: the present test's latest advance() has ended with commands under way. */
+  /**
+   * Whether the current test's latest advance() ended with commands in flight. Only `strict: 'latest'` sets
+   * it.
+   */
   hasStoppedHalfway = false;
   readonly #kit: Parts;
   readonly #virtual: TimeControl;
-  /** The same, unless the nodes have a clock of their own. */
+  /** Moves the nodes' time. It is #virtual, unless the nodes are real servers with a clock of their own. */
   readonly #control: BackendTime;
   readonly #waits = new RealTimeWaits();
-  /** The mode before the first pause() or resume(); null until then. */
+  /** The clock mode before the first pause() or resume(); null until then. */
   #firstMode: ClockMode | null = null;
-  /** Only with `clock: 'skipping'`. */
+  /** Jumps to the clients' deadlines with `clock: 'skipping'`; null in other modes. */
   #skipping: SkippingTime | null = null;
   /** The mode to return to after handOver(); null when the clock has no other owner. */
   #lentMode: ClockMode | null = null;
@@ -82,18 +85,18 @@ export class Time {
     return this.#control.nowMs;
   }
 
-  /** For our own steps, which complete no commands. */
+  /** Advances the clock for the library's own operations, without waiting for clients' commands in flight. */
   async advance(duration: Duration, options: AdvanceOptions = {}): Promise<void> {
     await this.#advanceBy(toMilliseconds(duration, 'advance(duration)'), options);
   }
 
-  /** The test's own advance(). */
+  /** Implements the public advance(), which in virtual time also lets commands in flight finish. */
   async advanceAndComplete(duration: Duration, options: AdvanceOptions): Promise<void> {
     assertCanSuspend('advance()', options);
     const durationMs = toMilliseconds(duration, 'advance(duration)');
     const flushing = durationMs === 0 ? this.completion?.flush() : null;
     if (flushing != null) await flushing;
-    // Beside a client that never rests, a wait for the sockets to settle would move the clock.
+    // With a client that is never idle, a wait for the sockets to settle would move the clock.
     if (flushing != null && this.completion?.isExact) this.#kit.assertRunning();
     else {
       await this.#advanceBy(durationMs, options);
@@ -106,7 +109,8 @@ export class Time {
     const call = 'advanceTo()';
     assertCanSuspend(call, options);
     const nowMs = this.now();
-    // What looks like seconds is before now, unless the cluster began in 1970.
+    // Only a past time is checked for being in seconds by mistake: a small number is valid if the clock began
+    // in 1970.
     const targetMs = Number(time) >= nowMs ? Number(time) : toUnixMs(call, 'its argument', time);
     if (!(targetMs >= nowMs)) {
       const skips = RunDates.of(this.#kit).noteOnSkips(nowMs - targetMs);
@@ -165,7 +169,10 @@ export class Time {
     return held || (isUsers && (await condition.holdsAfterAll()));
   }
 
-  /** A wait stands still for the answer of our own functions, but not for that of the user's. */
+  /**
+   * Wraps a user's condition, so that time can pass while its promise is pending. For our own conditions, the
+   * clock waits.
+   */
   userCondition(
     call: string,
     condition: () => boolean | Promise<boolean>,
@@ -178,7 +185,8 @@ export class Time {
       return isVirtual ? kit.pump.clock.steadyMs() : this.#control.nowMs;
     };
     const startMs = read();
-    // A worker that was already blocked is not what the answer waits for.
+    // Clients that were blocked before this wait are not what the condition waits for, so their deadlines are
+    // ignored.
     const earlierDeadlines = isVirtual ? clientDeadlines(kit).length : 0;
     const isNeeded = (pendingMs: number): boolean =>
       kit.isStopped ||
@@ -247,7 +255,7 @@ export class Time {
     this.#skipping = new SkippingTime(this.#kit, this.#virtual);
   }
 
-  /** Time flows as it did before the first pause() or resume(). */
+  /** Restores the clock mode from before the first pause() or resume(). */
   restoreFlow(): void {
     this.twoClocks.endOutage();
     if (this.#firstMode !== null) this.#setMode(this.#firstMode);
@@ -287,7 +295,10 @@ export class Time {
     await this.waitInRealTime(condition, () => options.what ?? 'a condition', limitOf('when()', options));
   }
 
-  /** @param what is waited for, for the error: asked when it is needed. */
+  /**
+   * Waits for a condition without a fast-forward.
+   * @param what describes the condition for the timeout error.
+   */
   async waitInRealTime(
     condition: () => boolean | Promise<boolean>,
     what: () => string,
@@ -305,13 +316,13 @@ export class Time {
     );
   }
 
-  /** Fails the waits in real time, because the nodes have stopped. */
+  /** Rejects the pending waitInRealTime() calls, because the nodes have stopped. */
   endWaits(): void {
     this.twoClocks.endOutage();
     this.#waits.failAll(stopped(this.#kit));
   }
 
-  /** Waits until nothing moves on the sockets any more. */
+  /** Waits until the sockets have no more traffic. */
   settle(): Promise<void> {
     return this.#control.settle();
   }
@@ -327,8 +338,9 @@ export class Time {
 }
 
 /**
- * Every backend asks the condition after each step, so this ends the wait of a cancelled call.
- * @param cancelsItself a pending answer already rejects when the call is cancelled.
+ * Wraps a condition so that it throws once the call is cancelled. Every backend checks it after each step, so
+ * that ends the wait.
+ * @param cancelsItself whether the condition's promise already rejects on cancellation.
  */
 function cancellable(
   holds: () => boolean | Promise<boolean>,

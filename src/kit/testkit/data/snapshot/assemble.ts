@@ -14,7 +14,7 @@ export interface DumpedKey {
   /** The DUMP payload in base64. */
   readonly value: string;
   readonly ttlMs: number | null;
-  /** The node's time, if the value holds times. */
+  /** The node's time at the dump, if the value contains timestamps, such as field TTLs; otherwise null. */
   readonly atMs: number | null;
 }
 
@@ -69,7 +69,7 @@ export function savedLibraries(codes: readonly ByteString[]): string {
   return asBuffer(libraryPayload(codes)).toString('base64');
 }
 
-/** For FUNCTION RESTORE on any release. */
+/** Encodes function libraries as a payload that FUNCTION RESTORE accepts on any release. */
 export function libraryPayload(codes: readonly ByteString[]): Uint8Array {
   return createFunctionPayload(codes, RDB_VERSION_70);
 }

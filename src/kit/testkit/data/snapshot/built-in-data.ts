@@ -36,7 +36,8 @@ export function snapshotBuiltIn(masters: Masters): ClusterSnapshot {
 
 /**
  * Saves the data for a rollback.
- * @returns a function that puts it back within an input of the pump, even if the nodes refuse a client's writes.
+ * @returns a function that restores the data, even if the nodes refuse a client's writes. Call it inside
+ * `pump.input()`.
  */
 export function saveBuiltIn(masters: Masters, pump: RealTimePump): (masters: Masters) => void {
   const untouched = new Map<ByteString, SavedValue>();
@@ -48,7 +49,11 @@ export function saveBuiltIn(masters: Masters, pump: RealTimePump): (masters: Mas
     fill(planRestore(saved, present, present.nodes.map(targetBetweenTests), untouched), pump);
 }
 
-/** @param untouched collects the values that are still packed. They keep their payloads, and are not decoded. */
+/**
+ * Reads the keys, function libraries and search indexes of one master.
+ * @param untouched collects the values that have not been decoded since the last restore. Their payloads are
+ * reused.
+ */
 function dump(master: TestNode, untouched?: Map<ByteString, SavedValue>): MasterDump {
   const { keyspace, functions, modules, clock, isInScript } = master.process.node;
   if (isInScript) fail('snapshot()', master, BUSY);
@@ -83,7 +88,10 @@ function dumpValue(master: TestNode, value: StoredValue, nowMs: number): Pick<Du
   return { value: payload.toString('base64'), atMs: holdsTimes(value) ? nowMs : null };
 }
 
-/** Call it within an input of the pump. @param isBetweenTests the nodes have just been reset, so no fault is active. */
+/**
+ * Replaces the data of built-in nodes with a snapshot. Call it inside `pump.input()`.
+ * @param isBetweenTests whether the nodes have just been reset, so that no fault is active.
+ */
 export function restoreBuiltIn(
   masters: Masters,
   saved: ClusterSnapshot,
@@ -157,7 +165,10 @@ function writeProblem({ node: master, databases }: Plan): string | null {
   return node.persistence.writeRefusal?.text ?? null;
 }
 
-/** With an eviction policy the keys would be accepted, and then be lost. */
+/**
+ * Returns an OOM message if the keys would exceed maxmemory. With an eviction policy, they would otherwise be
+ * accepted and then evicted.
+ */
 function memoryProblem({ node, databases }: Plan): string | null {
   const { config, memory, keyspace } = node.process.node;
   const { maxmemory } = config.values;

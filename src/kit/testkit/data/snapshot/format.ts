@@ -17,12 +17,12 @@ export function withFormat(content: Omit<ClusterSnapshot, 'format'>): ClusterSna
   return { format: needsSecond ? FORMAT_2 : FORMAT_1, ...content };
 }
 
-/** Ends a restore() that has had no effect yet. */
+/** Throws INVALID_ARGUMENT for a restore() that has not changed anything yet. */
 export function refuseRestore(reason: string): never {
   return invalid('restore()', `${reason}. Nothing was changed.`);
 }
 
-/** Checks the structure. Payloads are checked when they are decoded. */
+/** Checks the structure of a snapshot. Payloads are checked when they are decoded. */
 export function checkSnapshot(
   saved: ClusterSnapshot,
   refuse: (reason: string) => never = refuseRestore,

@@ -14,7 +14,7 @@ export class Masters {
   /** The targets of migrating slots. */
   readonly #importers = new Map<number, TestNode>();
 
-  /** @throws RedisTestClusterError INVALID_ARGUMENT if some of the data is out of reach. */
+  /** @throws RedisTestClusterError INVALID_ARGUMENT if a master that holds data is stopped or paused. */
   constructor(call: string, deployment: NodeDirectory<TestNode>) {
     const running = deployment.nodes.filter(({ isRunning }) => isRunning);
     const views = running.map(stateOf).filter((state) => state !== null);
@@ -22,7 +22,7 @@ export class Masters {
     if (masters.length === 0)
       invalid(call, 'no master is running. Call restart() on it, or fail over to a replica.');
     this.nodes = views.length === 0 ? [deployment.nodeForSlot(0)] : masters;
-    // Where two claim a slot, the greater config epoch wins, and then the earlier node.
+    // Where two masters claim a slot, the greater config epoch wins, and then the earlier node.
     for (const node of this.nodes.toReversed().sort((one, other) => epochOf(one) - epochOf(other))) {
       if (node.state !== 'running')
         invalid(
@@ -87,7 +87,7 @@ export function stateOf(node: TestNode): ClusterState | null {
   return node.instance.node.cluster?.state ?? null;
 }
 
-/** A standalone server has the keys of all slots. */
+/** The slots whose keys a master holds. A standalone server has the keys of all slots. */
 export function slotsOf(node: TestNode): SlotRanges {
   return stateOf(node) === null ? [[0, SLOT_COUNT - 1]] : node.slots;
 }

@@ -18,43 +18,58 @@ import { type Masters, slotsOf } from './masters.js';
 import { adapted, SavedValue, type ValueFormat } from './saved-value.js';
 import { decode, incompatibility, isIntact } from './values.js';
 
-/** A master that is going to be filled. */
+/** A master into which a snapshot is going to be restored. */
 export interface Target {
   readonly node: TestNode;
   readonly nowMs: number;
   readonly rdbVersion: number;
   readonly limits: ValueLimits;
-  /** A real server: it takes payloads rather than values, including those of modules, which we cannot decode. */
+  /**
+   * Whether the master is a real server, which takes DUMP payloads rather than values, including those of
+   * modules, which we cannot decode.
+   */
   readonly takesPayloads: boolean;
-  /** The result of decoderIdOf(), for a built-in node between tests. Such a node takes packed values. */
+  /**
+   * The result of decoderIdOf(), for a built-in node between tests. Such a node stores values undecoded until
+   * their first use.
+   */
   readonly decoderId?: string;
 }
 
 export interface PlannedKey {
-  /** What it was decoded from. */
+  /**
+   * The key's name in the snapshot, in base64. With `savedValue`, it shows whether a later restore can reuse
+   * this key.
+   */
   readonly savedName: string;
   readonly savedValue: string;
   readonly name: ByteString;
-  /** A payload only where the target takes payloads and this one needs no conversion. */
+  /**
+   * The value to store. It is a raw DUMP payload only for a real server, and only if it needs no conversion.
+   */
   readonly value: StoredValue | SavedValue | Buffer;
   readonly ttlMs: number | null;
 }
 
 export interface Plan extends Target {
-  /** Of the master and its replicas. */
+  /** The releases of the master and its replicas. */
   readonly versions: readonly RedisVersion[];
   readonly format: ValueFormat;
   readonly databases: Map<number, PlannedKey[]>;
   readonly libraries: readonly ByteString[];
-  /** Every master gets all of them. */
+  /** The commands that create the search indexes and aliases. Every master gets all of them. */
   readonly definitions: readonly Definition[];
 }
 
-/** A suite restores the same snapshot before every test. Strings and packed values are immutable, so they are kept. */
+/**
+ * Caches the decoded keys of each snapshot, which a suite restores before every test. Only immutable values
+ * are cached: strings and SavedValues.
+ */
 const lastDecoded = new WeakMap<ClusterSnapshot, readonly (PlannedKey | null)[]>();
 
 /**
- * @param untouched values that were still packed when the snapshot was taken, by the name of their key.
+ * Decodes a snapshot, and assigns its keys to the masters.
+ * @param untouched values that were still undecoded when the snapshot was taken, by the name of their key.
  * @throws RedisTestClusterError INVALID_ARGUMENT, NO_SUCH_NODE
  */
 export function planRestore(
@@ -171,7 +186,10 @@ function refuseKey(name: ByteString, problem: string): never {
   return refuseRestore(`the key ${show(fromByteString(name))} ${problem}`);
 }
 
-/** A library of some masters follows their slots. If no master has those, every master gets it. */
+/**
+ * Selects the function libraries for a master. A library that only some masters had goes to the current
+ * owners of their slots, or to every master if there is none.
+ */
 function librariesFor(node: TestNode, saved: ClusterSnapshot, masters: Masters): ByteString[] {
   const inherited = (saved.masterFunctions ?? []).filter(({ slots }) => {
     // Two masters can claim one slot, so a master that still has exactly these slots goes first.
@@ -183,7 +201,7 @@ function librariesFor(node: TestNode, saved: ClusterSnapshot, masters: Masters):
   return [...new Set([saved, ...inherited].flatMap(({ functions }) => codesOf(functions)))];
 }
 
-/** Masters without slots match each other. */
+/** Whether two sets of slots overlap. Two empty sets count as overlapping, so masters without slots match. */
 function overlap(one: SlotRanges, other: SlotRanges): boolean {
   if (one.length === 0) return other.length === 0;
   return one.some(([first, last]) => other.some(([from, to]) => first <= to && from <= last));

@@ -11,7 +11,7 @@ const FIRST_WIDE_TIME_MS = 2 ** 31;
 
 /** How a shard decodes and replicates values. */
 export interface ValueFormat {
-  /** Equal for shards that treat every payload alike. */
+  /** An id that is equal for shards that treat every payload alike. */
   readonly id: string;
   readonly limits: ValueLimits;
   readonly rdbVersion: number;
@@ -19,13 +19,16 @@ export interface ValueFormat {
   readonly streamRdbVersion: number;
 }
 
-/** What was noted when the value was first decoded. */
+/** A value's payloads and format from its first decoding, which later restores share. */
 interface Origin {
   /** The payload in the snapshot, in base64. */
   readonly saved: string;
   readonly format: ValueFormat;
   readonly shiftMs: number | null;
-  /** The payload for replicas and the AOF. Another shift changes its times, but not its length. */
+  /**
+   * The payload for replicas and the AOF. A different `shiftMs` changes the timestamps in it, but not its
+   * length.
+   */
   readonly payload: Bulk;
   /** The results of derive(), by their ids. */
   derived?: Map<string, unknown>;
@@ -33,7 +36,7 @@ interface Origin {
 
 export class SavedValue extends PackedValue {
   readonly origin: Origin;
-  /** What is added to the times within the saved value; null if it holds none. */
+  /** The milliseconds to add to the timestamps in the saved value; null if it has none. */
   readonly shiftMs: number | null;
 
   private constructor(origin: Origin, measures: ValueMeasures, shiftMs: number | null) {
@@ -42,7 +45,10 @@ export class SavedValue extends PackedValue {
     this.shiftMs = shiftMs;
   }
 
-  /** @param value the result of decoding `saved` in that format and with that shift. It is not kept. */
+  /**
+   * Measures a decoded value, and returns its undecoded form.
+   * @param value the result of decoding `saved` in that format and with that shift. It is not kept.
+   */
   static of(value: StoredValue, saved: string, format: ValueFormat, shiftMs: number | null): SavedValue {
     const origin = { saved, format, shiftMs, payload: streamPayloadOf(value, format) };
     return new SavedValue(origin, measuresOf(value), shiftMs);
@@ -68,7 +74,10 @@ export class SavedValue extends PackedValue {
     return derived.get(id) as Result;
   }
 
-  /** @returns this value for another restore, or null if the payload has to be measured again. */
+  /**
+   * Returns this value adjusted for another restore, or null if its payload has to be decoded and measured
+   * again.
+   */
   reusedFor(saved: string, format: ValueFormat, shiftMs: number | null): SavedValue | null {
     const { origin, bytes, sizeBin, fieldExpiryAtMs: oldAtMs } = this;
     if (saved !== origin.saved || format.id !== origin.format.id) return null;
@@ -81,7 +90,7 @@ export class SavedValue extends PackedValue {
   }
 }
 
-/** Moves a newly decoded value to the time and the RDB version of a shard. */
+/** Adjusts a newly decoded value's timestamps and encoding to the clock and RDB version of a shard. */
 export function adapted(
   value: StoredValue,
   savedRdbVersion: number,

@@ -21,9 +21,12 @@ import { decode, holdsTimes } from './values.js';
 
 type Command = readonly CommandArgument[];
 
-/** Keys per round trip. */
+/** The number of keys or commands per round trip. */
 const BATCH = 2000;
-/** Memory that is freed in the background, as Valkey does by default, still counts against maxmemory. */
+/**
+ * The flush is synchronous, because memory that is freed in the background, as Valkey does by default, still
+ * counts against maxmemory.
+ */
 const FLUSH: Command = ['FLUSHALL', 'SYNC'];
 
 export class ServerData {
@@ -43,7 +46,10 @@ export class ServerData {
     }
   }
 
-  /** A server can refuse a write at any point, so the previous data is kept until all of them have succeeded. */
+  /**
+   * Restores a snapshot. A server can refuse any write, so the previous data is saved first, and put back on
+   * failure.
+   */
   async restore(saved: ClusterSnapshot): Promise<void> {
     const previous = await this.snapshot('restore()');
     let plans: readonly Plan[];
@@ -102,7 +108,7 @@ export class ServerData {
     const limits = limitsOf(node);
     return names.flatMap((name, index) => {
       const [payload, ttlMs] = [replies[2 * index], Number(replies[2 * index + 1])];
-      // It expired or was deleted since the scan.
+      // The key expired or was deleted since the scan.
       if (!Buffer.isBuffer(payload) || ttlMs === -2) return [];
       const value = payload[0] === RDB_TYPE.string ? null : decode(payload, limits);
       const atMs = value !== null && holdsTimes(value) ? millisecondsOf(time) : null;
@@ -110,11 +116,14 @@ export class ServerData {
     });
   }
 
-  /** A server checks permissions, its role and its state when it queues a command, so a discarded transaction shows what it refuses. */
+  /**
+   * Does a dry run of the restore. A server checks permissions, its role and its state when it queues a
+   * command, so a discarded transaction shows what it refuses.
+   */
   async #rehearse(client: CommandClient, plan: Plan): Promise<void> {
     const selects = [...plan.databases.keys()].filter((db) => db !== 0).map((db) => ['SELECT', db]);
     const name = [...plan.databases.values()][0]?.[0]?.name;
-    // Alone first: without a transaction the writes would be executed.
+    // MULTI must succeed before the writes are sent, because they would otherwise be executed.
     await client.runAll([
       ...selects,
       ...(name === undefined ? [] : this.#onKey(plan.node, 'EXISTS', name)),
@@ -150,7 +159,8 @@ export class ServerData {
           node: node.name,
         });
     });
-    // A real master passes them on to the others, so all have to be flushed first.
+    // The search indexes come last: a real master passes them on to the others, so all must have been
+    // flushed.
     const definitions = definitionsOf(plans[0] as Plan);
     if (definitions.length > 0)
       await this.#onEach((client, _node, index) => client.runAll(index === 0 ? definitions : [['PING']]));
@@ -174,7 +184,10 @@ export class ServerData {
   }
 }
 
-/** The RDB version is read from a payload, as the server may be of a release that we do not know. */
+/**
+ * Reads a real server's time and RDB version. The RDB version is read from a payload, as the server may be of
+ * a release that we do not know.
+ */
 async function targetOf(client: CommandClient, node: TestNode): Promise<Target> {
   const [time, functions] = await client.runAllForBytes([['TIME'], ['FUNCTION', 'DUMP']]);
   const rdbVersion = versionOfPayload(functions as Buffer);
@@ -207,7 +220,10 @@ function functionsOf({ libraries }: Plan): Command {
     : ['FUNCTION', 'RESTORE', libraryPayload(libraries), 'FLUSH'];
 }
 
-/** The defaults suffice: the server applies its own limits when it loads a payload. */
+/**
+ * The default encoding limits of a release. They suffice, because the server applies its own limits when it
+ * loads a payload.
+ */
 function limitsOf({ version }: TestNode): ValueLimits {
   return valueLimitsOf({
     version,

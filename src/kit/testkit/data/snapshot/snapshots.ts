@@ -24,6 +24,6 @@ export async function restoreSnapshot(kit: Kit, saved: ClusterSnapshot): Promise
   if (backend.kind === 'built-in')
     pump.input(() => restoreBuiltIn(new Masters('restore()', nodes), saved, pump));
   else await new ServerData(new Masters('restore()', nodes), pump).restore(saved);
-  // Replicas receive what their masters have sent.
+  // This lets the replicas receive the restored keys from their masters.
   await kit.time.advance(0);
 }

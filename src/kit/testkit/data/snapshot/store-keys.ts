@@ -13,10 +13,13 @@ import type { Plan, PlannedKey } from './plan.js';
 import { SavedValue, streamPayloadOf } from './saved-value.js';
 import { addTime, decoderIdOf } from './values.js';
 
-/** After this much, replicas read their stream, so that it does not overflow their output buffers. */
+/**
+ * The size of a batch of keys. After each batch, replicas read their stream, so that it does not overflow
+ * their output buffers.
+ */
 const BATCH_BYTES = 50_000;
 
-/** Keys of one database that a master stores within one input. */
+/** Keys of one database that a master stores in one step. */
 interface Batch {
   readonly plan: Plan;
   readonly db: number;

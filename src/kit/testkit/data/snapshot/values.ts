@@ -1,4 +1,4 @@
-/** Carries a dumped value to another time and another release. */
+/** Decodes a dumped value, and converts it for another date and another release. */
 import { moduleTypeIn } from '../../../../server/commands/known-module.js';
 import { valueLimitsOf } from '../../../../server/commands/value-limits.js';
 import { NEVER_ACTIVE } from '../../../../server/keyspace/values/consumer-group.js';
@@ -36,7 +36,7 @@ const HAS_TYPE: Readonly<Record<ValueType, ReleaseTrait>> = {
   zset: everywhere,
   stream: everywhere,
   array: since({ redis: '8.8.0' }),
-  // Decoding has already found the optional modules of the node.
+  // The value's module need not be checked here, because decoding fails if the node lacks an optional one.
   module: since({ redis: '7.2.0' }),
 };
 
@@ -45,12 +45,15 @@ export function decoderIdOf(node: Node): string {
   return JSON.stringify([node.version, valueLimitsOf(node), node.commands.modules.map(({ name }) => name)]);
 }
 
-/** The checksum is right, whichever release wrote the payload. */
+/** Whether a DUMP payload's checksum is right, whichever release wrote it. */
 export function isIntact(payload: Uint8Array): boolean {
   return payload.length >= FOOTER_LENGTH && verifyDumpPayload(payload, versionOfPayload(payload));
 }
 
-/** @returns null if it is malformed, or of a type that only real servers have. */
+/**
+ * Decodes a DUMP payload.
+ * @returns null if it is malformed, or of a type that only real servers have.
+ */
 export function decode(payload: Uint8Array, limits: ValueLimits): StoredValue | null {
   try {
     if (payload[0] === RDB_TYPE.string) return readDumpPayload(payload, limits);
@@ -89,14 +92,17 @@ export function incompatibility(value: StoredValue, version: RedisVersion): stri
   return `${what}, which release ${version} does not support (use ${REDIS_VERSIONS.filter(exists).join(', ')})`;
 }
 
-/** The value contains absolute times that commands report relative to the present. */
+/** Whether the value contains timestamps: TTLs of hash fields, or the times of stream consumers. */
 export function holdsTimes(value: StoredValue): boolean {
   if (typeof value === 'string') return false;
   if (value.type === 'hash') return value.expiringCount > 0;
   return value.type === 'stream' && [...value.groups.values()].some(({ consumers }) => consumers.size > 0);
 }
 
-/** Moves those times, so that TTLs and idle times are as they were that long ago. */
+/**
+ * Adds `byMs` to the timestamps in a value, so that its field TTLs and idle times are as they were at the
+ * dump.
+ */
 export function shiftTimes(value: StoredValue, byMs: number): void {
   if (typeof value === 'string') return;
   if (value.type === 'hash') {
@@ -116,7 +122,7 @@ export function shiftTimes(value: StoredValue, byMs: number): void {
   }
 }
 
-/** An expiry time within the range that Redis accepts. */
+/** Adds `byMs` to an expiry time, and clamps the result to the range that Redis accepts. */
 export function addTime(atMs: bigint | number, byMs: number): bigint | number {
   const sum = Number(atMs) + byMs;
   if (sum <= Number.MAX_SAFE_INTEGER) return Math.max(1, sum);
