@@ -34,7 +34,11 @@ export class KeySearches {
     this.#kit = kit;
   }
 
-  /** @returns for the start of a search, the step that deletes what it has missed if it proves a cleanup. */
+  /**
+   * Tracks a hook's KEYS, SCAN, DEL and UNLINK commands.
+   * @returns for the start of a search, a step that deletes the other matches in the saved data, provided
+   * that the hook has deleted all that it found.
+   */
   onCommand(node: TestNode, dbIndex: number, call: QueuedCommand): HookStep | null {
     if (/^(del|unlink)$/.test(call.command.fullName))
       for (const search of this.#searches.values())
@@ -68,7 +72,7 @@ export class KeySearches {
   }
 }
 
-/** @returns null unless the command is KEYS, or the first page of a SCAN. */
+/** Returns the database, pattern and type of a KEYS command or the first page of a SCAN; otherwise null. */
 function filterOf(dbIndex: number, { command, argv }: QueuedCommand): Filter | null {
   if (command.fullName === 'keys') return { dbIndex, pattern: argv[1] ?? '' };
   if (command.fullName !== 'scan' || argv[1] !== '0') return null;
