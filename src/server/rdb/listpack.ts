@@ -79,13 +79,16 @@ function encodeEntry(element: ByteString): Buffer {
   const integer = parseInteger(element);
   if (integer !== null) return encodeInteger(integer);
   const { length } = element;
-  const body = Buffer.from(element, 'latin1');
-  if (length < 64) return Buffer.concat([Buffer.of(0x80 | length), body]);
-  if (length < 4096) return Buffer.concat([Buffer.of(0xe0 | (length >> 8), length & 255), body]);
-  const header = Buffer.alloc(5);
-  header[0] = 0xf0;
-  header.writeUInt32LE(length, 1);
-  return Buffer.concat([header, body]);
+  const headerLength = length < 64 ? 1 : length < 4096 ? 2 : 5;
+  const entry = Buffer.allocUnsafe(headerLength + length);
+  if (headerLength === 1) entry[0] = 0x80 | length;
+  else if (headerLength === 2) entry.writeUInt16BE(0xe000 | length);
+  else {
+    entry[0] = 0xf0;
+    entry.writeUInt32LE(length, 1);
+  }
+  entry.write(element, headerLength, length, 'latin1');
+  return entry;
 }
 
 function encodeInteger(value: bigint | number): Buffer {
@@ -129,5 +132,6 @@ function encodeBackLength(length: number): Buffer {
 }
 
 function hasBackLength(buffer: Buffer, start: number, length: number, bytes: number): boolean {
+  if (bytes === 1) return buffer[start] === length;
   return encodeBackLength(length).equals(buffer.subarray(start, start + bytes));
 }

@@ -75,7 +75,7 @@ export const hashCodec: RdbValueCodec = {
     const type = this.typeOf(value, rdbVersion);
     const firstMs = hash.nextExpiryAtMs ?? 0;
     if (type === RDB_TYPE.hashListpack) {
-      writer.blob(encodeListpack([...hash.entries()].flat()));
+      writer.blob(encodeListpack(fieldsAndValues(hash)));
       return;
     }
     if (type === RDB_TYPE.hashListpackEx) {
@@ -94,6 +94,13 @@ export const hashCodec: RdbValueCodec = {
     }
   },
 };
+
+function* fieldsAndValues(hash: HashValue): Generator<ByteString> {
+  for (const [field, value] of hash.entries()) {
+    yield field;
+    yield value;
+  }
+}
 
 function* triples(hash: HashValue): Generator<ByteString> {
   for (const [field, value] of hash.entries()) {
