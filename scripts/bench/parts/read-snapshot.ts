@@ -19,21 +19,22 @@ export async function benchReadSnapshot({ quick }: Settings): Promise<Row[]> {
   const rounds = quick ? 1 : 5;
   const small = await measure(built, 20_000, rounds);
   const large = await measure(built, 200_000, rounds);
-  const row = (what: string, cost: keyof SeedingCosts, format: (value: number) => string): Row => {
+  const row = (what: string, cost: keyof SeedingCosts): Row => {
     const value = median(large.map((run) => run[cost]));
     const base = median(small.map((run) => run[cost]));
     return {
       what,
-      ours: format(value),
-      real: `of 20,000: ${format(base)}`,
+      ours: ms(value),
+      real: `of 20,000: ${ms(base)}`,
       ratio: times(value / base),
       value,
     };
   };
+  const peakMb = median(large.map((run) => run.peakMb));
   return [
-    row('readSnapshot() of 200,000 hashes, cpu', 'readMs', ms),
-    row('the same with restore() on six nodes, cpu', 'totalMs', ms),
-    row('peak memory of that process', 'peakMb', (mb) => `${Math.round(mb)} MB`),
+    row('readSnapshot() of 200,000 hashes, cpu', 'readMs'),
+    row('the same with restore() on six nodes, cpu', 'totalMs'),
+    { what: 'peak memory of that process', ours: `${Math.round(peakMb)} MB`, value: peakMb },
   ];
 }
 
