@@ -17,7 +17,7 @@ const AFTER_EVENT_MS = 250;
 /** The real time for an answer before a manual clock moves on, or a timeout that has already passed applies. */
 const SLOW_MS = 1000;
 /** The real time that clients get if a fast-forward has used up the timeout. It is below the 5 s of most test runners. */
-export const CLIENT_PATIENCE_MS = 3000;
+export const CLIENT_REPLY_TIMEOUT_MS = 3000;
 /** The longest delay that Node.js timers accept. */
 const LONGEST_MS = 2 ** 31 - 1;
 const RESOLVED = Promise.resolve();
@@ -115,7 +115,7 @@ export class UserCondition {
   /** Call it when the nodes' clock has reached the timeout, which the clients' clock may be far from. */
   async holdsAfterAll(): Promise<boolean> {
     if (!this.#wasLate || this.#clock.fastForward === null) return false;
-    const endMs = this.#startedAtMs + Math.min(this.#limitMs, CLIENT_PATIENCE_MS);
+    const endMs = this.#startedAtMs + Math.min(this.#limitMs, CLIENT_REPLY_TIMEOUT_MS);
     do {
       if (this.#pending === null)
         await holdProcessFor(new Promise<void>((resolve) => startClientTimer(QUICK_MS, resolve)));

@@ -23,13 +23,13 @@ export function checkPoolOptions({ betweenTests }: PoolOptions): void {
   if (betweenTests !== 'reset') checkValue(CALL, oneOf('reset', 'rollback'), betweenTests, 'betweenTests');
 }
 
-export interface Loan<Handle> {
+export interface Reservation<Handle> {
   /** Resolves when the deployment has been reset. */
   readonly handle: Promise<Handle>;
-  giveBack(): void;
+  release(): void;
 }
 
-interface Place<Handle> {
+interface PoolEntry<Handle> {
   handle: Promise<Handle> | null;
   /** The number of tests that use this deployment or wait for it. */
   users: number;
@@ -47,7 +47,7 @@ export class DeploymentPool<Handle extends Deployment> {
   hasWorkerFixture = false;
   readonly #start: () => Promise<Handle>;
   readonly #options: PoolOptions;
-  readonly #places: Place<Handle>[] = [];
+  readonly #entries: PoolEntry<Handle>[] = [];
   #owners = 0;
   #file = 0;
 
@@ -61,27 +61,27 @@ export class DeploymentPool<Handle extends Deployment> {
    * @param isSingle whether concurrent tests take turns on the first deployment.
    * @param timeoutMs the test's timeout.
    */
-  borrow(isSingle: boolean, timeoutMs?: number, test?: RunningTest): Loan<Handle> {
-    const place = this.#places.find(({ users }) => users === 0 || isSingle) ?? this.#addPlace();
-    const handle = outsideTests(() => place.free.then(() => this.#prepare(place, timeoutMs, test)));
-    let giveBack = (): void => undefined;
+  reserve(isSingle: boolean, timeoutMs?: number, test?: RunningTest): Reservation<Handle> {
+    const entry = this.#entries.find(({ users }) => users === 0 || isSingle) ?? this.#addEntry();
+    const handle = outsideTests(() => entry.free.then(() => this.#prepare(entry, timeoutMs, test)));
+    let release = (): void => undefined;
     const returned = new Promise<void>((resolve) => {
-      giveBack = resolve;
-    }).then(() => void place.users--);
-    place.users++;
+      release = resolve;
+    }).then(() => void entry.users--);
+    entry.users++;
     // The next test also waits for the reset, because a test that timed out returns the deployment before
     // that ends.
-    place.free = Promise.allSettled([handle, returned]);
-    return { handle, giveBack };
+    entry.free = Promise.allSettled([handle, returned]);
+    return { handle, release };
   }
 
-  /** The first deployment, also while a test has borrowed it. */
+  /** The first deployment, also while a test has reserved it. */
   first(): Promise<Handle> {
-    const [place] = this.#places;
-    if (place?.handle && place.users > 0) return place.handle;
-    const loan = this.borrow(true);
-    loan.giveBack();
-    return loan.handle;
+    const [entry] = this.#entries;
+    if (entry?.handle && entry.users > 0) return entry.handle;
+    const reservation = this.reserve(true);
+    reservation.release();
+    return reservation.handle;
   }
 
   beginFile(): void {
@@ -100,26 +100,26 @@ export class DeploymentPool<Handle extends Deployment> {
   }
 
   async #stop(): Promise<void> {
-    const stopOne = async ({ handle }: Place<Handle>): Promise<void> => {
+    const stopOne = async ({ handle }: PoolEntry<Handle>): Promise<void> => {
       const started = await handle?.catch(() => null);
       if (started) await stopAfterCalls(started);
     };
-    await Promise.all(this.#places.splice(0).map(stopOne));
+    await Promise.all(this.#entries.splice(0).map(stopOne));
   }
 
-  #addPlace(): Place<Handle> {
-    const place = { handle: null, users: 0, free: Promise.resolve() };
-    this.#places.push(place);
-    return place;
+  #addEntry(): PoolEntry<Handle> {
+    const entry = { handle: null, users: 0, free: Promise.resolve() };
+    this.#entries.push(entry);
+    return entry;
   }
 
-  async #prepare(place: Place<Handle>, timeoutMs?: number, test?: RunningTest): Promise<Handle> {
+  async #prepare(entry: PoolEntry<Handle>, timeoutMs?: number, test?: RunningTest): Promise<Handle> {
     const plan = planOf('reset', Math.min(clientWaitMs(), clientWaitMs(timeoutMs)), this.#options.isVirtual);
-    const used = await place.handle?.catch(() => undefined);
+    const used = await entry.handle?.catch(() => undefined);
     if (used !== undefined) {
       try {
         used.parts.calls.cancelAll(BY_RESET);
-        await betweenFixtureTests(used, () => this.#clean(place, used, plan, test));
+        await betweenFixtureTests(used, () => this.#clean(entry, used, plan, test));
         return used;
       } catch (error) {
         // The deployment is replaced if an earlier test has stopped it, or another program has taken its
@@ -129,11 +129,11 @@ export class DeploymentPool<Handle extends Deployment> {
         await used.stop();
       }
     }
-    place.start = undefined;
-    place.handle = this.#start();
-    const started = await place.handle;
+    entry.start = undefined;
+    entry.handle = this.#start();
+    const started = await entry.handle;
     // A new deployment is reset too. Otherwise only the first test would see the events of the start.
-    await betweenFixtureTests(started, () => this.#clean(place, started, plan, test));
+    await betweenFixtureTests(started, () => this.#clean(entry, started, plan, test));
     return started;
   }
 
@@ -142,20 +142,20 @@ export class DeploymentPool<Handle extends Deployment> {
    * @param test undefined for a scoped fixture that is set up outside of a test.
    */
   async #clean(
-    place: Place<Handle>,
+    entry: PoolEntry<Handle>,
     handle: Handle,
     plan: BetweenTestsPlan,
     test?: RunningTest,
   ): Promise<void> {
     if (this.#options.betweenTests === 'reset') return await handle.betweenTests(plan);
     handle.parts.assertRunning();
-    if (place.start?.file !== this.#file) {
-      const rollback = place.start?.rollback ?? new Rollback(CALL, [handle]);
-      const keepsData = this.hasWorkerFixture && place.start !== undefined;
+    if (entry.start?.file !== this.#file) {
+      const rollback = entry.start?.rollback ?? new Rollback(CALL, [handle]);
+      const keepsData = this.hasWorkerFixture && entry.start !== undefined;
       await (keepsData ? rollback.undoTests(plan) : handle.betweenTests(plan));
       rollback.close();
-      place.start = { rollback, file: this.#file };
+      entry.start = { rollback, file: this.#file };
     }
-    if (test !== undefined) await place.start.rollback.beginTest(test, plan);
+    if (test !== undefined) await entry.start.rollback.beginTest(test, plan);
   }
 }

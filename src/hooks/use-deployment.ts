@@ -13,7 +13,7 @@ import { FileTime, type FileTimeOptions } from '../session/file-time.js';
 import { watchForOtherServers } from '../session/other-servers.js';
 import { type Resettable, resetAndRestore } from '../session/reset-and-restore.js';
 import { Rollback } from '../session/rollback.js';
-import { Session } from '../session/session.js';
+import { SuiteLifecycle } from '../session/suite-lifecycle.js';
 import { type BetweenTests, hooksOf, optionsAmong, type TestHooks } from '../session/test-hooks.js';
 import { handleProxy } from './handle-proxy.js';
 
@@ -72,7 +72,7 @@ export function useDeployment<Handle extends Resettable>(
   const time = FileTime.of(call, virtualTime);
   const { around, beforeEach } = hooksOf(call, example, hooks, betweenTests);
   let current: Handle | null = null;
-  let session: Session | null = null;
+  let lifecycle: SuiteLifecycle | null = null;
   // A suite that ends before its first test gets a note about a failed hook. Virtual time reports hook
   // timeouts itself, and with 'nothing' there may be no beforeEach hook to show that a test began.
   let isExplained = time !== null || betweenTests === 'nothing';
@@ -94,37 +94,37 @@ export function useDeployment<Handle extends Resettable>(
       typeof betweenTests === 'object'
         ? resetAndRestore(handle, plan(), betweenTests)
         : (rollback?.beginTest(test, plan()) ?? cleanUp());
-    session = await Session.open([handle], {
+    lifecycle = await SuiteLifecycle.open([handle], {
       call,
       time,
       prepare: betweenTests === 'nothing' ? undefined : prepare,
       endsOutages: resetsBetweenTests(betweenTests),
     });
     // Shared nodes may need a reset now, because another suite of this process may hold the same lease.
-    if (resetsBetweenTests(betweenTests)) await session.resetGuard.cleanUpAfterEarlier(cleanUp);
+    if (resetsBetweenTests(betweenTests)) await lifecycle.resetGuard.cleanUpAfterEarlier(cleanUp);
   };
   const stop = async (): Promise<void> => {
     beginning = null;
     endWatch?.();
     if (!isExplained && current !== null) explainFailedHook(call, current);
-    await session?.close();
+    await lifecycle?.close();
     if (current !== null) await end(current);
     current = null;
-    session = null;
+    lifecycle = null;
   };
   around(start, stop, timeoutMs);
   // beginTests() needs a hook of its own, because it recognises the runner by the synchronous call stack.
   if (time !== null)
     around(
-      async () => session?.beginTests(),
+      async () => lifecycle?.beginTests(),
       async () => undefined,
     );
   beforeEach(async (test, isInHook) => {
     isExplained = true;
-    await session?.beginTest(test, isInHook);
+    await lifecycle?.beginTest(test, isInHook);
   });
   return handleProxy(call, prototype, () => {
-    if (betweenTests !== 'nothing' && isInConcurrentJestTest()) session?.resetGuard.warnOfConcurrency(call);
+    if (betweenTests !== 'nothing' && isInConcurrentJestTest()) lifecycle?.resetGuard.warnOfConcurrency(call);
     return current;
   });
 }

@@ -7,7 +7,7 @@ import { withSource } from '../runners/fixture-definitions.js';
 import { isLatest, withFixtureTime } from '../session/test-setup.js';
 import type { DeploymentPool } from './deployment-pool.js';
 import type { TestWithNodes } from './vitest-builder-types.js';
-import { Lender } from './vitest-lender.js';
+import { DeploymentProvider } from './vitest-deployment-provider.js';
 import { allowScopedDependents } from './vitest-scoped-fixtures.js';
 import { inVirtualTimeOf } from './vitest-virtual-time.js';
 
@@ -40,14 +40,17 @@ export function withDeployment<
 ): TestWithNodes<Fixtures & { readonly [Key in Name]: Handle }> {
   const { scope = 'file', betweenTests = 'reset', virtualTime = false, ...options } = given;
   const startWithTime = async () => await withFixtureTime(await start(options), virtualTime);
-  const lender = new Lender(startWithTime, scope, { isVirtual: virtualTime !== false, betweenTests });
-  lender.isSingle = Boolean(given.port || given.sentinelPort);
-  lender.hasVirtualSetUp = virtualTime !== false && isLatest(given.strict);
-  const ofWorker = lender.workerPool === undefined ? {} : fixtureThatOwns(lender.workerPool);
+  const provider = new DeploymentProvider(startWithTime, scope, {
+    isVirtual: virtualTime !== false,
+    betweenTests,
+  });
+  provider.isSingle = Boolean(given.port || given.sentinelPort);
+  provider.hasVirtualSetUp = virtualTime !== false && isLatest(given.strict);
+  const ofWorker = provider.workerPool === undefined ? {} : fixtureThatOwns(provider.workerPool);
   const provide = async (context: TestContext, use: Use<Handle>): Promise<void> => {
-    const loan = lender.loanOf(context);
-    const handle = await loan.handle;
-    const release = loan.retain();
+    const reservation = provider.reservationOf(context);
+    const handle = await reservation.handle;
+    const release = reservation.retain();
     await use(handle);
     release();
   };
@@ -57,10 +60,10 @@ export function withDeployment<
   const extended = allowScopedDependents(
     (api as unknown as TestAPI).extend<object>(fixtures) as TestAPI,
     name,
-    lender,
+    provider,
   );
   if (virtualTime === false) return extended as never;
-  return inVirtualTimeOf(extended, name, lender, virtualTime === true ? {} : virtualTime) as never;
+  return inVirtualTimeOf(extended, name, provider, virtualTime === true ? {} : virtualTime) as never;
 }
 
 /** A worker-scoped fixture, whose teardown stops the deployments. */

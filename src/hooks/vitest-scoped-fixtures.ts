@@ -6,14 +6,18 @@ import type { RunnerTask, TestAPI } from 'vitest';
 import { type Deployment, RedisTestClusterError } from '../index.js';
 import { type Fixture, interceptExtend, mapFixtures, withSource } from '../runners/fixture-definitions.js';
 import { FixtureLifetime } from '../runners/fixture-lifetime.js';
+import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { currentTask } from './vitest-internals.js';
-import type { Lender } from './vitest-lender.js';
 
 /**
  * Wraps test.extend() so that file- and worker-scoped fixtures can depend on the deployment.
  * @param name the name of the deployment's fixture.
  */
-export function allowScopedDependents(api: TestAPI, name: string, lender: Lender<Deployment>): TestAPI {
+export function allowScopedDependents(
+  api: TestAPI,
+  name: string,
+  provider: DeploymentProvider<Deployment>,
+): TestAPI {
   const dependency = dependencyOn(name);
   /** The source code of the scoped fixtures, by name. */
   const sources = new Map<string, string>();
@@ -23,21 +27,21 @@ export function allowScopedDependents(api: TestAPI, name: string, lender: Lender
       ([other, text]) =>
         !seen.has(other) && dependencyOn(other).test(source) && reachesNodes(text, seen.add(other)),
     );
-  let lent: Deployment | undefined;
+  let provided: Deployment | undefined;
   const withDeployment = (fixture: Fixture): Fixture =>
     // The dependency on the deployment is replaced by `task`, which vitest accepts in every scope.
     withSource(String(fixture).replace(dependency, '$1task'), async (context, helpers) => {
-      const pool = lender.poolOf(currentTask() as RunnerTask);
+      const pool = provider.poolOf(currentTask() as RunnerTask);
       FixtureLifetime.current()?.onEnd(pool.retain());
-      lent = await pool.first();
-      return await setUpOn(lent, name, fixture, context, helpers);
+      provided = await pool.first();
+      return await setUpOn(provided, name, fixture, context, helpers);
     });
   // Passes the deployment to a fixture that depends on it only indirectly, so that it can join virtual time.
   // Vitest has already set up the fixtures in between.
-  const withLent = (fixture: Fixture): Fixture =>
+  const withIndirectDeployment = (fixture: Fixture): Fixture =>
     withSource(String(fixture), (context, helpers) =>
-      lent !== undefined && reachesNodes(String(fixture))
-        ? setUpOn(lent, name, fixture, context, helpers)
+      provided !== undefined && reachesNodes(String(fixture))
+        ? setUpOn(provided, name, fixture, context, helpers)
         : fixture(context, helpers),
     );
   const reset = withSource(`({ ${name} }, use) => {}`, (_context: object, use: () => unknown) => use());
@@ -46,18 +50,19 @@ export function allowScopedDependents(api: TestAPI, name: string, lender: Lender
     const definitions = mapFixtures(args, (fixture, { name: own, scope }) => {
       if (scope === 'test') return fixture;
       sources.set(own, String(fixture));
-      if (!dependency.test(String(fixture))) return withLent(fixture);
-      if (scope === 'worker' && lender.workerPool === undefined)
+      if (!dependency.test(String(fixture))) return withIndirectDeployment(fixture);
+      if (scope === 'worker' && provider.workerPool === undefined)
         throw new RedisTestClusterError(
           'INVALID_ARGUMENT',
           `a fixture with scope: 'worker' depends on ${name}, which stops after each file. Pass scope: 'worker' to clusterTest(), serverTest() or sentinelTest() too.`,
         );
-      if (scope === 'worker' && lender.workerPool !== undefined) lender.workerPool.hasWorkerFixture = true;
+      if (scope === 'worker' && provider.workerPool !== undefined)
+        provider.workerPool.hasWorkerFixture = true;
       hasDependent = true;
       return withDeployment(fixture);
     });
     if (!hasDependent) return extend(...definitions);
-    lender.isSingle = true;
+    provider.isSingle = true;
     // The reset is an automatic fixture ahead of the user's, so that a test which names only those gets it
     // too.
     const resetting = extend({ [`${name}Reset`]: [reset, { auto: true }] });

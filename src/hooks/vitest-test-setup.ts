@@ -3,11 +3,11 @@ import type { RunnerTestSuite } from 'vitest';
 import type { Deployment } from '../index.js';
 import { mapFixtures, withSource } from '../runners/fixture-definitions.js';
 import { setUpForVirtualTime, watchSubscriptionsOf } from '../session/test-setup.js';
+import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { currentTask, internals } from './vitest-internals.js';
-import type { Lender } from './vitest-lender.js';
 
 /** The source of the deployment for each test that runs in virtual time, by vitest's task. */
-const lenders = new WeakMap<object, Lender<Deployment>>();
+const providers = new WeakMap<object, DeploymentProvider<Deployment>>();
 const wrappedSuites = new WeakSet<RunnerTestSuite>();
 
 /**
@@ -33,13 +33,13 @@ export function adoptFixtures(args: readonly unknown[], name: string): unknown[]
 /**
  * Makes the clients and timers of beforeEach hooks join virtual time, for the tests that `define` declares.
  */
-export function adoptHooks<Result>(lender: Lender<Deployment>, define: () => Result): Result {
+export function adoptHooks<Result>(provider: DeploymentProvider<Deployment>, define: () => Result): Result {
   const collector = internals.currentCollector();
   const earlier = collector.tasks.length;
   const result = define();
-  for (const task of collector.tasks.slice(earlier)) lenders.set(task, lender);
+  for (const task of collector.tasks.slice(earlier)) providers.set(task, provider);
   const file = currentTask()?.file;
-  if (file !== undefined && lender.hasVirtualSetUp) watchSubscriptionsOf(file);
+  if (file !== undefined && provider.hasVirtualSetUp) watchSubscriptionsOf(file);
   // The hooks are wrapped only when the suite starts, because more can be declared after the test.
   collector.on('beforeAll', wrapHooks);
   return result;
@@ -52,8 +52,10 @@ function wrapHooks(suite: RunnerTestSuite): void {
   for (const [index, hook] of beforeEach.entries()) {
     const wrapped: typeof hook = (context, ...rest) => {
       const setUp = (): unknown => hook(context, ...rest);
-      const loan = lenders.get(context.task)?.loanOf(context);
-      return loan === undefined ? setUp() : loan.handle.then((handle) => setUpForVirtualTime(handle, setUp));
+      const reservation = providers.get(context.task)?.reservationOf(context);
+      return reservation === undefined
+        ? setUp()
+        : reservation.handle.then((handle) => setUpForVirtualTime(handle, setUp));
     };
     // Vitest keeps the timeout of a hook's cleanup on the function.
     beforeEach[index] = Object.assign(wrapped, hook, { original: hook });

@@ -4,7 +4,7 @@ import type { VirtualTimeOptions } from '../api/types/time.js';
 import type { Deployment } from '../index.js';
 import { withSource } from '../runners/fixture-definitions.js';
 import { runFixtureTest } from '../session/test-setup.js';
-import type { Lender } from './vitest-lender.js';
+import type { DeploymentProvider } from './vitest-deployment-provider.js';
 import { adoptFixtures, adoptHooks } from './vitest-test-setup.js';
 
 type Callable = (...args: unknown[]) => unknown;
@@ -21,7 +21,7 @@ const TAKES_FIXTURES = /^(extend|override|scoped)$/;
 export function inVirtualTimeOf<Api>(
   api: Api,
   fixture: string,
-  lender: Lender<Deployment>,
+  provider: DeploymentProvider<Deployment>,
   options: VirtualTimeOptions,
 ): Api {
   const wrapTest = (test: Callable): Callable => {
@@ -47,7 +47,7 @@ export function inVirtualTimeOf<Api>(
             // Functions in the table of test.for() are test data, and are not wrapped.
             if (method === 'for' || !args.some(isTest)) return call(args);
             const given = args.map((arg, index) => (isTest(arg, index) ? wrapTest(arg as Callable) : arg));
-            return adoptHooks(lender, () => call(given));
+            return adoptHooks(provider, () => call(given));
           },
         });
   return wrap(api) as Api;

@@ -17,7 +17,7 @@ const ADAPTERS: readonly RunnerAdapter[] = [vitest, jestAdapter, mocha, nodeTest
  * Matches the files of the stack frames between the caller of setTimeout() and our hook. vitest 5 keeps its
  * spies among the files of its runner.
  */
-const PLUMBING =
+const TIMER_INTERNALS =
   /^node:(internal\/(async_hooks|timers|per_context)|timers)|[\\/]node_modules[\\/]vitest[\\/]dist[\\/]chunks[\\/]spy\./;
 const BROWSERS = filesWith('browser');
 /** The most stack frames between a call of setTimeout() and the runner's function that starts a timeout. */
@@ -71,7 +71,7 @@ export function hookTimeoutMs(): number {
  */
 export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
   const first = sites.findIndex(
-    (site) => fileOf(site) !== '' && !PLUMBING.test(fileOf(site)) && !BROWSERS.test(fileOf(site)),
+    (site) => fileOf(site) !== '' && !TIMER_INTERNALS.test(fileOf(site)) && !BROWSERS.test(fileOf(site)),
   );
   const file = fileOf(sites[first]);
   const adapter = ADAPTERS.find(({ files }) => files?.test(file));
@@ -93,7 +93,7 @@ export const RUNNER_FRAMES: RunnerFrames = {
   startsTimeout: (sites) => runnerTimerOf(sites) === 'timeout',
   checksDuration: (sites) =>
     sites
-      .filter((site) => !PLUMBING.test(fileOf(site)) && !BROWSERS.test(fileOf(site)))
+      .filter((site) => !TIMER_INTERNALS.test(fileOf(site)) && !BROWSERS.test(fileOf(site)))
       .slice(0, NEAR_FRAMES)
       .some((site) =>
         ADAPTERS.some(

@@ -35,9 +35,9 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
   const hadFaults = parts.faults.active.length > 0;
   const members = new Set(parts.members);
   // A replica that a fault from before the test holds back may take any time to catch up.
-  const isExcused = (node: TestNode): boolean => hadFaults && isHeldBack(parts.links, node);
-  const formerProblem = parts.isStopped ? 'stopped' : problemAtStart(parts, isExcused);
-  const currentProblem = (): string | null => parts.topology.problem('ok', isExcused);
+  const mayLag = (node: TestNode): boolean => hadFaults && isHeldBack(parts.links, node);
+  const formerProblem = parts.isStopped ? 'stopped' : problemAtStart(parts, mayLag);
+  const currentProblem = (): string | null => parts.topology.problem('ok', mayLag);
   const healthy = hadFaults ? () => currentProblem() === null : 'ok';
   const wasConverged = formerProblem === null && parts.topology.problem('converged') === null;
   const events = parts.log.total;
@@ -88,7 +88,7 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
     if (needsRecovery || isUnsettled) await recover();
     if (tilting().length > 0) await recover();
     if (await disturbances.undo(['migrations'])) await recover();
-    if (await attachStrays(parts, members)) await recover();
+    if (await attachOrphanedReplicas(parts, members)) await recover();
     for (const process of parts.builtIn) if (process.isRunning) process.node.sentinel?.endFailoverDelays();
     if (problem !== null) onUnhealthy?.(problem);
   };
@@ -101,10 +101,10 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
 }
 
 /** Why the nodes are not 'ok', apart from writes that are still on their way to the replicas. */
-function problemAtStart({ topology, links }: Kit, isExcused: (node: TestNode) => boolean): string | null {
+function problemAtStart({ topology, links }: Kit, mayLag: (node: TestNode) => boolean): string | null {
   const isCatchingUp = (node: TestNode): boolean =>
     node.isRunning && node.instance.node.replication.isMasterLinkUp() && !isHeldBack(links, node);
-  return topology.problem('ok', (node) => isCatchingUp(node) || isExcused(node));
+  return topology.problem('ok', (node) => isCatchingUp(node) || mayLag(node));
 }
 
 /**
@@ -129,14 +129,17 @@ function isSleeping({ builtIn, pump }: Kit): boolean {
  * Points the replicas that were added during a failover at the new primary, because Sentinels never find them.
  * @returns whether there was one.
  */
-async function attachStrays({ topology, pump }: Kit, earlier: ReadonlySet<object>): Promise<boolean> {
-  const strays = topology.dataNodes.filter(
+async function attachOrphanedReplicas(
+  { topology, pump }: Kit,
+  earlier: ReadonlySet<object>,
+): Promise<boolean> {
+  const orphans = topology.dataNodes.filter(
     (node) => !earlier.has(node) && node.state === 'running' && node.master?.role === 'replica',
   );
-  if (topology.endpoint === null || strays.length === 0) return false;
+  if (topology.endpoint === null || orphans.length === 0) return false;
   const { runOn } = await import('../kit/testkit/nodes/operator.js');
   const { ip, port } = topology.endpoint.primary.instance.addressForNodes;
-  for (const node of strays) await runOn(node, pump, 'REPLICAOF', ip, port);
+  for (const node of orphans) await runOn(node, pump, 'REPLICAOF', ip, port);
   return true;
 }
 

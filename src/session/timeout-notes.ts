@@ -34,7 +34,7 @@ export class TimeoutNotes {
     if (this.#running.size === 0) this.reportHooks();
     this.#running.add(test);
     const subject = (): string | null => (test.outcome === 'passing' ? quoted(test.name) : null);
-    test.onTimeoutStarted = (isMoot) => this.#scope.nameLatestTimeout(subject, isMoot);
+    test.onTimeoutStarted = (isObsolete) => this.#scope.nameLatestTimeout(subject, isObsolete);
     test.onEnd(() => {
       this.#running.delete(test);
       // The error of a test that has timed out already says what it waited for, and an expected timeout needs

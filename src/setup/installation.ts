@@ -1,4 +1,4 @@
-/** What the setup entry puts in place for a file: the guard, the deployments behind it, and the session. */
+/** What the setup entry installs for a file: the guard, the deployments behind it, and a SuiteLifecycle. */
 import { type BetweenTestsPlan, planOf } from '../api/between-tests-plan.js';
 import { isStrict, suiteOptions } from '../base/strict.js';
 import { within } from '../kit/backends/process/real-time.js';
@@ -20,7 +20,7 @@ import { clientWaitMs } from '../session/client-wait.js';
 import { FileTime } from '../session/file-time.js';
 import { type Repairer, repairerOf } from '../session/repair.js';
 import { Rollback } from '../session/rollback.js';
-import { Session } from '../session/session.js';
+import { SuiteLifecycle } from '../session/suite-lifecycle.js';
 import { AddressLender } from './lender.js';
 import { RedirectNotes } from './redirect-notes.js';
 
@@ -37,7 +37,7 @@ export class Installation {
   readonly #deployments: Deployments;
   readonly #lender: AddressLender;
   readonly #redirectNotes: RedirectNotes;
-  #session: Session | undefined;
+  #lifecycle: SuiteLifecycle | undefined;
   /** The port of a server that starts at its first use. */
   #reservation: Reservation | null = null;
   /** The repairs that follow the running tests. */
@@ -60,8 +60,8 @@ export class Installation {
   }
 
   /** Only after start(). */
-  get session(): Session {
-    return this.#session as Session;
+  get session(): SuiteLifecycle {
+    return this.#lifecycle as SuiteLifecycle;
   }
 
   /** @param earlier settles when the installation before this one has closed. */
@@ -82,7 +82,7 @@ export class Installation {
         reservation !== null && virtualTime
           ? { clock: new VirtualClock(realNowMs()), seed: reservation.seed, strict: reservation.strict }
           : undefined;
-      this.#session = await Session.open(handles, {
+      this.#lifecycle = await SuiteLifecycle.open(handles, {
         call: ENTRY,
         time: virtualTime ? this.#time : null,
         coming,
@@ -181,7 +181,7 @@ export class Installation {
       setUpFile.onStarted = null;
     }
     this.#rollback?.close();
-    await this.#session?.close();
+    await this.#lifecycle?.close();
     if (reservation !== null) await releasePort(reservation.port);
     await Promise.all(this.#deployments.handles.map(keepsNodes ? endCallsOf : stopAfterCalls));
   }

@@ -82,13 +82,13 @@ const MAX_VALUE = 32_768;
  * Returns the program calls that a command line may make.
  * @param argv the program and its arguments. The `arg` of each edit is an index into this array.
  */
-export function predictSteps(argv: readonly string[], surroundings: PredictionEnvironment): Step[] {
-  return new Prediction(surroundings).read(argv);
+export function predictSteps(argv: readonly string[], environment: PredictionEnvironment): Step[] {
+  return new Prediction(environment).read(argv);
 }
 
 class Prediction {
   readonly #steps: Step[] = [];
-  readonly #surroundings: PredictionEnvironment;
+  readonly #environment: PredictionEnvironment;
   readonly #functions = new Map<
     string,
     { readonly body: SyntaxNode; readonly context: Context; isCalled: boolean }
@@ -97,12 +97,12 @@ class Prediction {
   readonly #outputs = new Map<SyntaxNode, string>();
   #nodes = 0;
 
-  constructor(surroundings: PredictionEnvironment) {
-    this.#surroundings = surroundings;
+  constructor(environment: PredictionEnvironment) {
+    this.#environment = environment;
   }
 
   read(argv: readonly string[]): Step[] {
-    const { variables, folder } = this.#surroundings;
+    const { variables, folder } = this.#environment;
     const state = { variables: { ...variables }, folder, args: [] };
     this.#call(argv.map(fieldOfArgument), [], {
       state,
@@ -304,7 +304,7 @@ class Prediction {
     } else if (name === 'eval' && first && fields.length === 1)
       this.#script({ text: first.value }, within({ origin: 'guess' }, first.insert));
     else {
-      for (const script of this.#surroundings.scriptsOf(
+      for (const script of this.#environment.scriptsOf(
         step,
         isShell || /^(\.|source)$/.test(name) ? first : undefined,
       ))
@@ -369,7 +369,7 @@ class Prediction {
     return finish(expansion, (script) => {
       const start = this.#steps.length;
       const printed = this.#walk(script, inSubshell(context, { isSubstituted: true }));
-      const output = this.#surroundings.outputOf?.(this.#steps.slice(start)) ?? (printed || UNKNOWN);
+      const output = this.#environment.outputOf?.(this.#steps.slice(start)) ?? (printed || UNKNOWN);
       this.#outputs.set(script, output);
       return output;
     });

@@ -52,16 +52,16 @@ export function isConnectionCheck(timer: object, sites: CallSites): boolean {
 /**
  * Whether `headersTimeout` or `requestTimeout` of an HTTP server is running. They count real time from a connection or the first byte
  * of a request to its last byte: `kConnections` in lib/_http_server.js and `ConnectionsList` in src/node_http_parser.cc, 20 to 24.
- * @param patientMs a connection that has sent nothing counts only if a timeout is shorter.
+ * @param longTimeoutMs a connection that has sent nothing counts only if a timeout is shorter than this.
  */
-export function isTimingRequest(server: object, patientMs: number): boolean {
+export function isTimingRequest(server: object, longTimeoutMs: number): boolean {
   const { headersTimeout = 0, requestTimeout = 0 } = server as Partial<Server>;
   const limits = [headersTimeout, requestTimeout].filter((ms) => ms > 0);
   if (limits.length === 0) return false;
   const list = parsersOf(server);
   const idle = new Set(list?.idle());
   const isTimed = (parser: Parser): boolean =>
-    !idle.has(parser) && (Math.min(...limits) < patientMs || (parser.socket?.bytesRead ?? 0) > 0);
+    !idle.has(parser) && (Math.min(...limits) < longTimeoutMs || (parser.socket?.bytesRead ?? 0) > 0);
   return list?.all().some(isTimed) === true;
 }
 

@@ -122,11 +122,11 @@ export class Clients {
   async whenCommand(command: string, options: WhenCommandOptions = {}): Promise<readonly CommandCall[]> {
     const call = 'whenCommand()';
     const { node, times = 1 } = options;
-    const isMeant = callPredicate(call, { ...options, command }, this.#kit.backend.modules);
+    const isSelected = callPredicate(call, { ...options, command }, this.#kit.backend.modules);
     const calls: CommandCall[] = [];
     const watch: CallWatcher = (incoming) => {
       if (node !== undefined && incoming.call.node !== node) return;
-      if (isMeant(incoming)) calls.push(incoming.call);
+      if (isSelected(incoming)) calls.push(incoming.call);
     };
     this.#shared.watchers.add(watch);
     try {
@@ -262,9 +262,9 @@ export class Clients {
   }
 
   #commandRecorder(filter: CallFilter): CallWatcher {
-    const isMeant = callPredicate('record()', filter, this.#kit.backend.modules);
+    const isSelected = callPredicate('record()', filter, this.#kit.backend.modules);
     return (incoming) => {
-      if (!isMeant(incoming)) return;
+      if (!isSelected(incoming)) return;
       const { node, command, client } = incoming.call;
       const args = shownArguments(incoming);
       this.#kit.record(node.name, { kind: 'command', command, args, client: client.name || client.address });
@@ -273,9 +273,9 @@ export class Clients {
 
   #recordMessages(filter: MessageFilter): () => void {
     const { topology, names, network } = this.#kit;
-    const isMeant = framePredicate('record()', withDefaultScope(filter, topology), names);
+    const isSelected = framePredicate('record()', withDefaultScope(filter, topology), names);
     return network.addFrameListener((frame, fate) => {
-      if (!isMeant(frame)) return false;
+      if (!isSelected(frame)) return false;
       const { type, summary } = messageOf(frame, names);
       this.#kit.record(frame.from, { kind: 'message', type, to: frame.to, fate, summary });
       return true;

@@ -76,11 +76,11 @@ export class ClientFaults {
     spec: ClientFaultSpec,
     filter: CallFilter & HitOptions,
   ): ClientFault {
-    const isMeant = callPredicate(CALL, filter, this.#kit.backend.modules, 'handler' in spec);
+    const isSelected = callPredicate(CALL, filter, this.#kit.backend.modules, 'handler' in spec);
     const hit = new HitRule(filter, this.#kit.faults.random);
     const { words, actionOf, isSelective = false, held } = this.#effectOf(spec);
     const rule: Rule = (incoming) => {
-      if (hit.isSpent || nodes?.includes(incoming.call.node) === false || !isMeant(incoming)) return null;
+      if (hit.isSpent || nodes?.includes(incoming.call.node) === false || !isSelected(incoming)) return null;
       if (!isSelective && !hit.triggers()) return null;
       const action = actionOf(incoming);
       if (action === null || (isSelective && !hit.triggers())) return null;

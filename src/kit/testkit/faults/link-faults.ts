@@ -75,16 +75,16 @@ export class LinkFaults {
 
   /** Whether a partition or a hold is active. */
   get isCutting(): boolean {
-    return this.#cuts > this.#deserted;
+    return this.#cuts > this.#obsoletePartitions;
   }
 
   /** Whether any fault on links is active. */
   get isDisturbing(): boolean {
-    return this.#links.size > this.#deserted;
+    return this.#links.size > this.#obsoletePartitions;
   }
 
   /** The number of partitions with a side whose nodes have all left their addresses, as after changeAddress(). */
-  get #deserted(): number {
+  get #obsoletePartitions(): number {
     const isEmpty = (side: ReadonlySet<string>): boolean =>
       !side.has(CLIENTS) && !this.#kit.members.some(({ name }) => side.has(name));
     let count = 0;
@@ -124,7 +124,7 @@ export class LinkFaults {
   }
 
   /** Whether a partition drops the packets between the node and its clients. */
-  darkens({ name }: TestNode): boolean {
+  cutsOffClients({ name }: TestNode): boolean {
     for (const { here, scopes } of this.#sides.values())
       if (scopes.has('clients') && here.has(name)) return true;
     return false;
@@ -208,10 +208,10 @@ export class LinkFaults {
     const filter = withDefaultScope(given, this.#kit.topology);
     const { faults, network, names } = this.#kit;
     const { words, minMs, drawMs } = delayOf(call, by, faults.random);
-    const isMeant = framePredicate(call, filter, names);
+    const isSelected = framePredicate(call, filter, names);
     const hit = new HitRule(filter, faults.random);
     const remove = network.addRule((frame) => {
-      if (!isMeant(frame)) return 'pass';
+      if (!isSelected(frame)) return 'pass';
       // Idle time can still be skipped if every heartbeat is delayed alike.
       if (hit.isVarying) network.notable++;
       if (!hit.triggers()) return 'pass';
@@ -220,10 +220,10 @@ export class LinkFaults {
     });
     const fault: Fault<Message> = new Fault(faults, `delays ${describeFilter(filter)} by ${words}`, () => {
       this.#links.delete(fault);
-      network.backlogs.delete(isMeant);
+      network.backlogs.delete(isSelected);
       remove();
     });
-    network.backlogs.add(isMeant);
+    network.backlogs.add(isSelected);
     this.#register(call, fault, filter, minMs >= SILENCING_DELAY_MS);
     return fault;
   }
@@ -236,7 +236,7 @@ export class LinkFaults {
         'a replication stream is a TCP connection, so parts of it cannot be dropped: delay or hold it, or partition the nodes',
       );
     }
-    const isMeant = framePredicate(call, filter, names);
+    const isSelected = framePredicate(call, filter, names);
     if (filter.type !== undefined && listOf(filter.type).every((type) => CONNECTION_STEPS.has(type)))
       invalid(
         call,
@@ -244,7 +244,7 @@ export class LinkFaults {
       );
     const hit = new HitRule(filter, faults.random);
     const remove = network.addRule((frame) => {
-      if (frame.step !== 'data' || !isMeant(frame)) return 'pass';
+      if (frame.step !== 'data' || !isSelected(frame)) return 'pass';
       const isVarying = hit.isVarying;
       const triggers = hit.triggers();
       if (isVarying || triggers) network.notable++;
@@ -263,11 +263,11 @@ export class LinkFaults {
   hold(call: string, given: LinkFilter): Hold {
     const filter = withDefaultScope(given, this.#kit.topology);
     const { faults, names } = this.#kit;
-    const isMeant = framePredicate(call, filter, names);
+    const isSelected = framePredicate(call, filter, names);
     const hit = new HitRule(filter, faults.random);
-    const hold = this.#cut(Hold, `holds ${describeFilter(filter)}`, isMeant, hit);
-    this.#kit.network.backlogs.add(isMeant);
-    hold.holding = () => this.#inFlight(isMeant).filter(({ dueAtMs }) => dueAtMs === null);
+    const hold = this.#cut(Hold, `holds ${describeFilter(filter)}`, isSelected, hit);
+    this.#kit.network.backlogs.add(isSelected);
+    hold.holding = () => this.#inFlight(isSelected).filter(({ dueAtMs }) => dueAtMs === null);
     this.#register(call, hold, filter);
     return hold;
   }
@@ -275,12 +275,12 @@ export class LinkFaults {
   /** The matching messages in flight, link by link in the order of sending. */
   inFlight(call: string, filter: MessageFilter): InFlightMessage[] {
     const { names, topology } = this.#kit;
-    const isMeant = framePredicate(
+    const isSelected = framePredicate(
       call,
       { scope: ['bus', 'replication'], ...withDefaultScope(filter, topology) },
       names,
     );
-    return this.#inFlight(isMeant);
+    return this.#inFlight(isSelected);
   }
 
   /**
@@ -296,9 +296,9 @@ export class LinkFaults {
     this.#links.set(fault, framePredicate(call, { ...ends, scope }, this.#kit.names));
   }
 
-  #inFlight(isMeant: FramePredicate): InFlightMessage[] {
+  #inFlight(isSelected: FramePredicate): InFlightMessage[] {
     return this.#kit.network.waiting
-      .filter(({ frame }) => frame.traffic !== 'clients' && isMeant(frame))
+      .filter(({ frame }) => frame.traffic !== 'clients' && isSelected(frame))
       .map((waiting) => {
         const message = this.#messages.get(waiting) ?? this.#inFlightMessage(waiting);
         this.#messages.set(waiting, message);
@@ -328,21 +328,21 @@ export class LinkFaults {
   #cut<F extends Fault<Message>>(
     Type: new (...args: ConstructorParameters<typeof Fault>) => F,
     description: string,
-    isMeant: FramePredicate,
+    isSelected: FramePredicate,
     hit?: HitRule,
   ): F {
     const { names, network, faults } = this.#kit;
     const decided = new WeakMap<FrameInfo, boolean>();
     const fault: F = new Type(faults, description, () => {
       this.#links.delete(fault);
-      network.partitions.delete(isMeant);
+      network.partitions.delete(isSelected);
       if (this.#sides.delete(fault)) network.onLossChanged();
-      network.backlogs.delete(isMeant);
+      network.backlogs.delete(isSelected);
       this.#cuts--;
       remove();
     });
     const remove = network.addCut((frame) => {
-      if (!isMeant(frame)) return 'pass';
+      if (!isSelected(frame)) return 'pass';
       let holds = decided.get(frame);
       if (holds === undefined) {
         if (hit?.isVarying) network.notable++;

@@ -75,7 +75,7 @@ export class HazardDetector {
     const command = node.instance.node.commands.resolve(argv);
     if (command?.acceptsArgumentCount(argv.length) !== true) return;
     const name = commandName(command, argv);
-    const keys = witnesses(keysOf({ command, argv }));
+    const keys = slotSamples(keysOf({ command, argv }));
     if (keys[0] !== undefined) this.#hotSlot.add(name, keys[0]);
     if (keys.length > 1) {
       this.#report('cross-slot', name, keys, (examples) => crossSlotRemedy(name, examples));
@@ -87,13 +87,13 @@ export class HazardDetector {
   }
 
   onScriptCall(node: WatchedNode, call: ScriptCommand): void {
-    const declared = witnesses(keysOf(call.script));
+    const declared = slotSamples(keysOf(call.script));
     // A script whose declared keys span slots has already been reported as cross-slot.
     if (declared.length > 1) return;
     const name = commandName(call.script.command, call.script.argv);
     if (!call.runsInCluster) this.#report('standalone-only', name, declared, () => NO_CLUSTER_REMEDY);
-    const keys = witnesses(keysOf(call));
-    const all = witnesses([...declared, ...keys]);
+    const keys = slotSamples(keysOf(call));
+    const all = slotSamples([...declared, ...keys]);
     if (keys.length > 1 || keys.some((key) => call.isRefused(slotOfKey(key))))
       this.#report('cross-slot', name, all, hashTagRemedy);
     else this.#inspect(node, call, keys);
@@ -112,7 +112,7 @@ export class HazardDetector {
     this.#transactions.set(session, state);
     const { watched, queued } = state;
     if (name === 'EXEC' && queued !== null) {
-      const all = witnesses([...watched, ...queued]);
+      const all = slotSamples([...watched, ...queued]);
       if (queued.length > 1) this.#report('cross-slot', name, queued, hashTagRemedy);
       // No node refuses this: the client sends WATCH to one master and the transaction to another.
       else if (all.length > 1)
@@ -125,8 +125,8 @@ export class HazardDetector {
     }
     if (name === 'RESET' || (queued === null ? name === 'UNWATCH' : name === 'EXEC' || name === 'DISCARD'))
       this.#transactions.delete(session);
-    else if (name === 'WATCH') state.watched = queued === null ? witnesses([...watched, ...keys]) : watched;
-    else if (queued !== null || name === 'MULTI') state.queued = witnesses([...(queued ?? []), ...keys]);
+    else if (name === 'WATCH') state.watched = queued === null ? slotSamples([...watched, ...keys]) : watched;
+    else if (queued !== null || name === 'MULTI') state.queued = slotSamples([...(queued ?? []), ...keys]);
   }
 
   /**
@@ -144,7 +144,7 @@ export class HazardDetector {
     const name = commandName(command, argv);
     const { version } = command;
     this.#singleNode.add(node, name, argv);
-    const used = witnesses(keysRoutedByFirst(name, argv));
+    const used = slotSamples(keysRoutedByFirst(name, argv));
     if (used.length > 1)
       this.#report(
         'cross-slot',
@@ -203,7 +203,7 @@ function keysRoutedByFirst(name: string, argv: readonly ByteString[]): readonly 
 }
 
 /** The first key, and the first one in another slot if there is one. */
-function witnesses(keys: readonly ByteString[]): readonly ByteString[] {
+function slotSamples(keys: readonly ByteString[]): readonly ByteString[] {
   const other = keyOfOtherSlot(keys);
   return other === undefined ? keys.slice(0, 1) : [keys[0]!, other];
 }

@@ -367,14 +367,14 @@ export class Hostnames implements Resolver {
       this.certificates.add(call, canonicalHost(name));
     const entry = this.#entryOf(name);
     this.#cancelMoves(entry);
-    for (const table of this.shared) if (table !== this) table.#stayPut(entry.name);
+    for (const table of this.shared) if (table !== this) table.#freezeRecord(entry.name);
     return entry;
   }
 
   /**
    * Cancels a hostname's delayed changes in this table, because another deployment has given it a new target.
    */
-  #stayPut(name: string): void {
+  #freezeRecord(name: string): void {
     const entry = this.#entries.get(name);
     if (entry === undefined) return;
     this.#cancelMoves(entry);

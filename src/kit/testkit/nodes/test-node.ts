@@ -79,7 +79,7 @@ interface NodeOwner extends CallTarget {
     push(nodes: readonly TestNode[], message: PushMessageOf<TestNode>, filter: ConnectionFilter): number;
   };
   readonly links: {
-    darkens(node: TestNode): boolean;
+    cutsOffClients(node: TestNode): boolean;
     blackhole(node: TestNode): HealableFault<MessageOf<TestNode>>;
     delay(call: string, by: Delay, filter: MessageFilterOf<TestNode>): Fault<MessageOf<TestNode>>;
     hold(
@@ -417,7 +417,7 @@ export class TestNode extends ShownNode {
    * even refuse them.
    */
   get isDark(): boolean {
-    return this.#owner.links.darkens(this);
+    return this.#owner.links.cutsOffClients(this);
   }
 
   /**

@@ -10,7 +10,7 @@ import { TimeControl } from './time-control.js';
 /** The virtual time after which the wait for a reply fails. It is twice the timeout of MIGRATE. */
 const LIMIT_MS = 120_000;
 /** With a flowing clock the test gets this much real time to end the delay itself. */
-const PATIENCE_MS = 5000;
+const REAL_WAIT_MS = 5000;
 
 /** Fast-forwards until the reply arrives. @throws RedisTestClusterError TIMEOUT */
 export async function awaitReply<Reply>(
@@ -26,11 +26,11 @@ export async function awaitReply<Reply>(
   const done = reply.then(end, end);
   await Promise.race([done, nextLoopTurn()]);
   if (!isDone && pump.mode === 'flowing') {
-    const patience = new Promise<void>((resolve) => {
-      const timer = startRealTimer(PATIENCE_MS, resolve);
+    const realWait = new Promise<void>((resolve) => {
+      const timer = startRealTimer(REAL_WAIT_MS, resolve);
       void done.then(() => timer.cancel()).then(resolve);
     });
-    await unlessCancelled(patience);
+    await unlessCancelled(realWait);
   }
   const hasArrived = async (): Promise<boolean> => {
     await unlessCancelled(nextLoopTurn());

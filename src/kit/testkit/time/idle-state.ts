@@ -36,7 +36,7 @@ const UNCHANGED_PERIODS = 4;
  * The wait for a missing failure report, as a multiple of the time after which nodes are assumed to be idle.
  * It is limited because a fault may drop the report forever.
  */
-const REPORT_PATIENCE = 10;
+const REPORT_TIMEOUT_FACTOR = 10;
 
 export interface IdleState {
   /** The running nodes. */
@@ -82,7 +82,8 @@ export function idleStateOf(
   const isAssumed = unchangedMs >= neededMs && !nodes.some((node) => mayDialFormerAddress(node, unchangedMs));
   if (!isFaultless && !isAssumed) return null;
   const isCluster = states.size > 0;
-  if (isCluster && unchangedMs < REPORT_PATIENCE * neededMs && awaitsFailureReports(states)) return null;
+  if (isCluster && unchangedMs < REPORT_TIMEOUT_FACTOR * neededMs && awaitsFailureReports(states))
+    return null;
   const isProven = isFaultless && (!isCluster || haveConverged(states)) && replicateSteadily(nodes);
   if ((!isProven && !isAssumed) || knowsOutsiders(members, states)) return null;
   const untilMs = idleUntilMs(nodes, network.clock.nowMs(), (node) =>

@@ -19,7 +19,7 @@ import { LastChange } from './last-change.js';
  * The interval at which advance() checks for idle time. It skips only whole seconds, so that all crons keep
  * their phases.
  */
-const LOOK_MS = 1000;
+const IDLE_CHECK_MS = 1000;
 const CHECKPOINT_MS = 5000;
 const RETRY_MS = 250;
 const ACK_PERIOD_MS = 1000;
@@ -75,12 +75,12 @@ export class IdleTime {
   step(targetMs: number, skips: boolean): void {
     const clock = this.#clock;
     this.#noteActivity();
-    const lookAtMs = clock.nowMs() + LOOK_MS - (clock.runMs % LOOK_MS);
-    const nextMs = Math.min(targetMs, lookAtMs, clock.nextDueAtMs() ?? targetMs);
+    const checkAtMs = clock.nowMs() + IDLE_CHECK_MS - (clock.runMs % IDLE_CHECK_MS);
+    const nextMs = Math.min(targetMs, checkAtMs, clock.nextDueAtMs() ?? targetMs);
     clock.advanceTo(nextMs);
     const skippedMs = (skips ? this.#kit.topology.heartbeats?.skip?.(targetMs) : null) ?? null;
     if (skippedMs !== null) this.#skippedMs += skippedMs;
-    else if (nextMs === lookAtMs) this.#skipToCheckpoint(targetMs, skips);
+    else if (nextMs === checkAtMs) this.#skipToCheckpoint(targetMs, skips);
   }
 
   /** Moves towards `targetMs` without heartbeats, if the topology can do that now. @returns the condition's last answer. */
@@ -208,7 +208,10 @@ export class IdleTime {
     // The Sentinel hello messages of the skipped time overtake those in flight. Until these arrive, a
     // replica's offset means another place in the stream.
     for (const lane of this.#network.waitingLanes)
-      marginMs = Math.max(marginMs, Math.ceil((lane.heartbeatsArriveAtMs - nowMs) / LOOK_MS) * LOOK_MS);
+      marginMs = Math.max(
+        marginMs,
+        Math.ceil((lane.heartbeatsArriveAtMs - nowMs) / IDLE_CHECK_MS) * IDLE_CHECK_MS,
+      );
     const durationMs = checkpointMs - marginMs - nowMs;
     if (isCheckpoint && checkpointMs <= nowMs) {
       this.#restartHeartbeats(idle.nodes);

@@ -3,7 +3,7 @@
 import { AWAKE_MS, assertCanSuspend } from '../../../api/advance-options.js';
 import { assertNotCancelled, unlessCancelled } from '../../../api/calls/cancellation.js';
 import type { AdvanceOptions, StepOptions, WaitOptions, WhenOptions } from '../../../api/types/time.js';
-import { CLIENT_PATIENCE_MS, UserCondition } from '../../../api/user-condition.js';
+import { CLIENT_REPLY_TIMEOUT_MS, UserCondition } from '../../../api/user-condition.js';
 import { invalid } from '../../../base/arguments.js';
 import { isPromise } from '../../../base/at-once.js';
 import { type Duration, toMilliseconds, toUnixMs } from '../../../base/duration.js';
@@ -54,7 +54,7 @@ export class Time {
   /** Jumps to the clients' deadlines with `clock: 'skipping'`; null in other modes. */
   #skipping: SkippingTime | null = null;
   /** The mode to return to after handOver(); null when the clock has no other owner. */
-  #lentMode: ClockMode | null = null;
+  #modeAfterHandOver: ClockMode | null = null;
 
   constructor(kit: Parts, inProgress: () => UnderWay | null) {
     const { pump, network, events } = kit;
@@ -72,7 +72,7 @@ export class Time {
     };
     pump.afterWork = () => {
       this.#waits.check();
-      if (this.#lentMode === null) this.#skipping?.look();
+      if (this.#modeAfterHandOver === null) this.#skipping?.look();
     };
   }
 
@@ -193,7 +193,7 @@ export class Time {
       options.timers !== undefined ||
       kit.topology.problem('ok') !== null ||
       clientDeadlines(kit).length > earlierDeadlines ||
-      (pendingMs > CLIENT_PATIENCE_MS && kit.members.some(({ state }) => state === 'paused'));
+      (pendingMs > CLIENT_REPLY_TIMEOUT_MS && kit.members.some(({ state }) => state === 'paused'));
     return new UserCondition(condition, limitOf(call, options) ?? DEFAULT_WAIT_MS, {
       elapsedMs: () => read() - startMs,
       fastForward:
@@ -205,7 +205,7 @@ export class Time {
 
   pause(): void {
     clockOwners.get(this.#kit.pump)?.assertCanPause?.();
-    this.#firstMode ??= this.#lentMode ?? this.#kit.pump.mode;
+    this.#firstMode ??= this.#modeAfterHandOver ?? this.#kit.pump.mode;
     this.#skipping?.stop();
     this.#setMode('manual');
   }
@@ -214,17 +214,17 @@ export class Time {
   get isPaused(): boolean {
     if (this.#firstMode === null) return false;
     if (this.#skipping !== null) return !this.#skipping.isOn;
-    return this.#firstMode !== 'manual' && (this.#lentMode ?? this.#kit.pump.mode) === 'manual';
+    return this.#firstMode !== 'manual' && (this.#modeAfterHandOver ?? this.#kit.pump.mode) === 'manual';
   }
 
   resume(): void {
-    this.#firstMode ??= this.#lentMode ?? this.#kit.pump.mode;
+    this.#firstMode ??= this.#modeAfterHandOver ?? this.#kit.pump.mode;
     if (this.#skipping !== null) this.#skipping.start();
     else this.#setMode(this.#firstMode === 'follow' ? 'follow' : 'flowing');
   }
 
   #setMode(mode: ClockMode): void {
-    if (this.#lentMode !== null) this.#lentMode = mode;
+    if (this.#modeAfterHandOver !== null) this.#modeAfterHandOver = mode;
     else if (mode !== this.#kit.pump.mode) this.#kit.pump.setMode(mode);
   }
 
@@ -232,13 +232,13 @@ export class Time {
   handOver(owner: ClockOwner, mode: ClockMode = this.#kit.pump.mode): () => void {
     const { pump } = this.#kit;
     this.#setMode('manual');
-    this.#lentMode = mode;
+    this.#modeAfterHandOver = mode;
     clockOwners.set(pump, owner);
     pump.hasOwner = true;
     this.idle.expireOnTime(true);
     return () => {
-      const nextMode = this.#lentMode ?? mode;
-      this.#lentMode = null;
+      const nextMode = this.#modeAfterHandOver ?? mode;
+      this.#modeAfterHandOver = null;
       this.clientTimers = null;
       this.completion = null;
       clockOwners.delete(pump);
@@ -306,13 +306,13 @@ export class Time {
   ): Promise<void> {
     this.#kit.assertRunning();
     // The clock of idle nodes catches up with real time only when it is read.
-    const read = (): number => (this.#lentMode === null ? this.now() : this.#control.nowMs);
+    const read = (): number => (this.#modeAfterHandOver === null ? this.now() : this.#control.nowMs);
     const startedAtMs = read();
     if (await this.#waits.wait(condition, timeoutMs)) return;
     const virtualMs = read() - startedAtMs;
     const waited = `${timeoutMs} ms of real time (${virtualMs} ms of virtual time)`;
     throw this.#kit.events.timeout(
-      `waited ${this.#lentMode === null ? waited : `${virtualMs} ms of virtual time`} for ${what()}`,
+      `waited ${this.#modeAfterHandOver === null ? waited : `${virtualMs} ms of virtual time`} for ${what()}`,
     );
   }
 

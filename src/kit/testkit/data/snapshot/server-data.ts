@@ -55,7 +55,7 @@ export class ServerData {
     let plans: readonly Plan[];
     try {
       plans = await this.#plan(saved);
-      await this.#onEach((client, _node, index) => this.#rehearse(client, plans[index] as Plan));
+      await this.#onEach((client, _node, index) => this.#dryRun(client, plans[index] as Plan));
     } catch (error) {
       throw explained('restore()', error, 'Nothing was changed.');
     }
@@ -120,7 +120,7 @@ export class ServerData {
    * Does a dry run of the restore. A server checks permissions, its role and its state when it queues a
    * command, so a discarded transaction shows what it refuses.
    */
-  async #rehearse(client: CommandClient, plan: Plan): Promise<void> {
+  async #dryRun(client: CommandClient, plan: Plan): Promise<void> {
     const selects = [...plan.databases.keys()].filter((db) => db !== 0).map((db) => ['SELECT', db]);
     const name = [...plan.databases.values()][0]?.[0]?.name;
     // MULTI must succeed before the writes are sent, because they would otherwise be executed.

@@ -6,7 +6,7 @@ import type { FileTime } from './file-time.js';
 import { endOutageAfter } from './outages.js';
 import { ResetGuard } from './reset-guard.js';
 
-export interface SessionOptions {
+export interface SuiteLifecycleOptions {
   /** The name that warnings use for the setup entry, hook or fixture, such as `useServer()`. */
   readonly call: string;
   /** Puts the hooks and tests in virtual time. */
@@ -28,9 +28,9 @@ type Handle = WithCalls & {
   readonly parts: { readonly isStopped?: boolean; readonly life?: { endUse(): void } };
 };
 
-export class Session {
+export class SuiteLifecycle {
   readonly #handles: Handle[];
-  readonly #options: SessionOptions;
+  readonly #options: SuiteLifecycleOptions;
   /** The running tests that began before there was a deployment. join() ties its pending calls to them. */
   readonly #tests = new Set<RunningTest>();
   /** The tests that are still running, or after which the nodes are still being repaired. */
@@ -43,12 +43,12 @@ export class Session {
    * Creates the instance, and enters virtual time if the options ask for it.
    * @param handles the deployments. The others follow the first one's clock.
    */
-  static async open(handles: readonly Handle[], options: SessionOptions): Promise<Session> {
+  static async open(handles: readonly Handle[], options: SuiteLifecycleOptions): Promise<SuiteLifecycle> {
     await options.time?.open(handles, options.coming);
-    return new Session(handles, options);
+    return new SuiteLifecycle(handles, options);
   }
 
-  private constructor(handles: readonly Handle[], options: SessionOptions) {
+  private constructor(handles: readonly Handle[], options: SuiteLifecycleOptions) {
     this.#handles = [...handles];
     this.#options = options;
     this.#resetGuard = ResetGuard.of(handles[0] ?? this);

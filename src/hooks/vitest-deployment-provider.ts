@@ -8,12 +8,12 @@ import type { Deployment } from '../index.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { vitestTestOf } from '../runners/vitest-adapter.js';
 import { watchForOtherServers } from '../session/other-servers.js';
-import { Session } from '../session/session.js';
+import { SuiteLifecycle } from '../session/suite-lifecycle.js';
 import { beginFixtureTest } from '../session/test-setup.js';
 import { checkPoolOptions, DeploymentPool, type PoolOptions } from './deployment-pool.js';
 import { afterHooksOf, internals } from './vitest-internals.js';
 
-interface TestLoan<Handle> {
+interface TestReservation<Handle> {
   readonly handle: Promise<Handle>;
   /**
    * Keeps the deployment beyond the end of the test, for an aroundEach() hook. @returns a function that
@@ -22,7 +22,7 @@ interface TestLoan<Handle> {
   retain(): () => void;
 }
 
-export class Lender<Handle extends Deployment> {
+export class DeploymentProvider<Handle extends Deployment> {
   /**
    * Whether concurrent tests take turns on one deployment, because it has fixed ports, or an application is
    * connected to it.
@@ -36,7 +36,7 @@ export class Lender<Handle extends Deployment> {
   /** The describe block in which the fixture was made. Its end frees the ports for the next one. */
   readonly #block = internals.currentCollector().suite;
   readonly #pools = new WeakMap<RunnerTestSuite, DeploymentPool<Handle>>();
-  readonly #loans = new WeakMap<RunningTest, TestLoan<Handle>>();
+  readonly #reservations = new WeakMap<RunningTest, TestReservation<Handle>>();
 
   constructor(start: () => Promise<Handle>, scope: 'file' | 'worker', options: PoolOptions) {
     checkPoolOptions(options);
@@ -61,29 +61,31 @@ export class Lender<Handle extends Deployment> {
   }
 
   /** Returns the test's deployment, which is the same for all hooks and fixtures of one attempt. */
-  loanOf(context: TestContext): TestLoan<Handle> {
+  reservationOf(context: TestContext): TestReservation<Handle> {
     const test = vitestTestOf(context);
-    const loan = this.#loans.get(test) ?? this.#lend(test, context.task);
-    this.#loans.set(test, loan);
-    return loan;
+    const reservation = this.#reservations.get(test) ?? this.#reserve(test, context.task);
+    this.#reservations.set(test, reservation);
+    return reservation;
   }
 
-  #lend(test: RunningTest, task: TestContext['task']): TestLoan<Handle> {
-    const loan = this.poolOf(task).borrow(this.isSingle, task.timeout, test);
+  #reserve(test: RunningTest, task: TestContext['task']): TestReservation<Handle> {
+    const reservation = this.poolOf(task).reserve(this.isSingle, task.timeout, test);
     let holders = 0;
     const retain = (): (() => void) => {
       holders++;
       return () => {
-        if (--holders === 0) loan.giveBack();
+        if (--holders === 0) reservation.release();
       };
     };
     test.onEnd(retain());
-    const handle = loan.handle.then(async (prepared) => {
+    const handle = reservation.handle.then(async (prepared) => {
       // The test may have timed out meanwhile. The pool has reset the nodes, and no other test shares them.
       if (holders === 0) return prepared;
       beginFixtureTest(prepared, test);
 
-      await (await Session.open([prepared], { call: 'the fixture', endsOutages: true })).beginTest(test);
+      await (await SuiteLifecycle.open([prepared], { call: 'the fixture', endsOutages: true })).beginTest(
+        test,
+      );
       return prepared;
     });
     return { handle, retain };
