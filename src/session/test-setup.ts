@@ -9,7 +9,7 @@ import { watchAllWrites } from '../kit/virtual-time/subscriptions.js';
 import type { RunningTest } from '../runners/running-test.js';
 import { ensureTeardown } from '../runners/vitest-suites.js';
 
-/** By file, the function that ends its watch of subscriptions. */
+/** The function that stops tracking clients' subscriptions, for each vitest file. */
 const watches = new Map<object, () => void>();
 const times = new WeakMap<Deployment, FixtureTime>();
 

@@ -21,8 +21,8 @@ export interface Heartbeats {
   /** Draws the phases of the heartbeats again from the seed. @param round the number of the checkpoint. */
   restart(nodes: readonly Node[], round: number): void;
   /**
-   * For heartbeats that can be skipped without checkpoints: skips what it can before `targetMs`.
-   * @returns the time skipped; null if the checkpoints are needed after all.
+   * Skips idle time before `targetMs` by the topology's own method.
+   * @returns the time skipped; null if IdleTime has to use its general method with checkpoints.
    */
   skip?(targetMs: number): number | null;
   /** Runs the nodes without their heartbeats while they are idle and the condition is false. @returns its last answer. */
@@ -51,7 +51,7 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   ): string | null;
   /** Advice for a wait that has timed out, if the nodes are waiting for a longer timeout of their own. */
   longerWait?(condition: HealthCondition, limitMs: number): string | undefined;
-  /** For any wait that has timed out: what keeps the nodes from recovering, however long it lasts. */
+  /** Explains, for a timeout error, why the nodes cannot recover however long the wait is. */
   obstacle?(): string | undefined;
   /** The start option that decides when the failure of this replica's master is noticed, with its value. */
   failureDetection?(replica: TestNode): { readonly option: string; readonly ms: number };

@@ -22,7 +22,7 @@ export function selectConnections(nodes: readonly TestNode[], filter: Connection
     );
 }
 
-/** Runs `run` as an input of each connection's node. A paused node runs it when it resumes. */
+/** Calls `run` for each connection in its node's event loop. A paused node runs it when it resumes. */
 export function runOnNodes(
   { pump }: Pick<Core, 'pump'>,
   connections: readonly Connection[],

@@ -1,4 +1,7 @@
-/** Faults between nodes: rules on the directed links of the bus and of replication, as TCP would let them happen. */
+/**
+ * Network faults between nodes: partitions, and delayed, dropped or held messages of the cluster bus and of
+ * replication.
+ */
 
 import type { Delay, HitOptions, LinkScope, PartitionOptions } from '../../../api/types/faults.js';
 import type { OneOrMore } from '../../../api/types/nodes.js';

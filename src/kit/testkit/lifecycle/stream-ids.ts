@@ -16,11 +16,11 @@ export type RisingStreams = 'read' | 'followed' | 'none';
 
 export class StreamIds implements GeneratedStreamIds {
   readonly readers: StreamReaders;
-  /** By key, the id that new ids must exceed. */
+  /** For each stream's key, the id from earlier tests that XADD's new ids must exceed. */
   readonly #ofEarlierTests = new Map<ByteString, StreamId>();
   /**
-   * By key, the last generated id. Null until a hook resets the nodes, because without resets the map would
-   * only grow.
+   * The last id that XADD has generated in this test, by key. Null until a hook resets the nodes, because
+   * without resets the map would only grow.
    */
   #ofThisTest: Map<ByteString, StreamId> | null = null;
   readonly #readKeys = new Set<ByteString>();

@@ -25,7 +25,10 @@ export class Polls {
   readonly #recent: string[] = [];
   #repeats = 0;
 
-  /** @returns whether the event loop should turn before this reply is returned. */
+  /**
+   * Records a command, and returns whether it is a poll that should yield to the event loop before it
+   * resolves.
+   */
   onReply(args: readonly CommandArgument[], reply: unknown): boolean {
     const words = args
       .slice(0, 4)
