@@ -66,7 +66,8 @@ export function registrationOf(hooks: RunnerHooks): FoundHooks {
       let isFirst = true;
       if (isJest) onConcurrentJestTest.add((test) => run(test, false));
       beforeEach(function (this: unknown) {
-        // A file with a top-level await may have defined hooks after the start.
+        // Our after-hooks are defined again to stay last, because a file with a top-level await may have
+        // added hooks since.
         if (isFirst && isInNodeTestHook()) for (const defineAgain of afterHooks) defineAgain();
         isFirst = false;
         // biome-ignore lint/complexity/noArguments: a declared parameter would be taken for `done`.

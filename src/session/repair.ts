@@ -10,11 +10,17 @@ import { clientWaitMs } from './client-wait.js';
 
 /** The limit of a recovery. It is longer than a failover with the default timeouts, which a restart may have to wait for. */
 const MAX_RECOVERY = '5m';
-/** The limit for nodes that were not healthy before the test either, and so may never be. */
+/** The recovery timeout for nodes that were not healthy before the test either, and so may never be. */
 const MAX_UNCERTAIN_RECOVERY = '30s';
-/** A problem from before the test can hide a new one for this long: a restarted master rejoins its cluster after at most 5 s. */
+/**
+ * How long to wait first for nodes that were already unhealthy before the test. Their old problem can hide a
+ * restarted master, which rejoins its cluster after at most 5 s.
+ */
 const REJOIN = '5s';
-/** A Sentinel reconnects and pings within this time. If it left TILT mode sooner, it could take healthy nodes for down. */
+/**
+ * How long a Sentinel gets to reconnect and ping before its TILT mode is ended. If it left TILT mode sooner,
+ * it could take healthy nodes for down.
+ */
 const TILT_RECOVERY = '2s';
 
 /**

@@ -1,4 +1,7 @@
-/** Creates the parts that every deployment has and joins them. A part sees the core, and only the parts that its type names. */
+/**
+ * Creates and connects the components of a deployment: time, faults, clients, hostnames and so on. Each sees
+ * the Core, and only the other components that its type names.
+ */
 
 import { PendingCalls } from '../../api/calls/pending-calls.js';
 import type { Demands } from '../../api/check-calls.js';

@@ -25,7 +25,10 @@ export interface Route {
   readonly target: Master | undefined;
 }
 
-/** A key as one master has it or lacks it. The value is not cloned: only a write changes it, and that makes a new Copy. */
+/**
+ * A key's value on one master, or its absence there. The value is not cloned: only a write changes it, and
+ * that makes a new Copy.
+ */
 export interface Copy {
   readonly on: Master;
   readonly entry: Entry | undefined;
@@ -53,7 +56,7 @@ export class ServedSlot {
   readonly #intact = new Map<KeyId, Copy>();
   /** The datasets that have lost a key while they claimed the slot, as in a slot dispute. */
   readonly #holders = new WeakSet<Dataset>();
-  /** The losses whose written copy a migration has replaced or taken away. */
+  /** The lost keys whose written value a migration has since overwritten or moved away. */
   readonly #displaced = new WeakSet<Loss>();
   #pruneAtSize = 0;
   #route: Route;

@@ -1,6 +1,7 @@
 /**
- * Lists the writes behind the losses that served-slot.ts finds. A slot is watched from its first CLUSTER SETSLOT until a reset,
- * because a replica or a file can bring back a copy of a key long after the migration.
+ * Reports the writes that interrupted slot migrations lose, for the keys that served-slot.ts finds. A slot is
+ * watched from its first CLUSTER SETSLOT until a reset, because a replica or a file can bring back a copy of
+ * a key long after the migration.
  */
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import { Contents, type KeyId, keyOf } from './contents.js';
@@ -272,7 +273,8 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
         const own = flushes(write)
           ? group.filter(isRevived)
           : idsOf(write).flatMap((id) => byId.get(id) ?? []);
-        // Clients may still read what was migrated, and miss only a later write.
+        // A migration's own write is not lost if clients still read the migrated value, and miss only a later
+        // write.
         const isRead = (one: Finding): boolean =>
           isRevived(one) ||
           hasSameValue(one.loss.written, one.served) ||

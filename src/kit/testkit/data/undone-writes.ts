@@ -72,7 +72,7 @@ class Comparison {
   /** Keys that MIGRATE has taken away for good, so that no flush has deleted them. */
   readonly #migrated = new Set<KeyId>();
   readonly #differences = new Map<KeyId, Difference | null>();
-  /** The differences of the keys to which a key's values were moved or copied. */
+  /** For each key, the differences found in the other keys to which its values were moved or copied. */
   readonly #carried = new Map<KeyId, Set<Difference>>();
   readonly #rewrittenMembers = new Map<KeyId, Set<ByteString>>();
   /**

@@ -328,7 +328,7 @@ export class WriteLedger {
     if (changesShard) from.settled = from.content;
     else this.#handOver(node, from, master, to, atMs);
     from.leads = false;
-    // A takeover loses if the former master has reached a greater epoch meanwhile.
+    // CLUSTER FAILOVER TAKEOVER is reversed if the former master has reached a greater epoch meanwhile.
     if (
       from.run.cluster !== null &&
       master.isRunning &&

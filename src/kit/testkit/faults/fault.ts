@@ -7,7 +7,7 @@ import { type LimitOptions, limitOf } from '../../../base/limit.js';
 import { counted } from '../../../base/words.js';
 import { truncateFields } from '../events/truncation.js';
 
-/** What a fault needs of the list of active faults. */
+/** The interface through which a fault registers with its deployment, and waits for hits. */
 export interface FaultRegistry {
   /** @internal */
   readonly calls: PendingCalls;

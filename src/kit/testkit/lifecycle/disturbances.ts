@@ -19,7 +19,7 @@ export type DisturbedParts = Core & {
 };
 
 interface Disturbance<Item> {
-  /** What has to follow if something was undone: the nodes recover, or the released commands run. */
+  /** What to wait for after something was undone: the nodes' recovery, or the commands that were released. */
   readonly needs?: 'recovery' | 'settling';
   /** Runs before find() on real servers, whose state is known only after they have been asked. */
   refresh?(kit: DisturbedParts): Promise<unknown>;

@@ -6,7 +6,10 @@ import type { Core } from '../core.js';
 import type { Time } from '../time/time.js';
 
 const POLL_MS = 10;
-/** After this long without a connection or a command, clients have subscribed, and have sent what they had queued. */
+/**
+ * The time without a new connection or command after which clients count as having subscribed and sent their
+ * queued commands.
+ */
 const QUIET_MS = 30;
 /** The longest wait for connected clients to go quiet, which an application that polls never does. */
 const MAX_BUSY_MS = 300;

@@ -114,7 +114,7 @@ export class StreamReaders {
   }
 }
 
-/** Names a connection. A reset can give it a new session object. */
+/** Identifies a connection by its addresses, because a reset can give it a new Session object. */
 function connectionOf({ address, localAddress }: Session): string {
   return `${address}>${localAddress}`;
 }

@@ -1,4 +1,7 @@
-/** What built-in nodes get after the reset between two tests: a snapshot, or all that the application's start has left. */
+/**
+ * Builds the functions that fill built-in nodes after the reset between tests, from a snapshot or from the
+ * state saved for a rollback.
+ */
 import type { TestData } from '../../../api/between-tests-plan.js';
 import type { ClusterSnapshot } from '../../../api/types/snapshot.js';
 import { saveSettings } from '../../../server/node/lifecycle/saved-settings.js';

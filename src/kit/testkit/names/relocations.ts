@@ -12,7 +12,10 @@ import type { TestNode } from '../nodes/test-node.js';
  */
 let count = 0;
 
-/** What a name leads to: the primary, the replica, the cluster's node or the Sentinel with this index, or a fixed node. */
+/**
+ * The target of a redirected hostname: the primary, the replica, the cluster's node or the Sentinel with this
+ * index, or a fixed node.
+ */
 type Role = 'primary' | number | `sentinel ${number}` | TestNode;
 
 export class Relocations {
@@ -47,7 +50,7 @@ export class Relocations {
     return this.#lastOf(node, this.#clock.steadyMs());
   }
 
-  /** The relocations that lookups do not show yet. */
+  /** The reschedule() moves whose DNS delay has not passed yet. */
   get unpublished(): { publishedAtMs: number }[] {
     return [...this.#byRole.values()].flat().filter((one) => one.publishedAtMs > this.#clock.steadyMs());
   }

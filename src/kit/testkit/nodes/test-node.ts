@@ -55,7 +55,10 @@ export interface NodeRoles {
   onFilesLost?(node: TestNode): void;
 }
 
-/** What a node needs of the kit. The parts import this file, so their types cannot be imported here. */
+/**
+ * The deployment's components that a node uses. They import this file, so their own types cannot be imported
+ * here.
+ */
 interface NodeOwner extends CallTarget {
   readonly calls: PendingCalls;
   readonly pump: RealTimePump;

@@ -38,7 +38,10 @@ export function defaultSeed(file = callingFile()): number {
   return seed;
 }
 
-/** The root from which the running file derives this seed. It differs from rootSeed() if an earlier file has started the nodes. */
+/**
+ * The root seed from which the running file derives this seed. It differs from rootSeed() if an earlier file
+ * has started the nodes.
+ */
 export function rootOf(seed: number): number {
   const origin = origins.get(seed);
   if (origin === undefined) return rootSeed();

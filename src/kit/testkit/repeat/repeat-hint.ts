@@ -13,7 +13,7 @@ const STOPPED_HALFWAY =
 
 type Parts = Core & { readonly time: { hasStoppedHalfway: boolean } };
 
-/** What a test's outcome can depend on in one deployment. */
+/** The seed and dates of one deployment, which are needed to repeat a failed test. */
 export interface SeededRun extends Pick<Foundation, 'seed' | 'isSeedGiven' | 'strict'> {
   readonly dates: RunDates;
   readonly time?: Parts['time'];

@@ -9,7 +9,9 @@ import { TimeControl } from './time-control.js';
 
 /** The virtual time after which the wait for a reply fails. It is twice the timeout of MIGRATE. */
 const LIMIT_MS = 120_000;
-/** With a flowing clock the test gets this much real time to end the delay itself. */
+/**
+ * The real time to wait before fast-forwarding a flowing clock, so that the test can end the delay itself.
+ */
 const REAL_WAIT_MS = 5000;
 
 /** Fast-forwards until the reply arrives. @throws RedisTestClusterError TIMEOUT */

@@ -5,7 +5,10 @@
 import { promiseHooks } from 'node:v8';
 import { isCreatingCommand } from '../../../runtime/command-promises.js';
 
-/** Each promise costs a stack trace, so only this many are looked at: a few milliseconds of CPU. */
+/**
+ * The most promises that are inspected per outage. Each costs a stack trace, which adds up to a few
+ * milliseconds.
+ */
 const MAX_PROMISES = 1000;
 
 type Stop = () => void;

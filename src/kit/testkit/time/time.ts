@@ -53,7 +53,7 @@ export class Time {
   #firstMode: ClockMode | null = null;
   /** Jumps to the clients' deadlines with `clock: 'skipping'`; null in other modes. */
   #skipping: SkippingTime | null = null;
-  /** The mode to return to after handOver(); null when the clock has no other owner. */
+  /** The clock mode to restore when virtual time ends; null unless handOver() is in effect. */
   #modeAfterHandOver: ClockMode | null = null;
 
   constructor(kit: Parts, inProgress: () => UnderWay | null) {

@@ -58,7 +58,8 @@ export class TwoClocks {
    * @param isPolled whether the wait's own condition may have sent the requests that were refused.
    */
   async during<Result>(fastForward: () => Promise<Result>, isPolled?: () => boolean): Promise<Result> {
-    // The hooks repair the nodes between two tests without a call of the handle.
+    // Without a pending call of the user, this is the hooks' own fast-forward between tests, which needs no
+    // warning.
     if (!this.#watchesOutages || this.#kit.calls.count === 0) {
       this.endOutage();
       return await fastForward();

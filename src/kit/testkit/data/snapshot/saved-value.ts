@@ -6,7 +6,7 @@ import type { ValueLimits } from '../../../../server/rdb/value-codec.js';
 import { type Bulk, bytesToBulk } from '../../../../server/resp/long-bytes.js';
 import { converted, decode, shiftTimes } from './values.js';
 
-/** From this time on, which is in January 1970, all deadlines take the same number of bytes in a payload. */
+/** The Unix time (in January 1970) from which all deadlines take the same number of bytes in a payload. */
 const FIRST_WIDE_TIME_MS = 2 ** 31;
 
 /** How a shard decodes and replicates values. */
