@@ -56,6 +56,11 @@ export class LoopbackWait {
     this.#patches.onUndo(joinRouter({ rulesFor: () => [], onRealConnection }));
   }
 
+  /** Whether a handshake or a close may still be on its way, because the driver has gone on without it. */
+  get isUnsettled(): boolean {
+    return this.#hasOpenedOrClosed;
+  }
+
   /**
    * Postpones a turn of the driver while packets that it has to see may be on their way.
    * @param needsAllBytes the turn may make the clock jump, or end a wait of the test.

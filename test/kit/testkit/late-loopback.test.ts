@@ -90,22 +90,25 @@ it.each<[string, (server: Server, socket: Socket) => unknown]>([
 describe('virtual time', () => {
   it('stands still while connections to a server in the same thread open and close', async () => {
     const server = await start();
-    await server.inVirtualTime(async () => {
-      const greeter = createServer((socket) => socket.resume().write('hello')).listen(0, '127.0.0.1');
-      onTestFinished(() => void greeter.close());
-      await once(greeter, 'listening');
-      const startMs = Date.now();
-      const timeout = setTimeout(() => undefined, 5000);
-      for (let round = 0; round < 3 * ROUNDS; round++) {
-        const socket = connect((greeter.address() as AddressInfo).port, '127.0.0.1');
-        if (round % 2 === 0) socket.unref();
-        const [[peer]] = await Promise.all([once(greeter, 'connection'), once(socket, 'data')]);
-        socket.destroy();
-        await once(peer, 'close');
-      }
-      clearTimeout(timeout);
-      expect(Date.now() - startMs).toBe(0);
-    });
+    await server.inVirtualTime(
+      async () => {
+        const greeter = createServer((socket) => socket.resume().write('hello')).listen(0, '127.0.0.1');
+        onTestFinished(() => void greeter.close());
+        await once(greeter, 'listening');
+        const startMs = Date.now();
+        const timeout = setTimeout(() => undefined, 5000);
+        for (let round = 0; round < 3 * ROUNDS; round++) {
+          const socket = connect((greeter.address() as AddressInfo).port, '127.0.0.1');
+          if (round % 2 === 0) socket.unref();
+          const [[peer]] = await Promise.all([once(greeter, 'connection'), once(socket, 'data')]);
+          socket.destroy();
+          await once(peer, 'close');
+        }
+        clearTimeout(timeout);
+        expect(Date.now() - startMs).toBe(0);
+      },
+      { maxHold: '1m' },
+    );
   });
 
   it('lets a resumed node read its real sockets before the clock moves', async () => {
