@@ -40,7 +40,8 @@ const started = new Set<Started>();
 
 /**
  * Builds the setup and teardown functions for a shared deployment.
- * @param call the function that the user called. @param args its arguments.
+ * @param call the function that the user called.
+ * @param args its arguments.
  */
 export function globalSetup(
   call: string,

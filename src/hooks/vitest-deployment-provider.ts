@@ -16,8 +16,8 @@ import { afterHooksOf, internals } from './vitest-internals.js';
 interface TestReservation<Handle> {
   readonly handle: Promise<Handle>;
   /**
-   * Keeps the deployment beyond the end of the test, for an aroundEach() hook. @returns a function that
-   * releases it.
+   * Keeps the deployment beyond the end of the test, for an aroundEach() hook.
+   * @returns a function that releases it.
    */
   retain(): () => void;
 }

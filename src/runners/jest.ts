@@ -103,8 +103,8 @@ export function runLastInJest(hook: object): void {
 }
 
 /**
- * Tracks the running test with hooks in Jest 29, whose events cannot be subscribed to. @returns a function
- * that gives a beforeEach hook its test; undefined in other runners.
+ * Tracks the running test with hooks in Jest 29, whose events cannot be subscribed to.
+ * @returns a function that gives a beforeEach hook its test; undefined in other runners.
  */
 export function followJest29(
   afterEach: (hook: () => Promise<void>) => unknown,

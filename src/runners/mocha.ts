@@ -84,8 +84,8 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
       const transitMs = stopwatch.transitMs - earlierTransitMs;
       const isLate = !error && !runnable.isPending() && timeoutMs > 0 && tookMs > timeoutMs;
       const hookTitle = runnable.type === 'hook' ? runnable.title : undefined;
-      // Drops the warning of the timeout's timer, which would blame the test for a slow hook. Such a hook
-      // either has failed, or is named below.
+      // Drop the overrun warning that Mocha's timer has caused, which would blame the test for a slow hook.
+      // Such a hook either has failed, or is reported below.
       if (tookMs > timeoutMs) stopwatch.forgetOverrun(timeoutMs);
       done(
         isLate && stopwatch.onOverrun({ timeoutMs, tookMs, transitMs }, hookTitle)
@@ -189,8 +189,9 @@ function endAfterAllHooks(suite: MochaSuite): void {
 }
 
 /**
- * Postpones the work of an after hook until the suite's later ones have run. One that fails ends the list, so a new hook at its
- * end would not do. @returns false if there are none.
+ * Postpones the work of an after hook until the suite's later ones have run. One that fails ends the list, so
+ * a new hook at its end would not do.
+ * @returns false if there are none.
  */
 export function runLastInMocha({ test: own }: MochaContext, work: () => Promise<void>): boolean {
   const hooks = own.parent.getHooks('afterAll');

@@ -121,7 +121,8 @@ export function isInNodeTestHook(): boolean {
 
 /**
  * Makes later suite hooks of node:test wait for `beforeSuiteHook`. Call it in a hook, before the first
- * `await`. @returns false in other runners.
+ * `await`.
+ * @returns false in other runners.
  */
 export function watchNodeTestHooks(): boolean {
   ownFunctions();

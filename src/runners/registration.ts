@@ -34,8 +34,8 @@ export interface FoundHooks {
    */
   around(begin: Work, end: Work, timeoutMs?: number): void;
   /**
-   * Calls `run` before each test. It does nothing if no beforeEach hook was passed. @param run `isInHook` is
-   * false for a concurrent test of Jest, which has no hooks.
+   * Calls `run` before each test. It does nothing if no beforeEach hook was passed.
+   * @param run `isInHook` is false for a concurrent test of Jest, which has no hooks.
    */
   beforeEach(run: (test: RunningTest, isInHook: boolean) => Promise<void>): void;
 }

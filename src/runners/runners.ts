@@ -67,7 +67,8 @@ export function hookTimeoutMs(): number {
 
 /**
  * Tells from the call stack whether the runner itself has set a timer, and of which kind.
- * @param sites the callers of our async hook. @returns null for a timer of the test or the application.
+ * @param sites the callers of our async hook.
+ * @returns null for a timer of the test or the application.
  */
 export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
   const first = sites.findIndex(

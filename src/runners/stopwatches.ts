@@ -16,8 +16,8 @@ export interface Stopwatch {
   /** The part of `nowMs` in which commands and replies were on their way. */
   readonly transitMs: number;
   /**
-   * Reports a test or hook that passed, but took more virtual time than its timeout. @returns true if it has
-   * to fail.
+   * Reports a test or hook that passed, but took more virtual time than its timeout.
+   * @returns true if it has to fail.
    */
   onOverrun(timing: Timing, hookTitle?: string): boolean;
   /** Drops the warning that the timeout's timer has recorded for the test or hook that has just ended. */

@@ -7,7 +7,8 @@ import { vitestWorker } from './vitest-worker.js';
 
 /**
  * A function that is called after each test, and can add a note to its error.
- * @param printed the messages of the test's errors, or null if it has passed. @returns the text to add.
+ * @param printed the messages of the test's errors, or null if it has passed.
+ * @returns the text to add.
  */
 type Listener = (printed: string | null) => string;
 

@@ -50,8 +50,9 @@ export class FileTime {
 
   /**
    * Creates the FileTime for a hook such as useServer().
-   * @param given the option `virtualTime`. @returns null if it is off. @throws RedisTestClusterError
-   * INVALID_ARGUMENT
+   * @param given the option `virtualTime`.
+   * @returns null if it is off.
+   * @throws RedisTestClusterError INVALID_ARGUMENT
    */
   static of(call: string, given: boolean | FileTimeOptions = false): FileTime | null {
     if (typeof given !== 'boolean') checkFileTime(call, given);
@@ -119,8 +120,8 @@ export class FileTime {
   }
 
   /**
-   * Sets the test's start date, and seeds its random values. @param isPrepared whether a reset or a flush has
-   * run since beginTest().
+   * Sets the test's start date, and seeds its random values.
+   * @param isPrepared whether a reset or a flush has run since beginTest().
    */
   async handOver(test: RunningTest, isPrepared: boolean): Promise<void> {
     await this.#scope?.handOver(test.name, isPrepared);

@@ -18,8 +18,8 @@ export interface SuiteLifecycleOptions {
   /** Whether a test's outage ends before the next `beforeAll` or `afterAll` hook. */
   readonly endsOutages?: boolean;
   /**
-   * Runs before a test, or before the first of several concurrent tests. @returns a function that runs after
-   * the last of them and its hooks.
+   * Runs before a test, or before the first of several concurrent tests.
+   * @returns a function that runs after the last of them and its hooks.
    */
   readonly aroundTests?: () => () => Promise<void>;
 }
@@ -73,8 +73,8 @@ export class SuiteLifecycle {
   }
 
   /**
-   * Prepares the nodes and the clock for a test, and ties the handles' pending calls to it. @param isInHook
-   * false for a concurrent test of Jest.
+   * Prepares the nodes and the clock for a test, and ties the handles' pending calls to it.
+   * @param isInHook false for a concurrent test of Jest.
    */
   async beginTest(test: RunningTest, isInHook = true): Promise<void> {
     const { call, time, prepare, aroundTests, endsOutages } = this.#options;

@@ -27,7 +27,7 @@ export interface OwnChange {
   readonly isTaken: boolean;
 }
 
-/** The host of a server that listens at every address of 127.0.0.0/8. */
+/** A wildcard host, which stands for a server that listens at every address of 127.0.0.0/8. */
 export const EVERY_LOOPBACK = '127.*';
 /**
  * The limit on closed ports that are passed to a child process, so that they fit in an environment variable.

@@ -161,7 +161,7 @@ export interface Instance extends ClientHost {
   readonly builtIn: NodeProcess | null;
   interceptor: ClientInterceptor | null;
   connectionInterceptor?: ClientHost['connectionInterceptor'];
-  /** Addresses that only clients are given. */
+  /** The node addresses that clients get in replies instead of the real ones. Other nodes do not see them. */
   advertisedAddresses: AdvertisedAddresses | null;
   /** Changes or drops bus messages before the node receives them. */
   busFilter: ((message: BusMessage) => BusMessage | null) | null;

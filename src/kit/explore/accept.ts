@@ -101,8 +101,8 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
     const [cause, subject] = releasedCauseOf(asReleased(run));
     released.push({ cause, subject });
   }
-  // An entry without a failure id matches any failure. Drop guesses at a command that an experiment has
-  // proved harmless, so that the entry does not hide another bug in the same run.
+  // An `accept` entry without a failure id matches any failure. So drop the guessed causes at a command that
+  // an experiment has proved harmless, or the entry could hide another bug in the same run.
   const isAt = (one: Blame, { subject }: Blame): boolean =>
     commandGroupOf(one.subject) === commandGroupOf(subject);
   const isHarmless = (guess: Blame): boolean =>

@@ -7,7 +7,10 @@ import type { CommandId, PlannedFault, Schedule } from './schedule.js';
 
 /** One effect of a fault that an experiment undoes. A string in `at` is the `place` of a command. */
 export type Removal =
-  /** The node never sees the command. The client gets the reply of the failed run, if the fault lets it through. */
+  /**
+   * Skips a command, so the node never sees it. The client gets the reply of the failed run, unless the fault
+   * drops it.
+   */
   | { readonly kind: 'effect'; readonly at: string; readonly reply: ReplyFrame }
   /**
    * A key that expired or was lost is restored for the command, and then lives for at least `ms`. `at` is
@@ -19,13 +22,13 @@ export type Removal =
       readonly pattern: string;
       readonly ms: number;
     }
-  /** A SENTINEL FAILOVER waits until withFaults() settles, so no command runs on the old primary. */
+  /** Delays a SENTINEL FAILOVER until withFaults() settles, so that no command runs on the old primary. */
   | { readonly kind: 'old-primary' }
-  /** The node of an `empty-restart` returns with its data. */
+  /** Lets the node of an `empty-restart` fault keep its data. */
   | { readonly kind: 'lost-data' }
-  /** An outage does not close the connections that are blocked or subscribed with this command. */
+  /** Keeps connections open during an outage if they are blocked or subscribed with this command. */
   | { readonly kind: 'lost-wait'; readonly signature: string }
-  /** Once a node has had one of these scripts, every node has it. */
+  /** Prevents NOSCRIPT for these scripts: once one node has had a script, every node gets it. */
   | { readonly kind: 'missing-script'; readonly scripts: readonly string[] }
   /**
    * Commands with these signatures run in this order. None waits longer than `ms` for its turn. With
@@ -37,16 +40,16 @@ export type Removal =
       readonly ms: number;
       readonly mayPass: boolean;
     }
-  /** No command runs while a `slow-task` fault delays a task, for at most `ms`. */
+  /** Holds back all commands while a `slow-task` fault delays a task, for at most `ms`. */
   | { readonly kind: 'overtaking'; readonly ms: number }
-  /** The write of a `lost-write` is replicated before its master dies. */
+  /** Replicates the write of a `lost-write` fault before its master dies. */
   | { readonly kind: 'lost-write' }
   /**
-   * This message reaches its subscriber before the connection closes, or this PUBLISH waits for the
-   * subscribers to return. One of them must subscribe to `channel`.
+   * Prevents the loss of a Pub/Sub message: it is delivered before the connection closes, or its PUBLISH
+   * waits until the subscribers are back, including one of `channel`.
    */
   | { readonly kind: 'lost-message'; readonly at: string; readonly channel?: string | undefined }
-  /** This reply, and those to the rest of its pipeline, arrive before the connection closes. */
+  /** Delivers a command's reply, and those to the rest of its pipeline, before the connection closes. */
   | { readonly kind: 'lost-reply'; readonly at: string }
   /** A new connection that sends this command without a SELECT gets the database of the connection that has closed. */
   | { readonly kind: 'lost-select'; readonly signature: string }
@@ -58,8 +61,8 @@ export interface Experiment {
   /** The text that completes the sentence "The scenario passes if ..." in a finding. */
   readonly condition: string;
   /**
-   * The removals for a control run that keeps the whole delay, where `removals` would shorten it. If that run
-   * fails with the commands in their usual order, the delay was the cause, not the order.
+   * Replaces `removals` in a control run that restores the order of commands, but keeps the fault's whole
+   * delay. If that run fails, the cause was the delay and not the order.
    */
   readonly control?: readonly Removal[];
   /**

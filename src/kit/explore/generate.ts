@@ -47,8 +47,8 @@ export interface FaultChoice {
   /** Whether a `stale-read` also hits a single replica, and outlasts a WAIT. */
   readonly lagsOneReplica: boolean;
   /**
-   * A `stall` also ends before and after each command that overtakes it, and waits for a conflicting command
-   * that comes late.
+   * Whether a `stall` is also tried with other lengths: ending before and after each command that overtakes
+   * it, and lasting until a late conflicting command.
    */
   readonly variesStalls: boolean;
   /**
@@ -209,7 +209,7 @@ export function shorterWaitsOf(run: Run, { variesStalls }: FaultChoice, sites: C
     .flatMap((other, index) =>
       polls.has(other) ? [] : { target, fault: { ...fault, wait: { ...wait, commands: index + 1 } } },
     );
-  // Time passes in a stall, so it is a fault even if nothing overtakes it.
+  // A `stall` is also tried with no overtaking command, because the time that passes is a fault in itself.
   const alone =
     isStall && overtakers.length > 0 ? [{ target, fault: { kind: fault.kind, at: fault.at } }] : [];
   return {

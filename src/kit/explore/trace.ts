@@ -160,8 +160,9 @@ export interface ConnectionLife {
   readonly isFromSetup: boolean;
   readonly openedAt: number;
   /**
-   * When the connection closed and which side closed it; a fault counts as `node`. `at` is `noticedAt` minus
-   * the notes directly before it. Null if the connection was open when the scenario ended.
+   * When the connection closed, and which side closed it; a fault counts as `node`. `noticedAt` is the
+   * position in the trace at which the close was seen, and `at` lies before any notes that directly precede
+   * it. Null if the connection was open when the scenario ended.
    */
   closed: { readonly at: number; readonly noticedAt: number; readonly by: 'client' | 'node' } | null;
   /** The blocking command or the subscription in which the connection waited when it closed. */
@@ -234,7 +235,7 @@ export interface Run {
   readonly baseline: Run | null;
   /** Why a fault could not be carried out. Such a run says nothing about the scenario. */
   readonly obstacle: string | null;
-  /** Whether an experiment's removals were all carried out as planned. */
+  /** Whether an experiment has undone all the effects of faults that it was meant to. */
   readonly hasRemoved: boolean;
   /**
    * Whether identical commands arrived together, so the same schedule can run their clients in another order.

@@ -25,8 +25,8 @@ export function withNames(nodes: Nodes, book: AddressBook, present: () => NamesD
       const { lists } = nodes.describe();
       const known = Object.entries(book.data.places).filter(([key]) => key.startsWith(`${name}:`));
       const ports = known.map(([, place]) => nodeAt(place, lists[place[0]]) as Partial<Address>);
-      // The moves of all nodes are considered for a hostname without a redirect yet, because it may lead to
-      // any.
+      // A hostname that has no redirect yet may lead to any node, so the reschedule() calls of all nodes
+      // count.
       const moves =
         known.length === 0 ? Object.values(relocations) : ports.map(({ port }) => relocations[port ?? 0]);
       return Math.max(0, ...moves.map((move) => move?.published ?? 0));

@@ -40,7 +40,9 @@ export type Outcome =
    * the debug log.
    */
   | { readonly address: string; readonly route: Route; readonly why: string }
-  /** Only other ports of this host are redirected, so the real resolver must find it. */
+  /**
+   * This port is not redirected, although others of the host are, so the system's DNS must resolve the host.
+   */
   | { readonly realHost: string }
   /** The nodes are starting, and the rules are asked again afterwards. A TLS client has to know now whether they will have TLS. */
   | { readonly wait: () => Promise<void>; readonly isSecure: boolean };

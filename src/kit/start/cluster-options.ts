@@ -180,7 +180,10 @@ export interface ResolvedClusterOptions extends Omit<BackendOptions, 'topology'>
   readonly report: string | null;
 }
 
-/** The key of an option that only the setup entry sets: see `addressBlock` in the foundation of a kit. */
+/**
+ * The key of an internal option with which the setup entry gives a deployment its own block of simulated IP
+ * addresses.
+ */
 export const ADDRESS_BLOCK = Symbol('address block');
 
 const DEFAULT_HOST = '127.0.0.1';

@@ -15,7 +15,8 @@ import type { Reservation } from './reservation.js';
  * clock follows real time.
  */
 export function startReserved({ port, seed, strict, options }: Reservation, clock?: VirtualClock): Server {
-  // A test may have named an engine in the environment since the port was reserved.
+  // The server must be built in, even if a test has set REDIS_TEST_CLUSTER_ENGINE since the port was
+  // reserved.
   const given = { ...options, masters: 1, replicas: 0 };
   const resolved = { ...resolveClusterOptions({ ...given, strict, engine: 'built-in' }, () => seed), given };
   const log = new EventLog();

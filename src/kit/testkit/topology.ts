@@ -18,7 +18,11 @@ export type HealthCondition = 'ok' | 'converged' | 'in-sync';
 export interface Heartbeats {
   /** The next time, by its own clock, at which the node has more to do than heartbeats; null when it has now. */
   idleUntilMs(node: Node): number | null;
-  /** Draws the phases of the heartbeats again from the seed. @param round the number of the checkpoint. */
+  /**
+   * Reseeds the times at which the nodes send their heartbeats, so that they do not depend on whether idle
+   * time was skipped.
+   * @param round the number of the periodic checkpoint at which this happens.
+   */
   restart(nodes: readonly Node[], round: number): void;
   /**
    * Skips idle time before `targetMs` by the topology's own method.

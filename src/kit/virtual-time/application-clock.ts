@@ -29,7 +29,10 @@ const SHORT_LOOP_TIMEOUT_MS = 2;
 /** Where performance.now() starts if it must be the same in every run. It is later than any value read before the call. */
 const FIXED_START_MS = 86_400_000;
 
-/** keepRealTime() makes up a lag below this, which comes from the start of the nodes. A larger one was asked for. */
+/**
+ * The largest lag behind real time that keepRealTime() corrects. Such a lag comes from the start of the
+ * nodes, while a larger one is intended by the test.
+ */
 const MAX_CAUGHT_UP_MS = 1000;
 
 /**

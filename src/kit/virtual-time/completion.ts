@@ -1,8 +1,8 @@
 /**
- * Decides which commands complete at the end of a test's wait, without moving the clock. Tests advance by a
+ * Lets commands in flight complete at the end of a test's wait, without moving the clock. Tests advance by a
  * timer's delay, or by 0, and then assert both the time and the result. So each of those two events gets its
- * own count of rounds. Without `strict: 'latest'`, any other wait gets the rounds that the application has
- * not used since it was last quiet.
+ * own budget of rounds (iterations of the clock driver's loop). Without `strict: 'latest'`, any other wait
+ * gets what is left of the budget since the application was last idle.
  */
 import type { CommandCompletion } from '../testkit/time/time-control.js';
 import type { Connections } from './connections.js';
@@ -10,8 +10,8 @@ import type { DriverState } from './driver-state.js';
 import type { NodeClocks } from './node-clocks.js';
 
 /**
- * How many rounds of the driver commands get to complete at the end of a wait. Two rounds make a round trip.
- * The manual promises this number, and seeded runs depend on it.
+ * How many rounds of the clock driver's loop the commands in flight get at the end of a wait. One Redis round
+ * trip takes two. The manual promises this number, and seeded runs depend on it.
  */
 const COMPLETING_ROUNDS = 200;
 
@@ -19,13 +19,20 @@ export class Completion implements CommandCompletion {
   readonly #nodes: NodeClocks;
   readonly #connections: Connections;
   readonly #driver: DriverState;
-  /** The total number of busy rounds. Unlike the driver's count, it never restarts. */
+  /**
+   * The total number of rounds of the clock driver's loop in which the application was busy. It is never
+   * reset.
+   */
   #round = 0;
   /**
-   * The latest fired timer or advance(0): its time on the steady clock, and the last round for its commands.
+   * The latest fired timer or advance(0): its monotonic time, and the value of #round until which its
+   * commands may complete.
    */
   #event: { readonly atMs: number; readonly lastRound: number } | null = null;
-  /** The round at which the completion for a timer or advance(0) ends; null if none is running. */
+  /**
+   * The value of #round at which the commands of a timer or advance(0) stop being completed; null if none
+   * are.
+   */
   #lastRound: number | null = null;
   /** The number of waits that are completing commands without a preceding timer or advance(0). */
   #otherWaits = 0;
@@ -44,18 +51,22 @@ export class Completion implements CommandCompletion {
     return this.#connections.hasBytesInTransit;
   }
 
-  /** Whether bytes take no time in this round. */
+  /** Whether commands in flight are being completed, so that their round trips take no virtual time. */
   get isActive(): boolean {
     return this.#lastRound !== null || (this.#otherWaits > 0 && this.#driver.rounds < COMPLETING_ROUNDS);
   }
 
   onEvent(): void {
-    // Stored replay strings depend on the round in which each wait ends.
+    // explore() completes no commands, because its stored replay strings depend on exactly when each wait
+    // ends.
     if (this.#driver.options.isExploration) return;
     this.#event = { atMs: this.#driver.steadyMs, lastRound: this.#round + COMPLETING_ROUNDS };
   }
 
-  /** Counts a round, and returns the state of the completion for a timer or advance(0). */
+  /**
+   * Counts a round of the clock driver's loop, and returns whether the commands of a timer or advance(0) are
+   * still being completed.
+   */
   onBusyRound(): 'none' | 'running' | 'used-up' {
     this.#round++;
     if (this.#lastRound === null) return 'none';

@@ -55,7 +55,7 @@ export class End implements SocketDriver, ClientSocket {
   #early: (() => void) | null = null;
   #chunks: Buffer[] = [];
   #queuedBytes = 0;
-  /** What deliver() has taken, and the socket gets in the next turn. */
+  /** The data that deliver() has dequeued, which the socket receives in the next turn of the event loop. */
   readonly #arriving: Buffer[] = [];
   #ending: 'end' | 'reset' | null = null;
   #hasEnded = false;
@@ -204,7 +204,8 @@ export class End implements SocketDriver, ClientSocket {
   #send(all: Buffer, done: (error?: Error) => void): void {
     const peer = this.#peer;
     if (peer === null) {
-      // A socket that has been connected anew has forgotten this write. As in Node.js, the late close of its former connection fails a new one.
+      // A reconnected socket has forgotten this pending write. As in Node.js, the late close of its former
+      // connection then fails the new one.
       const fail = (): void => void ((this.socket.destroyed || !this.#isClosed) && done(unsentError()));
       this.socket.once('close', fail);
       this.#early = () => {

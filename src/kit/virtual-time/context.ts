@@ -52,8 +52,8 @@ export interface ApplicationParts {
  */
 const storage = new AsyncLocalStorage<ApplicationParts | null>();
 /**
- * The applications of files that run wholly in virtual time. The last one owns all code that has no other
- * application and has not explicitly left virtual time.
+ * The applications of test files that run wholly in virtual time. Code runs on the last one's clock, unless
+ * it belongs to another application or has explicitly left virtual time.
  */
 export const fileApplications: ApplicationParts[] = [];
 /** The applications that are on a virtual clock now. */

@@ -16,8 +16,8 @@ export interface DriverOptions {
    */
   readonly isWholeFile: boolean;
   /**
-   * Whether explore() is running. Bytes then move only in the driver's rounds, whose order the replay strings
-   * record.
+   * Whether explore() is running. Only the clock driver's loop then delivers bytes, because replay strings
+   * depend on that order.
    */
   readonly isExploration: boolean;
   /**

@@ -6,7 +6,7 @@ import type { SlowCause, SlowKind } from './speed/causes.js';
 export interface DriverState {
   readonly options: DriverOptions;
   readonly steadyMs: number;
-  /** The number of the driver's rounds since the application was last idle. */
+  /** How many rounds (iterations) the clock driver's loop has made since the application was last idle. */
   readonly rounds: number;
   /** Whether the application has been busy for so long that the test's waits end without it becoming idle. */
   readonly isNeverIdle: boolean;
@@ -18,7 +18,7 @@ export interface DriverState {
   readonly msToNextWakeUp: number;
 }
 
-/** What keeps the clock from jumping in one round. */
+/** The pending work and open connections that currently keep the clock from jumping. */
 export interface Obstacles {
   readonly work: readonly Work<SlowKind>[];
   /**

@@ -180,7 +180,8 @@ export class FileScope implements FileClockPolicy {
     this.#watchesFakeTimers = options.roundTrip === undefined;
     this.#budgetMs = timeout === undefined ? undefined : toMilliseconds(timeout, 'timeout');
     this.#firesTimeouts = timeouts === 'both';
-    // The nodes may have yet to follow the real time of a long import, which is no part of a test.
+    // The nodes' clock may still have to catch up with a long import. That time must not count towards a
+    // test's timeout.
     this.#timeouts = new RunnerTimeouts(
       () => this.#passedMs + this.application.clock.aheadMs,
       this.#firesTimeouts,
@@ -490,7 +491,8 @@ export class FileScope implements FileClockPolicy {
   #onRunnerTimer(resource: object, kind: RunnerTimer): void {
     const timeout = new RunningTimeout(resource);
     if (kind === 'other') {
-      // The runner yields for a turn. That is no sign that the test is waiting.
+      // A runner's timer of at most 1 ms only yields to the event loop, and does not mean that the test has
+      // timed out.
       if (timeout.delayMs <= 1)
         this.application.work.holdWhile(
           resource,

@@ -75,7 +75,8 @@ export class FixtureTime {
     const untilFinished = (): Promise<void> =>
       new Promise((resolve) => {
         const end = (): void => {
-          // At real speed, the application's clock is ahead of the nodes, whose date the next step takes.
+          // Bring the nodes up to the application's time, which is ahead at real speed, because the next hook
+          // or test starts at the nodes' date.
           if (this.#setUps.delete(end)) this.#kit.pump.reachOwner();
           resolve();
         };
@@ -102,7 +103,8 @@ export class FixtureTime {
 
   get #setUpOptions(): VirtualTimeOptions {
     const { strict, startTimeMs } = this.#kit.foundation;
-    // A replay changes only the date of a set-up that had run in real time.
+    // Without `strict: 'latest'`, a set-up runs in virtual time only in a replay, which must change nothing
+    // but its date.
     if (strict !== 'latest') return { ...this.#options, outsidePeers: 'always-real-time' };
     // Commands must not make the test begin after its startTime.
     return startTimeMs == null ? this.#options : { ...this.#options, roundTrip: 0 };

@@ -1,6 +1,6 @@
 /**
- * The deployments that the code of a file has started by itself. Their clocks follow real time, and skip what
- * the file's clock skips.
+ * Keeps deployments that a test file starts itself, as with startServer(), in step with the file's virtual
+ * time. Their clocks run in real time, and jump whenever the file's clock does.
  */
 import { realNowMs } from '../../runtime/natives.js';
 import type { Kit } from '../testkit/kit.js';

@@ -6,7 +6,10 @@ import { type CallSites, detached, isOutsideNode } from '../../runtime/call-site
 
 /** A callback that was set this often in one test, and never by the test runner, costs no further stack. */
 const KNOWN_AFTER = 100;
-/** This many timers in a row with one callback, delay and place are a loop, once their delay has passed. */
+/**
+ * This many timers in a row with the same callback, delay and call site count as a loop, once their delay has
+ * passed.
+ */
 const LOOP_AFTER = 20;
 /**
  * One in this many timers of a loop has its stack captured and compared with the loop's. It is a prime, so

@@ -1,7 +1,8 @@
 /**
- * While the application is never idle, the clock advances slowly by the count of the driver's rounds, so that
- * the run repeats. With slow turns, as when React renders, that outlasts the test. So in a whole file, once
- * waiting has cost MAX_SLOW_MS, a timer fires as soon as it would have in real time.
+ * Keeps a busy loop from delaying timers for too long. While the application is never idle, the clock
+ * advances by a small step per iteration of the driver's loop, so that the run repeats. With slow iterations,
+ * as when React renders, the test would time out. So for a whole file in virtual time, once waiting has cost
+ * MAX_SLOW_MS, a timer fires as soon as it would have in real time.
  */
 import type { Application } from './application.js';
 import type { DriverState } from './driver-state.js';
@@ -11,14 +12,20 @@ import type { DriverState } from './driver-state.js';
  * fewer runs repeat on a busy machine. With double, the default timeout of Jest and vitest comes first.
  */
 const MAX_SLOW_MS = 2500;
-/** After this many busy rounds without a command, the application is taken to be in a busy loop. */
+/**
+ * The application counts as being in a busy loop after this many rounds of the clock driver's loop without
+ * idling or sending a command.
+ */
 const SPINNING_ROUNDS = 4;
 
 export class LateTimers {
   readonly #application: Application;
   readonly #driver: DriverState;
   readonly #turnsPerRound: number;
-  /** The busy rounds in a row that have exchanged nothing with the nodes. */
+  /**
+   * For how many rounds of the clock driver's loop in a row the application has been busy without any Redis
+   * traffic.
+   */
   #spinningRounds = 0;
 
   /** @param turnsPerRound the turns of the event loop in one round of the driver, during a busy loop. */

@@ -11,7 +11,10 @@ import { joinRouter } from '../routing/router.js';
 import { type ApplicationParts, inside } from './context.js';
 import type { NodeClocks } from './node-clocks.js';
 
-/** The driver goes on after this many marker packets in a row, because some socket may never stop sending. */
+/**
+ * The most marker packets in a row that are sent through the loopback to wait for earlier packets. The limit
+ * is needed because a socket may never stop sending.
+ */
 const MAX_MARKERS = 8;
 
 export class LoopbackWait {
@@ -19,11 +22,15 @@ export class LoopbackWait {
   readonly #nodes: NodeClocks;
   readonly #application: ApplicationParts;
   readonly #patches = new Patches();
-  /** Whether a real socket has written or begun to connect since the last marker. */
+  /**
+   * Whether a real socket has written or begun to connect since the loopback was last flushed with a marker
+   * packet.
+   */
   #hasSent: boolean;
   /**
-   * Whether a real socket has opened or closed since the last marker. Until the other end knows of that, the
-   * driver would see only one end, take it for a connection to another program, and run at real speed.
+   * Whether a real socket has opened or closed since the loopback was last flushed with a marker packet.
+   * Until the other end knows of that, the driver would see only one end, take it for a connection to another
+   * program, and run at real speed.
    */
   #hasOpenedOrClosed = false;
   #markersInRow = 0;

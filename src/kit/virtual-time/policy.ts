@@ -1,13 +1,13 @@
 /** How virtual time differs between an inVirtualTime() call, an exploration and a whole file. */
 export interface Policy {
   /**
-   * Whether the application owns all code of the thread that has no other application and has not explicitly
-   * left virtual time. Handlers then need no wrapping.
+   * Whether all code of the thread runs in this virtual time by default, unless it is on another virtual
+   * clock or has explicitly left. Event handlers then need no wrapper to enter it.
    */
   readonly ownsThread: boolean;
   /**
-   * Whether the application owns all new connections to the nodes, even those of a client that was created
-   * outside virtual time.
+   * Whether all new connections to the nodes run in virtual time, even those of a client that was created
+   * outside it.
    */
   readonly adoptsConnections: boolean;
   /**

@@ -68,7 +68,7 @@ export interface ScopeOptions extends Omit<VirtualTimeOptions, 'timeout'> {
   readonly isAroundTest?: boolean;
 }
 
-/** What a file's scope needs of a deployment that is yet to start. */
+/** The parts of a deployment that a file's virtual time needs before that deployment has started. */
 export interface ComingNodes {
   readonly clock: VirtualClock;
   readonly seed: number;
@@ -96,7 +96,8 @@ export async function inVirtualTime<Result>(
   const run = async (): Promise<Awaited<Result>> => {
     const outerRandom = options.seed === undefined ? undefined : scopes.get(kit)?.application.random;
     const opening = Scope.open(kit, options);
-    // Read at once, because an overlapping call can set its own seed during the await.
+    // The random generator is read before any await, during which an overlapping inVirtualTime() call could
+    // set its own seed.
     const random = scopes.get(kit)?.application.random;
     const scope = await opening;
     try {
@@ -241,7 +242,8 @@ export class Scope implements DriverHost {
       : null;
     const running = inside(this.application, () => this.#driver.run());
     (background === undefined ? holdProcessFor(running) : running).catch((error) => {
-      // In a whole file there may be no action to fail, and the runner reports an unhandled rejection.
+      // With a whole file in virtual time, there may be no inVirtualTime() call to reject. The runner then
+      // reports the error as an unhandled rejection.
       if (background !== undefined && this.#actions.size === 0) throw error;
       this.#failAll(error);
     });
@@ -431,7 +433,8 @@ export class Scope implements DriverHost {
   }
 
   onAdvanced(durationMs: number, caughtUpMs: number): void {
-    // The start of a runner's timeout includes the time that the nodes had yet to catch up on.
+    // Time that the test has asked for does not count towards the runner's timeouts. The nodes' catching up
+    // with the application always counts, because a timeout's start time already includes it.
     this.#background?.onAdvanced(this.#activeFilePolicy === undefined ? caughtUpMs : durationMs);
   }
 

@@ -3,9 +3,9 @@ import { isVitestImporting } from '../../runners/vitest-worker.js';
 import type { Application } from './application.js';
 
 /**
- * A sleep at the top of a file looks like a background timer beside the runner's work. It is recognised after
- * as many idle rounds as it has milliseconds, between MIN_ROUNDS and MAX_ROUNDS. Each round sleeps for 1 ms,
- * and a stall is only one of them.
+ * The fewest idle rounds of the clock driver's loop after which a timer from the imports counts as a
+ * top-level sleep, and not as a background timer. It takes one round per millisecond of its delay, between
+ * MIN_ROUNDS and MAX_ROUNDS. Each round sleeps for 1 ms, and a stall of the process counts as only one.
  */
 const MIN_ROUNDS = 100;
 const MAX_ROUNDS = 1000;

@@ -4,8 +4,8 @@ import type { Work } from '../waiting/real-work.js';
 import type { SlowKind } from './speed/causes.js';
 
 /**
- * A stop of the clock ends after this many busy rounds without work. Otherwise an endless loop around
- * setImmediate() would join unrelated work.
+ * Real work no longer stops the clock after this many rounds of the driver's loop without any. Otherwise an
+ * endless loop around setImmediate() would make unrelated operations share one `maxHold`.
  */
 const GAP_ROUNDS = 20;
 /**
@@ -26,7 +26,7 @@ export class WorkHold {
   /** The real time at which work began to stop the clock; null if no such stop is in progress. */
   #sinceMs: number | null = null;
   #gapRounds = 0;
-  /** The real time of the last round that had work. */
+  /** The real time at which real work, such as file I/O, was last seen pending. */
   #lastWorkMs = 0;
 
   /** Whether a stop of the clock is in progress, including the short gaps between its pieces of work. */
@@ -34,7 +34,7 @@ export class WorkHold {
     return this.#sinceMs !== null;
   }
 
-  /** Whether the last round had work. */
+  /** Whether real work, such as file I/O, was pending at the clock driver's last check. */
   get hasWork(): boolean {
     return this.#sinceMs !== null && this.#gapRounds === 0;
   }

@@ -1,6 +1,7 @@
 /**
- * Bytes between clients and nodes wait while real work stops the clock, so that its speed cannot change a run. A series of HTTP requests
- * or file operations leaves no gap for them. So they also move between two of its steps, where nothing else is running.
+ * Delivers Redis traffic between the steps of a series of HTTP requests or file operations, where nothing
+ * else is running. Traffic normally waits while such work stops the clock, so that the work's speed cannot
+ * change a run, but a series would hold it up until its end.
  */
 import type { Shuffled } from '../waiting/real-work.js';
 import type { Application } from './application.js';

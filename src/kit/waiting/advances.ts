@@ -31,7 +31,7 @@ export class Advances {
     return this.#clients?.haveSent(isOnClock) === true;
   }
 
-  /** Whether that much real time has passed since the first call with this subject. */
+  /** Whether the given real time has passed since this method was first called for `subject`. */
   hasLasted(subject: object, durationMs: number): boolean {
     const nowMs = realMonotonicMs();
     const seenMs = this.#seenMs.get(subject) ?? nowMs;

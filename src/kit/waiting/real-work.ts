@@ -183,8 +183,9 @@ export class RealWork {
   }
 
   /**
-   * What the self-contained work since the last call may have reordered.
-   * The answer must not depend on its speed too: work that ends before it was ever seen as pending also counts.
+   * Returns which socket writes may have been reordered by real work, such as file I/O, since the last call.
+   * Work that ended before it was seen as pending counts too, so that the answer does not depend on its
+   * speed.
    */
   takeShuffled(): Shuffled {
     const shuffled = !this.#hasRun ? 'nothing' : this.#hasRaced ? 'all' : 'replies';

@@ -15,7 +15,10 @@ export class IdlePrograms {
     this.#members = members;
   }
 
-  /** Returns the topmost programs in the snapshot, except those below a child that is known only to wait. */
+  /**
+   * Returns the topmost programs in a snapshot of the process table, except those below a child that only
+   * waits for Node.js.
+   */
   rootsBeside(accounted: ReadonlySet<number>): ProcessEntry[] {
     return this.#entries.filter(
       ({ parent }) =>

@@ -192,8 +192,8 @@ export class NodeTime {
   }
 
   /**
-   * Skips a whole suspension in one jump. That suspends all processes, since any that wakes waits for the
-   * jump.
+   * Skips the suspended part of an advance() with `suspend` in one jump. No process runs meanwhile, since any
+   * that wakes waits for the jump to end.
    */
   #passSuspension(): void {
     const endMs = realMonotonicMs() + LONGEST_JUMP_MS;

@@ -18,7 +18,8 @@ export interface RunOptions extends SetupOptions {
   /** The addresses that the Compose file gives to each node, or null without --compose. */
   readonly seats: Composition['seats'] | null;
   /**
-   * The addresses that the Compose file has added to `unreachable`. No test is known to expect them to fail.
+   * The addresses that were added to `unreachable` because of the Compose file. Unlike with those that the
+   * user lists, a failed connection there is probably not intended.
    */
   readonly unserved: readonly string[];
 }
@@ -76,8 +77,8 @@ function isListed(address: string, list: readonly string[]): boolean {
 }
 
 /**
- * Merges the options with a Compose file. Its services replace all configured deployments, except one whose
- * `addresses` stand for a skipped service.
+ * Merges the options with a Compose file, whose services replace the configured deployments. A deployment
+ * with `addresses` is kept if it can take the place of a service that could not be emulated.
  */
 function composed(own: SetupOptions, { options, missingTopologies }: Composition): SetupOptions {
   if (engineOf(undefined) !== null)

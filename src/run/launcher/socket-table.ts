@@ -123,8 +123,8 @@ export class SocketTable implements MemberListener {
     const { end, otherKey, member } = known;
     const other = this.#ends.get(otherKey)?.end;
     const who = member?.name;
-    // A begun connection counts as paired, because a client that exits or gives up early never reports its
-    // socket.
+    // A connection that a process of the run has begun counts as internal even without its client socket,
+    // because a client that exits or gives up early never reports that socket.
     known.isPaired ||= other !== undefined || this.#begun.has(otherKey);
     if (known.isPaired || end.peer === 'inside') {
       const isUnread = other !== undefined && hasUnread(end, other);

@@ -12,8 +12,8 @@ import type { Services } from './protocol.js';
 
 export class Redirects {
   /**
-   * Whether unlisted addresses are let through, because this process only prepares the arguments of another
-   * Node.js program, which will refuse them itself.
+   * Whether connections to unknown Redis addresses are not refused here, because this process only prepares
+   * the arguments of another Node.js program, which will refuse them itself.
    */
   leavesRefusals = false;
   readonly #journal: Journal;

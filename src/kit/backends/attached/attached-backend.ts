@@ -127,7 +127,8 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
 
   /** Connects to a node. One that cannot be used counts as stopped. @returns why it cannot; null if it can. */
   async #connect(server: AttachedServer): Promise<string | null> {
-    // Waits of the test must neither be delayed by this attempt nor fail with it.
+    // The server is unlisted while it reconnects, so that the test's waits are neither delayed nor failed by
+    // the attempt.
     this.servers.delete(server);
     try {
       await server.ports.reopen();
@@ -172,7 +173,7 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
       this.pump.input(() => server.kill());
       listener.onRemoved(server);
     }
-    // In the background, because a frozen node takes the whole timeout every time.
+    // The reconnect is not awaited, because a frozen node takes the whole timeout every time.
     if (realNowMs() >= this.#nextTryMs) void this.#retryStopped(known);
   }
 

@@ -26,7 +26,7 @@ export interface AttachSettings {
 
 export interface ListedNode extends Announced {
   readonly id: string;
-  /** The cluster as that node would have it in its nodes.conf. */
+  /** This node's view of the cluster, in the format of nodes.conf. */
   readonly nodesConf: string;
 }
 

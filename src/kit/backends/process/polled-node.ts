@@ -132,7 +132,7 @@ export class PolledNode implements NodeView {
       monitoring === undefined
         ? await pollServer(control, this.#clusterHost, this.view)
         : { ...this.view, sentinel: await pollSentinel(control, monitoring.name) };
-    // The second attempt is on a new connection.
+    // A failed poll is tried once more, on a new connection.
     const view = await poll()
       .catch(poll)
       .catch((error: Error) => error);

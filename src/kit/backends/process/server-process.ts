@@ -199,7 +199,8 @@ export abstract class ServerProcess implements RelayHost {
     const node = this.#node;
     const control = node?.polling?.control;
     if (control === undefined || this.state !== 'running') return;
-    // Polls send INFO too, so the statistics show no further command. The second attempt is on a new connection.
+    // The probe is INFO, which polls send anyway, so no new command shows in the statistics. A failed probe
+    // is tried once more, on a new connection.
     const probe = () => control.run('INFO', 'cluster');
     const isGone = probe()
       .catch(probe)

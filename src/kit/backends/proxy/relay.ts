@@ -43,7 +43,7 @@ export class Relay {
       barrier: new CloseBarrier(),
     };
     const { clock } = host.network;
-    // Logins, output limits and statistics are left to the server.
+    // A stub for the relay's hooks for logins, output limits and statistics, which the real server handles.
     const nothing = (): null => null;
     this.#owner = {
       version: host.version,

@@ -90,7 +90,7 @@ export class RelayedOutput {
     const held: (Part | (() => void))[] = [first];
     this.#held = held;
     const needsDiscovery = this.#sawUnknownNode;
-    // One update serves all replies that arrived together.
+    // Wait one microtask, so that one poll of the server covers all replies that arrived together.
     await Promise.resolve();
     const covered = held.length;
     await host.refresh();
@@ -166,7 +166,8 @@ export class RelayedOutput {
     for (const piece of frame) this.#collected.push(piece);
     if (action === null) return;
     const session = this.#session;
-    // A blocked session would keep the action for the command that it is blocked on, which is a later one.
+    // Hide the session's blocked state. Otherwise the fault's action would be applied to the reply of the
+    // blocking command, which comes later.
     const { blocked } = session;
     if (blocked !== null) session.resume();
     session.runUnder(action, () => {

@@ -135,7 +135,7 @@ export class ReplyMatcher<Command extends SentCommand> {
     }
   }
 
-  /** Follows the state of the connection on the server. */
+  /** Tracks how an answered command has changed the connection's state on the server. */
   #follow(source: Command, start: ByteString): void {
     if (this.#queued !== null && start === '+QUEUED\r\n') {
       this.#queued.push(source);

@@ -1,7 +1,7 @@
 /**
  * A control experiment for an unproved cause: the command gets its reply, and only then does the connection
- * close. That removes too much to prove anything. But if the scenario still fails in the same way, the
- * reconnect alone breaks it.
+ * close. A pass proves nothing, because this undoes most of the fault. But the same failure shows that the
+ * reconnect alone breaks the scenario.
  */
 import type { Removal } from '../experiment.js';
 import type { Run } from '../trace.js';
@@ -11,8 +11,8 @@ import { neverRan } from './first-difference.js';
 import { proposalsOf } from './proposals.js';
 
 /**
- * The removals that reduce the last fault to a mere reconnect. Undefined if the error itself shows its cause,
- * or if the fault led to no reconnect.
+ * The changes to a run that reduce its last fault to a mere reconnect. Undefined if the error itself shows
+ * its cause, or if the fault led to no reconnect.
  */
 export function bareReconnect(evidence: Evidence): Removal[] | undefined {
   const { last, hit } = evidence;

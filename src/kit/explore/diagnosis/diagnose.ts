@@ -87,8 +87,8 @@ export class Diagnoser {
       return `${key} ${commandGroupOf(subject)} ${removal?.kind === 'fault' ? `milder ${removal.milder?.kind}` : removal?.kind}`;
     });
     const anyFault = [failureIdOf(run.failure as RunFailure), ...keys].join();
-    // A proof is cached for all faults. A refutation is cached only for these, because a fault can add a
-    // second cause.
+    // If experiments prove a cause, that result is reused for runs with any faults. If they refute it, the
+    // result is reused only for the same kinds of fault, because another fault can add a second cause.
     const theseFaults = [anyFault, ...run.triggered.map(({ fault }) => fault.kind)].join();
     const results =
       this.#known.get(anyFault) ??

@@ -95,8 +95,8 @@ export function lostKeys({ run }: Evidence): Difference[] {
 }
 
 /**
- * Chooses the advice for an expired key. It never suggests a script where the code already uses one. @param
- * one the command that found the key gone.
+ * Chooses the advice for an expired key. It never suggests a script where the code already uses one.
+ * @param one the command that found the key gone.
  */
 function expiryRemedy({ run, history }: Evidence, one: Exchange, key: ByteString): string {
   if (run.keysWithoutTtl.has(key)) return REMEDIES.renewTtl;

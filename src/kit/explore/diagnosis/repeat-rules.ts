@@ -177,7 +177,7 @@ function withoutFirst({ history }: Evidence, first: Exchange): Experiment | unde
   const isEqual = (one: Exchange): boolean => one.fingerprint === first.fingerprint && hasRun(one);
   const equal = history.sent.filter(isEqual);
   const surplus = equal.length - (history.baseline?.sent.filter(isEqual).length ?? 0);
-  // The replies to further attempts wait behind a late one, so those can time out as well.
+  // Replies to retries on the same connection queue behind the delayed reply, so they can time out too.
   const behind = first.isLate
     ? equal.slice(equal.indexOf(first)).filter((one) => one.connection === first.connection)
     : [first];
@@ -208,8 +208,8 @@ function addsUp({ calls, reply }: Executed, first: Executed, asReleased: boolean
 
 /**
  * Judges the harm of a command that ran twice.
- * @param first the attempt that had an effect and whose reply was lost. @returns null if the retry did no
- * harm.
+ * @param first the attempt that had an effect and whose reply was lost.
+ * @returns null if the retry did no harm.
  */
 export function verdictOnRepeat(first: Executed, again: Executed, reread?: Reread): RepeatVerdict | null {
   const own = swaps(first)
@@ -273,8 +273,8 @@ function sawOnlyRetry(first: Executed, again: Executed, remedy: string): RepeatV
 }
 
 /**
- * The removals for a cross-check in which the retry has no effect and gets the lost reply of the first
- * attempt. It is worth a run only if commands have also changed their order.
+ * The changes for a second experiment, in which the retry has no effect and gets the first attempt's lost
+ * reply. It is worth a run only if commands have also changed their order.
  */
 function withFirstReply(evidence: Evidence, first: Exchange, again: Exchange): Removal[] | undefined {
   const isOnlyRetry = evidence.history.attemptsAfter(first).filter(hasRun).length === 1;

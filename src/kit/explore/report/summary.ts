@@ -19,7 +19,9 @@ export interface Status {
   readonly stoppedBy: string | null;
   /** How many commands conflicted with more commands of other connections than could be tried. */
   readonly dropped: number;
-  /** Why no race was tried. Null: one was, or none was asked for or conceivable. */
+  /**
+   * Why the search tried no race between clients. Null if it tried one, or if none was requested or possible.
+   */
   readonly untriedRace: keyof typeof NO_RACE | null;
   /** Describes a function passed to defer() that did not end. */
   readonly stuckCleanup: string | null;

@@ -87,8 +87,8 @@ export class Recorder {
   onClosed(connection: InterceptedConnection, lost: readonly Request[], nowMs: number): void {
     const { closedBy, blocked, subscription } = connection;
     const noticedAt = this.entries.length;
-    // Date the close before any trailing notes. A client can reconnect before the fault has written its note,
-    // and before this method is called.
+    // Place the close before the notes at the end of the trace. A client can reconnect before the fault has
+    // written its note, and before this method is called.
     const at = this.entries.findLastIndex((entry) => !('note' in entry)) + 1;
     for (const request of lost) this.lose(connection, request);
     const life = this.#open.get(connection);

@@ -33,7 +33,8 @@ export class Remover {
   }
 
   /**
-   * Whether the removals were carried out, so that the run shows what happens without the suspected cause.
+   * Whether the experiment has undone the fault's effects as planned, so that the run shows what happens
+   * without the suspected cause.
    */
   get hasRemoved(): boolean {
     return (this.#hasActed || this.#all('fault').length > 0) && !this.#hasGivenUp;
@@ -87,7 +88,9 @@ export class Remover {
     return wait !== undefined;
   }
 
-  /** Applies the removals to a command just before it runs: skips it, or restores its database or script. */
+  /**
+   * Applies the experiment to a command just before it runs: skips it, or restores its database or script.
+   */
   beforeRun(connection: InterceptedConnection, exchange: Exchange): void {
     if (this.#removals.length === 0) return;
     const { node } = connection;

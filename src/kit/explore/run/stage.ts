@@ -249,7 +249,8 @@ export class Stage {
     const move = await cluster.migrateSlot({ slot, to, pauseAt: 'migrating' });
     const route = `from ${this.labelOf(source)} to ${to === joined ? 'the new ' : ''}${this.labelOf(to)}`;
     const finish = async (): Promise<string> => {
-      // Single steps take no time, so the fault stays at the command that the schedule names.
+      // Finish the migration with step(), which takes no virtual time, so that the fault happens exactly at
+      // its scheduled command.
       while (!move.isFinished) await move.step();
       await this.waitFor('ok');
       return 'the migration finishes';
@@ -330,7 +331,10 @@ export class Stage {
     }
   }
 
-  /** As expireUntil(), but TIME and the remaining TTLs show it. No time passes for timers. */
+  /**
+   * Expires keys like expireUntil(), but by moving the date, so TIME and the remaining TTLs change too. No
+   * timers fire.
+   */
   moveDatePast(deadlineMs: number): string {
     const { pump } = this.handle.parts;
     const byMs = Math.max(0, deadlineMs + 1 - this.handle.now());

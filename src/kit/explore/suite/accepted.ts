@@ -1,6 +1,6 @@
 /**
- * The findings of `run --explore` that package.json accepts. The entries are those of explore(), with a file
- * in place of a failure.
+ * Matches the findings of `run --explore` against the `accept` entries in package.json. They are like the
+ * entries of explore(), but have the field `file` instead of `failure`.
  */
 import { readFileSync } from 'node:fs';
 import * as v from 'valibot';

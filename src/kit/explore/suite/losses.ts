@@ -37,7 +37,10 @@ export interface Loss {
   readonly batch: readonly Write[];
   /** An earlier read of the same batch that saw this write's effect when both were sent again. */
   reread?: Reread;
-  /** The application's write that has deleted the item which the first attempt had kept in Redis. It is set after the run. */
+  /**
+   * The application's write that deleted an item which the first attempt had moved to another key, as LMOVE
+   * does. It is set after the run.
+   */
   discard?: Write;
   /**
    * The number of the newest connection when the reply was lost. A retry comes on one with a higher number.
@@ -107,7 +110,10 @@ export class Losses implements WireListener {
     return this.#all.filter(({ isAtPlace }) => isAtPlace);
   }
 
-  /** Each write with a lost reply, also of other call sites, and its retry. */
+  /**
+   * Maps every write whose reply was dropped to its retry, or to null if it has none. It is not limited to
+   * the call site under test.
+   */
   get retries(): Map<Write, Write | null> {
     return new Map(this.#all.map(({ first, again }) => [first, again]));
   }

@@ -187,7 +187,8 @@ function descriptionsOf(write: Write): string[] {
 /** The descriptions of a write, first combined with the lines that may have sent it, then without them. */
 function descriptionsAt(lines: readonly string[], write: Write): string[] {
   const [general, at] = [descriptionsOf(write), hashOf(lines)];
-  // An empty list of lines says less than the write's key, so keep the descriptions in order of specificity.
+  // Without candidate source lines, the write's key says more, so the descriptions stay in order of
+  // specificity.
   if (lines.length === 0) return general.flatMap((description) => [`${description} @${at}`, description]);
   return [...general.map((description) => `${description} @${at}`), ...general];
 }

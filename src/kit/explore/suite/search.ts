@@ -219,8 +219,8 @@ export class SuiteSearch {
       const [place, later] = [places.of(first), places.of(second)];
       if (place === undefined || later === undefined || seen.has(place)) continue;
       const [one = null, other = null] = [first, second].map(({ position }) => senders.of(position)?.test);
-      // Skip a gap whose writes come from two lines of a test, which sets the TTL later on purpose, or from
-      // one pipeline.
+      // Do not report a write and its separate EXPIRE if they come from two lines of a test, which sets the
+      // TTL later on purpose, or from one pipeline.
       if (
         (one !== null && other !== null && one !== other) ||
         senders.areTogether(first.position, second.position)

@@ -216,7 +216,8 @@ export class Trials {
     const wire: Wire = new Wire(losses, this.#tools.secrets, plan.choice === 'alone' ? 'write' : 'burst');
     const outcome = await this.#tools.run(wire, mode);
     const senders = wire.senders as Senders;
-    // If a whole run has sent a write no more often than usual, what looked like its retry was the next call.
+    // If the run has sent a write no more often than the run without faults, its apparent retry was really a
+    // separate call.
     if (outcome.code === 0 && plan.undoes === 'none')
       for (const loss of losses.all)
         if (losses.countOf(loss.first) <= this.#tools.places.countOf(loss.first)) loss.again = null;

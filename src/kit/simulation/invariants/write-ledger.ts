@@ -325,7 +325,7 @@ export class WriteLedger implements Invariant {
     this.#heldBy(write.holder).delete(write);
   }
 
-  /** Assigns a write to another holder, at that node's current replication offset. */
+  /** Records that another node now holds the write, at that node's current replication offset. */
   #transfer(write: Write, to: TestNode): void {
     const { replication } = to.process.node;
     this.#heldBy(write.holder).delete(write);

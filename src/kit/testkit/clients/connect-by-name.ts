@@ -15,7 +15,8 @@ const warned = new WeakSet<Core>();
 
 /**
  * Opens an in-memory connection to a host of the name table. Of several addresses, it takes the first that
- * accepts clients. @returns null if the table does not have the host.
+ * accepts clients.
+ * @returns null if the table does not have the host.
  */
 export function connectByName(
   kit: Core & { readonly nameTable: NameTable },

@@ -25,7 +25,9 @@ export class Dataset {
    * replication stream.
    */
   readonly origin: Lineage;
-  /** Whether clients rely on this dataset for every write that it contains, as they do on a master. */
+  /**
+   * Whether clients use this dataset as a master, so that every write in it counts as lost if it disappears.
+   */
   leads: boolean;
   /**
    * The writes that need no further check for loss: a new master has them, or they were checked at its

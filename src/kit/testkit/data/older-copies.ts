@@ -17,7 +17,9 @@ interface Trail {
    * has moved.
    */
   moved?: { readonly content: Lineage; readonly arrival: Write } | null;
-  /** The writes that an older copy of the key contained when a client wrote to it in its own shard. */
+  /**
+   * The writes that a promoted replica's outdated copy of the key contained when a client wrote to that copy.
+   */
   builtOn?: Lineage;
 }
 

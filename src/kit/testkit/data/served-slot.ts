@@ -19,7 +19,10 @@ export interface Master {
   readonly dataset: Dataset;
 }
 
-/** Where clients are sent: to the owner, and with ASK to the target while the migration is open on both. */
+/**
+ * The masters that serve a slot: its owner and, while a migration is open on both, the target of ASK
+ * redirects.
+ */
 export interface Route {
   readonly owner: Master;
   readonly target: Master | undefined;
@@ -171,7 +174,7 @@ export function routeOf(slot: number, masters: readonly Master[]): Route | undef
   if (owner === undefined) return undefined;
   const asked = owner.dataset.run.cluster?.state.slots.migratingTo.get(slot);
   const importers = asked === undefined ? [] : masters.filter((one) => imports(one, slot));
-  // The owner may not have heard yet that the target has been replaced.
+  // The slot's owner may not know yet that a replica has replaced the migration's target.
   const isUnheardOf = ({ node }: Master): boolean =>
     owner.dataset.run.cluster?.state.nodes.get(node.id)?.isMaster !== true;
   return {

@@ -55,9 +55,15 @@ export class StrandedKeys {
   readonly #recent: RecentWrites;
   readonly #masters: () => readonly Master[];
   readonly #slots = new Map<number, ServedSlot>();
-  /** The sequence numbers of deletions on a target to which no client is sent. abort() deletes the copies that it cannot return. */
+  /**
+   * The sequence numbers of deletions on a migration's target while no client is redirected there. They come
+   * from abort(), which deletes the keys that it cannot move back.
+   */
   readonly #cleanups = new Set<number>();
-  /** The series of writes that include writes on a stale master, which no ServedSlot has seen. */
+  /**
+   * The write histories of masters that accepted writes after they had been replaced. No ServedSlot has seen
+   * those writes.
+   */
   readonly #staleLines = new WeakSet<Line>();
   readonly #staleImports = new WeakMap<Dataset, Set<number>>();
   readonly #olderCopies = new OlderCopies();
@@ -85,7 +91,8 @@ export class StrandedKeys {
     if (!this.#slots.has(slot)) return;
     for (const [watched, route] of this.#routes([slot])) {
       const isServing = serves(route, dataset);
-      // The ledger lists the writes of a stale master when that master learns of its successor.
+      // Writes on a replaced master are left to WriteLedger, which reports them when that master learns of
+      // its successor.
       if (!isServing && !(imports(by, slot) && this.#isMaster(dataset))) {
         this.#staleLines.add(write.line);
         if (imports(by, slot))
@@ -222,7 +229,8 @@ export class StrandedKeys {
         ? `clients are sent to ${served.on.node.name}, which does not have the key`
         : `${served.on.node.name} serves another copy of the key`;
     const why = `${write.node.name} executed it, but after an interrupted migration of slot ${slot} ${instead}`;
-    // A new `line` is in no dataset, so the keys stay stranded when a replica that has them is promoted.
+    // The write gets a new history id (`line`) that no dataset has, so it stays lost even if a replica with
+    // its keys is promoted.
     this.#lost.add({ ...write, line: {} }, atMs, 'stranded', why, () =>
       [...losses].some((loss) => this.#lasts(loss, write)),
     );
@@ -284,7 +292,7 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
         const wasDeletedLater = (one: Finding): boolean =>
           (lastDeletions.get(one.loss.id)?.sequence ?? 0) > write.sequence;
         if (replacesItsKeys(write) && own.length > 0 && own.every(wasDeletedLater)) continue;
-        // If none of the write's own keys is lost, its value has been moved to a key that is.
+        // If none of the write's own keys is lost, its value was moved to another key, which is lost.
         add(write, own.length > 0 ? own : group.slice(0, MAX_CAUSES));
         // The key may have been deleted on another node before the flush.
         if (!flushes(write)) for (const one of own) unexplained.delete(one);
@@ -306,8 +314,8 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
 }
 
 /**
- * Whether the dataset got all writes of a key before its migration, and missed the migration itself. @param
- * writes the writes to the key.
+ * Whether the dataset got all writes of a key before its migration, and missed the migration itself.
+ * @param writes the writes to the key.
  */
 function hasOriginal(content: Lineage, restore: Write, writes: readonly Write[]): boolean {
   return writes.every((write) =>
@@ -318,8 +326,9 @@ function hasOriginal(content: Lineage, restore: Write, writes: readonly Write[])
 }
 
 /**
- * The writes that have built the replaced copy since the key was last migrated. @param writes the writes to
- * the key.
+ * For a key whose value was overwritten by another node's copy: the writes that had produced that value since
+ * the key was last migrated.
+ * @param writes all writes to the key.
  */
 function overwritten({ loss: { id, written }, served }: Finding, writes: readonly Write[]): Write[] {
   if (written.entry === undefined || served.entry === undefined) return [];

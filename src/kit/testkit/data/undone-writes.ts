@@ -188,7 +188,7 @@ class Comparison {
     }
   }
 
-  /** The differences to which a write of this key may have contributed. */
+  /** The differences between the data before and after the loss that a write to this key may have caused. */
   #atStake(id: KeyId): Difference[] {
     const own = this.#hasEnded(id) ? null : this.#differenceAt(id);
     return [...(own === null ? [] : [own]), ...(this.#carried.get(id) ?? [])];

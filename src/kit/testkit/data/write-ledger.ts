@@ -276,8 +276,8 @@ export class WriteLedger {
     );
     for (const write of withoutMigrated(gone, received)) {
       const why = `${node.name} deleted the keys of slot ${slotOf(write)} when ${owner.name} claimed it with a greater epoch`;
-      // A new `line` is in no dataset: the replicas delete the keys too, so no failover brings the write
-      // back.
+      // The write gets a new history id (`line`) that no dataset has: the replicas delete the keys too, so no
+      // failover brings it back.
       this.#lost.add({ ...write, line: {} }, atMs, 'stale-master', why);
     }
   }

@@ -69,7 +69,8 @@ export class ClientFaults {
 
   /**
    * Starts a fault on the commands that match the filter.
-   * @param nodes the affected nodes; null for all. @throws RedisTestClusterError INVALID_ARGUMENT
+   * @param nodes the affected nodes; null for all.
+   * @throws RedisTestClusterError INVALID_ARGUMENT
    */
   inject(
     nodes: readonly TestNode[] | null,

@@ -215,7 +215,8 @@ export class LinkFaults {
     const hit = new HitRule(filter, faults.random);
     const remove = network.addRule((frame) => {
       if (!isSelected(frame)) return 'pass';
-      // Idle time can still be skipped if every heartbeat is delayed alike.
+      // A fault that affects only some messages prevents the skipping of idle time. One that delays every
+      // heartbeat alike does not.
       if (hit.isVarying) network.notable++;
       if (!hit.triggers()) return 'pass';
       fault.count(messageOf(frame, names));

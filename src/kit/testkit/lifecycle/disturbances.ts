@@ -27,8 +27,8 @@ interface Disturbance<Item> {
   /** Compares an item with one from before the test. Default: by identity. */
   isSame?(item: Item, earlier: Item): boolean;
   /**
-   * Undoes the items that find() has returned. It also runs if nothing was found. @param earlier the items
-   * from before the test, which stay.
+   * Undoes the items that find() has returned. It also runs if nothing was found.
+   * @param earlier the items from before the test, which stay.
    */
   undo(kit: DisturbedParts, found: readonly Item[], earlier: readonly Item[]): unknown;
 }

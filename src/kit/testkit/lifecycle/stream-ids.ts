@@ -49,8 +49,8 @@ export class StreamIds implements GeneratedStreamIds {
   }
 
   /**
-   * Decides which ids the next test's entries must exceed. Call it at the end of a reset. @param isInHook
-   * false for a direct reset().
+   * Decides which ids the next test's entries must exceed. Call it at the end of a reset.
+   * @param isInHook false for a direct reset().
    */
   beginTest(rising: RisingStreams, isInHook: boolean): void {
     const earlier = this.#ofEarlierTests;

@@ -144,7 +144,8 @@ export class Hostnames implements Resolver {
     const blackholes = this.addresses.areOwn ? this.#kit.links.blackholesOf(node) : [];
     await node.restart(restart);
     for (const blackhole of blackholes) blackhole.dispose();
-    // A replica connects as it starts, and its new machine would not have lost that SYN.
+    // A replica connects as it starts, so a blackhole of its former machine may have dropped that SYN. On the
+    // new machine it must get through.
     if (blackholes.length > 0) this.#kit.pump.input(() => this.#kit.network.restartHandshakesOf(node.name));
     if (this.addresses.areOwn && TOPOLOGIES[this.#kit.topology.kind].hasClusterMode)
       await this.#pingPeers(node);

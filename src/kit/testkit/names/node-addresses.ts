@@ -78,7 +78,8 @@ export class NodeAddresses {
   /** Moves the node to another machine. Packets to its former address are dropped from now on. */
   retire(node: TestNode): void {
     const { network } = this.#kit;
-    // A replica reconnects as soon as its master has ended. A real machine outlives the process long enough to refuse that.
+    // A replica reconnects as soon as its master has exited. That attempt is refused instead of dropped,
+    // because a real machine outlives its process for a moment.
     if (!node.isRunning) network.refuseAttemptsAt(node.name);
     network.loseConnectionsTo(this.of(node));
     this.#current.delete(node);

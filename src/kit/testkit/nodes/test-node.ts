@@ -470,7 +470,10 @@ export class TestNode extends ShownNode {
     return this.ports.connectionCount;
   }
 
-  /** The filter for what this replica gets from its master. The links of Sentinels and those between shards have the same scope, and are left out. */
+  /**
+   * A message filter for the replication stream from this replica's master. It excludes the links of
+   * Sentinels and those between shards, which `scope: 'replication'` alone would match too.
+   */
   #replicationStream(call: string): MessageFilterOf<TestNode> & { readonly withinShard: true } {
     if (this.role !== 'replica')
       invalid(

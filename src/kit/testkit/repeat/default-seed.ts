@@ -6,7 +6,7 @@ import { realNowMs } from '../../../runtime/natives.js';
 
 interface Origin {
   readonly file: string;
-  /** How many seeds that file had drawn before. */
+  /** How many default seeds the test file had drawn before this one. */
   readonly index: number;
 }
 

@@ -89,8 +89,9 @@ export class IdleTime {
   }
 
   /**
-   * Like step(), but healthy nodes also skip the time between the polls of a client. That needs neither
-   * checkpoints nor whole seconds, because no other way of passing the same time has to give the same result.
+   * Moves the clock like step(), but healthy nodes also skip their heartbeats between the polls of a client.
+   * These skips can have any length and need no reseeding, because the result need not match any other way of
+   * passing the same time.
    * @param isEager whether to try to skip again right after the target. Otherwise a try just before an
    * application's timer suppresses the one after it, which repeats for ever with a period of a second. The
    * two modes give different timelines for one seed.
@@ -120,14 +121,15 @@ export class IdleTime {
     const states = idle.nodes.flatMap(({ cluster }) => cluster?.state ?? []);
     if (states.length > 0) completeGossip(states);
     this.#retryAtMs = 0;
-    // The deadline is a millisecond later, unless the skip has ended before it.
+    // Unless the limit ended the skip, the deadline is one millisecond ahead, so advance to it.
     clock.advanceTo(clock.nowMs() + Number(skipMs < limitMs));
     return true;
   }
 
   /**
-   * Has the replicas acknowledge now instead of within the next second, whose heartbeats would have to be run.
-   * @returns false if a client or a listener noticed that.
+   * Makes the replicas send REPLCONF ACK now. Otherwise up to a second of heartbeats would have to run before
+   * idle time can be skipped.
+   * @returns false if this caused client traffic or a logged event.
    */
   #acknowledgeWrites(): boolean {
     const running = this.#kit.members
@@ -205,8 +207,8 @@ export class IdleTime {
       ({ keyspace, cron }) => keyspace.totalKeys > FEW_KEYS && cron.nextExpiryMs < checkpointMs,
     );
     let marginMs = idle.isProven && !expiresMany ? MARGIN_MS : LONG_MARGIN_MS;
-    // The Sentinel hello messages of the skipped time overtake those in flight. Until these arrive, a
-    // replica's offset means another place in the stream.
+    // A skip adds the Sentinels' hello messages to the replication offsets, ahead of those still in flight.
+    // Until these arrive, a replica's offset would point to the wrong place in the stream.
     for (const lane of this.#network.waitingLanes)
       marginMs = Math.max(
         marginMs,

@@ -19,8 +19,8 @@ export class RealTimeWaits {
   readonly #waits = new Set<{ check(): void; fail(error: unknown): void }>();
 
   /**
-   * Waits until the condition holds or the timeout passes, and keeps the process alive meanwhile. @returns
-   * whether the condition held in time.
+   * Waits until the condition holds or the timeout passes, and keeps the process alive meanwhile.
+   * @returns whether the condition held in time.
    */
   wait(condition: () => boolean | Promise<boolean>, timeoutMs: number): Promise<boolean> {
     let abandon = (): void => undefined;

@@ -94,7 +94,8 @@ async function bringReplicasAlong(kit: ClusterKit, master: TestNode): Promise<vo
     if (
       replica.state !== 'running' ||
       isStarting(replica) ||
-      // To a replica that is cut off, the command would only break the link that it still takes to be up.
+      // Skip a replica that is cut off: CLUSTER REPLICATE would only break a link that it still believes to
+      // be up.
       kit.links.separates('replication', master, replica) ||
       stateOf(replica)?.nodes.get(master.id)?.busPort !== stateOf(master)?.myself.busPort ||
       replica.instance.node.replication.masterAddress()?.port === master.port

@@ -54,7 +54,8 @@ export async function untilPrefersLiveReplica(
     (node.state === 'paused' || isStarting(node)) && peerOf(node)?.isConnected === false && mayChoose(node);
   const prefersLiveReplica = (): boolean => {
     const view = topology.viewOf(leader);
-    // A real Sentinel does not say whom it prefers, so it has to rule out every silent replica.
+    // A real Sentinel does not report which replica it prefers, so wait until it has ruled out every
+    // unresponsive one.
     if (view?.preferredPort === undefined) return !topology.dataNodes.filter(isSilent).some(mayChoose);
     if (topology.dataNodes.some(isAboutToReturn)) return false;
     const port = view.preferredPort();

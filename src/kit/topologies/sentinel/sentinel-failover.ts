@@ -94,7 +94,8 @@ export async function failOver(
       'COMMAND_FAILED',
       `${CALL}: the Sentinels promoted ${promoted.name}, because their leader had no contact with ${to.name}. End its faults first.`,
     );
-  // The leader waits for a silent replica until it is down. By then the old primary no longer accepts the writes that it would lose.
+  // The leading Sentinel waits for an unresponsive replica until it marks it as down. By then the old primary
+  // has stopped accepting writes, so a test could no longer lose any there.
   const isSilent = (node: TestNode): boolean =>
     node.state !== 'running' || isHeldBack(links, node) || links.silences('replication', node, promoted);
   const isConvertible =

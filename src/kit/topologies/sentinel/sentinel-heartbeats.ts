@@ -115,9 +115,9 @@ export class SentinelHeartbeats implements Heartbeats {
   }
 
   /**
-   * Plans a skip over the coming period that has only heartbeats; null if that period is too short.
-   * @param suspends only the Sentinels are suspended, and the data nodes run. Otherwise the skip is whole
-   * seconds, so that all crons keep their phases.
+   * Plans how to skip the coming period in which only heartbeats happen; null if that period is too short.
+   * @param suspends whether only the Sentinels skip it, while the data nodes keep running. Otherwise all
+   * nodes skip whole seconds, so that their crons keep their phases.
    */
   #planSkip(limitMs: number, suspends: boolean): Skip | null {
     const { pump, members } = this.#kit;
@@ -127,7 +127,8 @@ export class SentinelHeartbeats implements Heartbeats {
     if (unchangedMs < MARGIN_MS || steadyMs < this.#retryAtMs || limitMs <= clock.nowMs()) return null;
     this.#retryAtMs = steadyMs + RETRY_MS;
     const nodes = members.flatMap(({ process }) => (process.isRunning ? process.node : []));
-    // A primary would replicate hellos between its other commands.
+    // The Sentinels cannot be suspended while a primary runs, because it would replicate their hello messages
+    // between its other commands.
     if (suspends && nodes.some(({ sentinel, isReplica }) => sentinel === null && !isReplica)) return null;
     if (!haveBothEnds(nodes)) return null;
     const untilMs = idleUntilMs(nodes, clock.nowMs(), (node) =>

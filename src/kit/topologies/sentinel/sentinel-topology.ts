@@ -175,7 +175,8 @@ export class SentinelTopology implements Topology {
     if (seen?.refusal != null) return `${symptom}, which refuses its login (${seen.refusal}). ${remedy}`;
     const cause = node === this.primary ? null : this.roster.announcementProblem(node);
     if (cause !== null) return `${symptom}: ${cause}`;
-    // A real Sentinel does not report why its connection was closed.
+    // A real Sentinel does not report why its connection was closed, so a refused login is suggested if the
+    // nodes have ACL users.
     const hasUsers = ['user', 'aclfile'].some((name) => directive(this.shape.config, name) !== '');
     return node.instance.builtIn === null && hasUsers
       ? `${symptom}, which may refuse its login (see its ACL LOG). ${remedy}`
@@ -217,7 +218,8 @@ export class SentinelTopology implements Topology {
     this.#kit.startNodes(this.dataNodes);
     const builtIn = this.dataNodes.flatMap(({ instance }) => instance.builtIn ?? []);
     if (builtIn.length > 0) syncReplicasNow(this.#kit.pump, builtIn);
-    // A Sentinel would remember for ten seconds that a replica was not in sync yet.
+    // Wait until the replicas are in sync, because a Sentinel that saw one unsynchronized would keep that
+    // view for ten seconds.
     else await this.#kit.time.waitFor('in-sync', { timeout: FORMATION_LIMIT_MS });
     this.#kit.startNodes(this.sentinels);
     await this.untilReady();

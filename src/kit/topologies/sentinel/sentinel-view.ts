@@ -18,7 +18,8 @@ export function viewOf(instance: Instance, name: string, hostnames: Hostnames): 
   const { addresses } = hostnames;
   const portOf = ({ ip, port }: Address): number => {
     if (ip === realIp) return addresses.areOwn && isLoopback(ip) ? -1 : port;
-    // A Sentinel keeps a node's former own address beside the new one, as that of another node.
+    // With `ownAddresses`, a Sentinel still lists a moved node's former IP address, as if it were another
+    // node.
     if (addresses.areOwn && addresses.routeOf(ip) === 'swallowed') return -1;
     const owner = addresses.ownerOf(ip);
     return owner !== undefined && addresses.isClientPort(owner, port) ? owner.port : -1;

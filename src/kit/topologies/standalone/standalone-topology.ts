@@ -126,7 +126,7 @@ export class StandaloneTopology implements Topology {
   }
 
   remember(): void {
-    // The members never change, and the first one is the original primary.
+    // There is nothing to record: the members never change, and the first one is the original primary.
   }
 
   async restore(): Promise<void> {

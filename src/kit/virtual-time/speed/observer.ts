@@ -29,14 +29,24 @@ import { BusyPeriod, HeldTime, SlowReplies, SlowSleeps, Stalls } from './totals.
  * about the cause.
  */
 const WARN_AFTER_MS = 2500;
-/** A stretch at real speed up to this long, such as a query, can be one pass of a loop. A longer one is a wait of its own. */
+/**
+ * The longest period at real speed, as for a query, that counts as one iteration of a loop. A longer one
+ * counts as a separate wait.
+ */
 const MAX_PASS_MS = 250;
-/** After this many busy rounds with commands, a warning blames a loop of commands instead of the work between two sleeps. */
+/**
+ * After this many rounds of the clock driver's loop with commands, a slow-clock warning blames a loop of
+ * commands instead of the work between two sleeps.
+ */
 const LOOPING_ROUNDS = 20;
-/** Commands count as endless traffic after this many busy rounds, which a burst such as a reconnect does not reach. */
+/**
+ * Commands count as endless traffic after this many rounds of the clock driver's loop without idling. A burst
+ * such as a reconnect is shorter.
+ */
 const TRAFFIC_ROUNDS = 2000;
 /**
- * How many rounds lie between two checks whether a busy loop delays anyone. Each check visits every client.
+ * How many rounds of the clock driver's loop pass between two checks whether a busy loop delays a client.
+ * Each check visits every client.
  */
 const ROUNDS_PER_LOOK = 200;
 
@@ -161,8 +171,8 @@ export class SpeedObserver {
   }
 
   /**
-   * Called for each round in which the application was busy.
-   * @param isCreeping only the count of rounds moves the clock.
+   * Called for each round of the clock driver's loop in which the application was busy.
+   * @param isCreeping whether the clock moves only by the small steps that the driver adds for busy code.
    */
   onBusyRound(isCreeping: boolean, hasExchanged: boolean): void {
     this.#busyPeriod = isCreeping ? (this.#busyPeriod ?? new BusyPeriod()) : null;
@@ -242,7 +252,8 @@ export class SpeedObserver {
     this.#slowSinceMs ??= realNowMs();
     if (realNowMs() - this.#slowSinceMs < WARN_AFTER_MS) return;
     this.warnOf(this.#cause);
-    // The next cause must not be blamed for this stretch. In a worker thread, printing the warning is itself such a cause.
+    // Restart the measurement, so that the next cause of a slow clock is not blamed for this period. In a
+    // worker thread, printing the warning is itself such a cause.
     this.#slowSinceMs = null;
   }
 

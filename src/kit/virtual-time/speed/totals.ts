@@ -3,8 +3,8 @@ import { realMonotonicMs } from '../../../runtime/natives.js';
 import { type SlowCause, topicOf } from './causes.js';
 
 /**
- * A loop counts as a busy loop if fewer than one in this many of its rounds exchange bytes with the nodes.
- * Otherwise it is a busy client.
+ * Busy code counts as a busy loop if it has Redis traffic in fewer than one in this many rounds of the clock
+ * driver's loop. Otherwise it counts as a busy client.
  */
 const ROUNDS_PER_EXCHANGE = 10;
 
@@ -18,7 +18,7 @@ export class HeldTime {
     return this.#totalMs;
   }
 
-  /** The part of the sum that later moves of the clock have not made up for. */
+  /** The part of the time with a stopped clock that later jumps have not made up for. */
   get lagMs(): number {
     return this.#lagMs;
   }
@@ -166,8 +166,8 @@ export class SlowReplies {
 }
 
 /**
- * A period in which the application is never idle, so that only the count of the driver's rounds moves the
- * clock.
+ * Measures a period in which the application is never idle, so that the clock cannot jump and advances only
+ * in small steps.
  */
 export class BusyPeriod {
   readonly #startMs = realMonotonicMs();

@@ -19,7 +19,7 @@ const SELECTS_CLOCK = new RegExp(
   String.raw`(?:\(\s{0,80}select|\b(?:as|from|join|materialized)\s{0,80}\(\s{0,80}values)\b(?:(?!\bfrom\b)[^;]){0,200}?${CLOCK}`,
   'i',
 );
-/** The clock as a table, as in `FROM leases, now() n`. */
+/** Matches SQL that uses the database's clock as a table, as in `FROM leases, now() n`. */
 const JOINS_CLOCK = new RegExp(
   String.raw`\b(?:from|join)\s(?:[\w\s.",]{1,200},)?\s{0,80}(?:lateral\s)?${CLOCK}`,
   'i',
@@ -47,7 +47,7 @@ const START = String.raw`(?:^|[\0\x01;]|/\*!\d*|\b(?:begin|then|else|loop)\s)\s*
 const TIMEOUT = String.raw`\b(?:idle_|idle_in_transaction_)?(session_timeout|transaction_timeout|wait_timeout)\b`;
 const NOT_ZERO = String.raw`(?![\s\0"']*(?::?=|to\b|,)?\s*'?0\b)`;
 const SET = String.raw`${START}(?:alter\s+(?:role|user|database|system)\b[^;]{0,200}?\s)?set\s`;
-/** The first variable of a SET, or a further one after a comma. */
+/** Matches the start of a variable in an SQL SET statement: the first one, or a further one after a comma. */
 const VARIABLE = String.raw`(?:[^;]{0,1000}?,)?\s*(?:(?:session|local|global|persist)\s+|@@(?:\w+\.)?)?"?`;
 
 const PUSH_TRIGGERS = [

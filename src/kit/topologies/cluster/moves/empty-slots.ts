@@ -38,7 +38,7 @@ export async function handOverEmptySlots(
     const last = empty.at(-1) as number;
     await setSlots(kit.pump, to, [last], 'IMPORTING', from.id);
     kit.assertRunning();
-    // Within one input, no time passes and no socket is read.
+    // All of this runs in one pump.input() call, during which no time passes and no client's command is read.
     kit.pump.input(() => {
       empty = empty.filter(isEmpty);
       if (empty.at(-1) === last) replies.push(...sendHandover(kit, from, to, empty));

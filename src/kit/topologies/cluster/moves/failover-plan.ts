@@ -11,7 +11,10 @@ import { preferUndisturbed } from '../../replication.js';
 export interface FailoverPlan {
   readonly mode: FailoverMode;
   readonly oldMaster: 'replica' | 'dead' | 'partitioned';
-  /** The commands to wait for first, and the real time that they may take. */
+  /**
+   * The option `after`: the client commands that the master must run before the failover, and the real-time
+   * limit for them.
+   */
   readonly after:
     | (NonNullable<FailoverOptions['after']> & { readonly limitMs: number | undefined })
     | undefined;
