@@ -382,7 +382,8 @@ describe('ioredis', () => {
   it('retries on CLUSTERDOWN until the cluster is up', async () => {
     vi.spyOn(process, 'emitWarning').mockReturnValue();
     await using cluster = await startCluster(3, 0);
-    const redis = connect(cluster, 3, { maxRedirections: 100, retryDelayOnClusterDown: 5 });
+    // The retries run in real time, and have to outlast the waits below on a late loopback too.
+    const redis = connect(cluster, 3, { maxRedirections: 2000, retryDelayOnClusterDown: 5 });
     const [victim, survivor] = cluster.masters;
     const key = keyForNode(survivor!);
     await redis.set(key, '1');

@@ -265,7 +265,9 @@ for (const virtualTime of [true, false])
       await install();
       expect(() => tls.connect({ port: 6379, cert: '/a/path' })).toThrow('no start line');
       expect(() => tls.connect({ port: 6379, minVersion: '1.2' as never })).toThrow('TLS protocol version');
-      await once(tls.connect({ port: 6379, minVersion: 'TLSv1.2' }).unref(), 'secureConnect');
+      const socket = tls.connect({ port: 6379, minVersion: 'TLSv1.2' });
+      await once(socket, 'secureConnect');
+      socket.destroy();
     });
 
     it.each([
