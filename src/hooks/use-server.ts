@@ -13,7 +13,7 @@ import { areHooks, type BetweenTests, optionsAmong, type TestHooks } from '../se
 import { startOptionsOf, type UseOptions, useDeployment } from './use-deployment.js';
 
 export interface UseServerOptions extends ServerOptions, UseOptions {
-  /** What to do before each test: `'reset'` (default), `'flush'`, `'nothing'`, or reset and restore this snapshot. */
+  /** What to do before each test: `'reset'` (default), `'rollback'`, `'flush'`, `'nothing'`, or reset and restore this snapshot. */
   readonly betweenTests?: BetweenTests;
 }
 
@@ -36,7 +36,7 @@ export function useServer(...given: readonly (UseServerOptions | TestHooks | und
 }
 
 export interface UseSentinelOptions extends SentinelOptions, UseOptions {
-  /** What to do before each test: `'reset'` (default), `'flush'`, `'nothing'`, or reset and restore this snapshot. */
+  /** What to do before each test: `'reset'` (default), `'rollback'`, `'flush'`, `'nothing'`, or reset and restore this snapshot. */
   readonly betweenTests?: BetweenTests;
 }
 
