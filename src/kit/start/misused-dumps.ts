@@ -3,6 +3,7 @@
 import { posix } from 'node:path';
 import { show } from '../../base/arguments.js';
 import { warnOnce } from '../../runtime/warn-once.js';
+import { asBuffer } from '../../server/resp/byte-string.js';
 import { type BackendOptions, directive } from '../backends/backend.js';
 import type { Core } from '../testkit/core.js';
 
@@ -17,7 +18,7 @@ export function warnOfMisusedDumps(options: DiskOptions, { members }: Core): voi
   const files = Object.entries(options.files);
   if (files.length === 0) return;
   for (const [name, content] of files) {
-    const reason = isRdb(content) ? whyUnread(name, options.config) : null;
+    const reason = isRdb(content) ? whyUnread(name, options) : null;
     if (reason !== null)
       warnOnce(`No node loads ${show(name)} from the option files, because ${reason}. ${REMEDY}`);
   }
@@ -29,7 +30,7 @@ export function warnOfMisusedDumps(options: DiskOptions, { members }: Core): voi
 }
 
 /** Returns the reason why a node does not load this RDB file, or null if it does. */
-function whyUnread(name: string, config: BackendOptions['config']): string | null {
+function whyUnread(name: string, { config, files }: DiskOptions): string | null {
   const pathOf = (file: string): string => posix.resolve('/data', directive(config, 'dir'), file);
   const hasAof = /^(yes|true)$/i.test(directive(config, 'appendonly'));
   // An AOF can begin with the content of an RDB file.
@@ -37,11 +38,19 @@ function whyUnread(name: string, config: BackendOptions['config']): string | nul
     ? directive(config, 'appendfilename') || 'appendonly.aof'
     : directive(config, 'dbfilename') || 'dump.rdb';
   if (pathOf(name) === pathOf(loaded)) return null;
-  return hasAof
-    ? `with appendonly only ${show(loaded)} is loaded from there`
-    : `dbfilename is ${show(loaded)} and appendonly is off`;
+  if (!hasAof) return `dbfilename is ${show(loaded)} and appendonly is off`;
+  const folder = directive(config, 'appenddirname') || 'appendonlydir';
+  const manifest = `${folder}/${loaded}.manifest`;
+  const [, content] = Object.entries(files).find(([file]) => pathOf(file) === pathOf(manifest)) ?? [];
+  const isListed =
+    content !== undefined &&
+    posix.dirname(pathOf(name)) === pathOf(folder) &&
+    asBuffer(content).includes(posix.basename(name));
+  return isListed
+    ? null
+    : `with appendonly only ${show(loaded)} or the files listed in ${show(manifest)} are loaded`;
 }
 
-function isRdb({ buffer, byteOffset, byteLength }: Uint8Array): boolean {
-  return RDB_HEADER.test(Buffer.from(buffer, byteOffset, byteLength).toString('latin1', 0, RDB_HEADER_BYTES));
+function isRdb(content: Uint8Array): boolean {
+  return RDB_HEADER.test(asBuffer(content).toString('latin1', 0, RDB_HEADER_BYTES));
 }

@@ -26,15 +26,16 @@ beforeEach(() => {
   return () => spy.mockRestore();
 });
 
-it.each([{ files }, { files: { 'appendonly.aof': DUMP }, config: { appendonly: true } }])(
-  'warns once if every master has all keys (%#)',
-  async (options) => {
-    await using cluster = await startCluster(3, 1, options);
-    for (const master of cluster.masters) expect(await master.command('DBSIZE')).toBe(3);
-    await cluster.reset();
-    expect(warnings).toEqual([FOREIGN_KEYS]);
-  },
-);
+it.each([
+  { files },
+  { files: { 'appendonly.aof': DUMP }, config: { appendonly: true } },
+  { files: AOF, config: { appendonly: true } },
+])('warns once if every master has all keys (%#)', async (options) => {
+  await using cluster = await startCluster(3, 1, options);
+  for (const master of cluster.masters) expect(await master.command('DBSIZE')).toBe(3);
+  await cluster.reset();
+  expect(warnings).toEqual([FOREIGN_KEYS]);
+});
 
 it('warns if real masters have kept all keys', needs(redisServer()), async () => {
   await using cluster = await startCluster(3, 0, { files, engine: redisServer().path });
@@ -60,7 +61,14 @@ it.each<[string, ServerOptions]>([
   ["'dump.rdb' .* dbfilename is 'other'", { files, config: { dbfilename: 'other' } }],
   ["'dump.rdb' .* with appendonly", { files, config: { appendonly: 'yes' } }],
   ["'appendonlydir/base.rdb' .* appendonly is off", { files: AOF }],
-  ["'appendonlydir/base.rdb' .* with appendonly", { files: AOF, config: { appendonly: true } }],
+  [
+    "'appendonlydir/base.rdb' .* with appendonly",
+    { files: { 'appendonlydir/base.rdb': DUMP }, config: { appendonly: true } },
+  ],
+  [
+    "'appendonlydir/base.rdb' .* listed in 'aof/",
+    { files: AOF, config: { appendonly: true, appenddirname: 'aof' } },
+  ],
 ])('warns that no node loads %s', async (reason, options) => {
   await using server = await startServer(options);
   expect(await server.nodes[0]!.command('DBSIZE')).toBe(0);
@@ -72,10 +80,19 @@ it.each<ServerOptions>([
   { files: { '/data/dump.rdb': DUMP } },
   { files: { './prod.rdb': DUMP }, config: { dbfilename: 'prod.rdb', dir: '/db' } },
   { files: { 'appendonly.aof': DUMP }, config: { appendonly: true } },
+  { files: AOF, config: { appendonly: true } },
 ])('does not warn of a dump that the server loads (%#)', async (options) => {
   await using server = await startServer(options);
   expect(await server.nodes[0]!.command('DBSIZE')).toBe(3);
   expect(warnings).toEqual([]);
+});
+
+it('warns only of the file in an AOF directory that the manifest does not list', async () => {
+  await using _ = await startServer({
+    files: { ...AOF, 'appendonlydir/old.rdb': DUMP },
+    config: { appendonly: true },
+  });
+  expect(warnings).toEqual([expect.stringContaining("No node loads 'appendonlydir/old.rdb'")]);
 });
 
 it('warns of an unread dump in a Sentinel group', async () => {
