@@ -447,11 +447,10 @@ describe('services that share a network', () => {
   const node = (port: number) => sharing(`--port ${port} --cluster-enabled yes`);
 
   it('form a cluster at the ports and the name of the first node', async () => {
-    const { seats, options, report } = await readServices({
-      a: { ...node(7001), network_mode: undefined, ports: ['7001-7004:7001-7004'] },
+    const { seats, report } = await readServices({
+      a: { ...node(7001), network_mode: undefined, ports: ['7001-7003:7001-7003'] },
       b: node(7002),
       c: node(7003),
-      d: node(7004),
       init: sharing('redis-cli --cluster create 127.0.0.1:7001 127.0.0.1:7002 a:7003 --cluster-yes'),
     });
     expect(seats.map(({ addresses }) => addresses)).toEqual([
@@ -459,8 +458,34 @@ describe('services that share a network', () => {
       ['localhost:7002', 'b:7002', 'a:7002'],
       ['localhost:7003', 'c:7003', 'a:7003'],
     ]);
-    expect(options.unreachable).toContain('localhost:7004');
-    expect(report).not.toContain('network_mode');
+    expect(report).not.toMatch(/network_mode|add-node/);
+  });
+
+  /** Reads a file in which `--cluster create` makes three shards, and `add-node` joins the service `added`. */
+  function readWithAddedNode(replicas: number) {
+    const ports = Array.from({ length: 3 * (1 + replicas) }, (_, index) => 7001 + index);
+    const listed = ports.map((port) => `127.0.0.1:${port}`).join(' ');
+    return readServices({
+      a: { ...node(7001), network_mode: undefined, ports: ['7001-7009:7001-7009'] },
+      ...Object.fromEntries(ports.slice(1).map((port) => [`n${port}`, node(port)])),
+      added: node(7009),
+      init: sharing(`redis-cli --cluster create ${listed} --cluster-replicas ${replicas} --cluster-yes`),
+      join: sharing('redis-cli --cluster add-node 127.0.0.1:7009 127.0.0.1:7001'),
+    });
+  }
+
+  it('keep a node that --cluster create does not list, with a notice', async () => {
+    const { seats, options, warnings } = await readWithAddedNode(0);
+    expect(options.cluster).toMatchObject({ masters: 4, replicas: 0 });
+    expect(seats.at(-1)?.addresses).toContain('localhost:7009');
+    expect(warnings).toContain('as if --cluster create listed them: added. --cluster add-node is not run');
+  });
+
+  it('skip an unlisted node that would make the shards unequal', async () => {
+    const { options, warnings } = await readWithAddedNode(1);
+    expect(options.cluster).toMatchObject({ masters: 3, replicas: 1 });
+    expect(options.unreachable).toContain('localhost:7009');
+    expect(warnings).toMatch(/skipped added, because .*add-node is not run/);
   });
 
   it.each([

@@ -18,6 +18,8 @@ export interface Group {
   /** The data nodes of the group, in the same order as the `nodes` of its deployment. */
   readonly nodes: readonly [ComposedServer, ...ComposedServer[]];
   readonly sentinels: readonly ComposedServer[];
+  /** The nodes that are in the cluster although `--cluster create` does not list them. */
+  readonly unlisted?: readonly ComposedServer[];
   readonly options: NonNullable<SetupOptions['server' | 'cluster' | 'sentinel']>;
 }
 
@@ -112,7 +114,11 @@ function clusterOf(
   // A repeated node without a host means that a script computes the list, so the real list is unknown.
   const isRepeated = new Set(listed).size < listed.length && addresses.some(([host]) => host === '');
   const isKnown = listed.length > 1 && !listed.includes(undefined) && !isRepeated;
-  const [first, ...rest] = isKnown ? new Set(listed as ComposedServer[]) : all;
+  // For compatibility with 0.8.0, a cluster in a shared network has all nodes if they form equal shards.
+  const takesAll =
+    listed.some((one) => one !== undefined && one.networkOwner !== one.service.name) &&
+    all.length % (1 + replicas) === 0;
+  const [first, ...rest] = isKnown && !takesAll ? new Set(listed as ComposedServer[]) : all;
   if (first === undefined) return [];
   const nodes = [first, ...rest] as const;
   const addedNodes = added.map((address) => all.find((one) => address !== null && isAt(one, address)));
@@ -130,12 +136,21 @@ function clusterOf(
       skip(one, `${escaped(creation?.by?.name ?? '')} cannot create the cluster: ${mistake}`);
     return [];
   }
-  if (isKnown && nodes.length < listed.length) {
+  if (isKnown && new Set(listed).size < listed.length) {
     for (const one of nodes) skip(one, '--cluster create lists a node twice, which is not supported');
     return [];
   }
+  const unlisted = isKnown ? nodes.filter((one) => !listed.includes(one)) : [];
   if (Number.isInteger(masters))
-    return [{ kind: 'cluster', nodes, sentinels: [], options: { ...optionsOf(nodes), masters, replicas } }];
+    return [
+      {
+        kind: 'cluster',
+        nodes,
+        sentinels: [],
+        unlisted,
+        options: { ...optionsOf(nodes), masters, replicas },
+      },
+    ];
   for (const one of nodes)
     skip(one, `${nodes.length} nodes cannot be divided into masters with ${replicas} replicas each`);
   return [];
