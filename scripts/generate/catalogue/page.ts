@@ -32,7 +32,7 @@ const PERIODS: Record<Period, readonly [heading: string, text: string]> = {
   ],
   'changed topology': [
     'After a change of the topology',
-    'These functions are replaced when a node of a cluster stops, joins or leaves, when roles or slots change, or when a reset closes connections. They stay replaced until a reset has waited for the clients, or the cluster stops.',
+    'These functions are replaced when a node of a cluster stops, joins or leaves, when roles or slots change, or when a reset restarts real servers. They stay replaced until a reset has waited for the clients, or the cluster stops.',
   ],
   cancellation: [
     'After a cancelled call',

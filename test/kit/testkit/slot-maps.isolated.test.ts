@@ -30,6 +30,8 @@ describe('a reset that waits for clients', () => {
   const CHANGES: Record<string, (cluster: Cluster, follow: () => Promise<unknown>) => Promise<unknown>> = {
     'a failover': (cluster, follow) => failOver(cluster).then(follow),
     'a failover that the clients have not noticed': failOver,
+    'CLUSTER DELSLOTS, which logs no move': (cluster) =>
+      cluster.nodeForSlot(0).command('CLUSTER', 'DELSLOTS', '0'),
     'a migration to a new node': async (cluster, follow) => {
       await cluster.migrateSlot({ key: 'a', to: await cluster.addNode() });
       await follow();
@@ -88,6 +90,21 @@ describe('a reset that waits for clients', () => {
     expect(mastersOf(redis)).toEqual(portsOf(cluster.masters));
     expect(spy).not.toHaveBeenCalled();
     expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it('reloads no slot map if it closes the connections only because of clock skew', async () => {
+    const cluster = await start();
+    await cluster.inVirtualTime(async () => {
+      const redis = ioredis(cluster);
+      await redis.get('a');
+      const [onRefresh, onNodeLost] = [vi.fn(), vi.fn()];
+      redis.on('refresh', onRefresh).on('-node', onNodeLost);
+      cluster.nodeForKey('a').jumpClock('1h');
+      await cluster.reset(WAITING);
+      expect(onNodeLost).toHaveBeenCalled();
+      expect(onRefresh).not.toHaveBeenCalled();
+      expect(await redis.incr('a')).toBe(1);
+    });
   });
 
   it('leaves the client of another cluster alone', async () => {

@@ -9,7 +9,10 @@ import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 import type { Time } from '../time/time.js';
 
-type Parts = Core & { readonly time: Time; readonly clients: { forgetWrites(): void } };
+type Parts = Core & {
+  readonly time: Time;
+  readonly clients: { readonly returning: { onTopologyChange(): void }; forgetWrites(): void };
+};
 
 interface NodeBaseline {
   readonly node: TestNode;
@@ -50,10 +53,13 @@ export class BuiltInBaseline implements Baseline {
 
   async #replaceNodes(): Promise<void> {
     const { pump, members: nodes, topology } = this.#kit;
-    // After a topology change, a closed connection is what makes a client refresh its slot map.
-    const keepsClients = this.#nodes.every(
-      ({ node, position }) => isServing(node) && positionOf(node) === position,
+    const hasSameTopology = this.#nodes.every(
+      ({ node, position }) => node.process.isRunning && positionOf(node) === position,
     );
+    // The event log does not show every change, such as that of CLUSTER DELSLOTS.
+    if (!hasSameTopology) this.#kit.clients.returning.onTopologyChange();
+    // After a topology change, a closed connection is what makes a client refresh its slot map.
+    const keepsClients = hasSameTopology && this.#nodes.every(({ node }) => isServing(node));
     this.#kit.clients.forgetWrites();
     pump.input(() => {
       for (const { process } of nodes) process.discard(keepsClients);
