@@ -79,7 +79,7 @@ export class DeploymentProvider<Handle extends Deployment> {
     };
     test.onEnd(retain());
     const handle = reservation.handle.then(async (prepared) => {
-      // The test may have timed out meanwhile. The pool has reset the nodes, and no other test shares them.
+      // Skip the set-up if the test has timed out while the pool was resetting the nodes.
       if (holders === 0) return prepared;
       beginFixtureTest(prepared, test);
 

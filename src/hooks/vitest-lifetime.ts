@@ -96,7 +96,8 @@ async function stopWithFixture(
   fixture.onEnd(() => stop(started));
   const deployment = await started;
   if (deployment === null) return;
-  // A fixture of the worker also serves later files, whose hooks do not exist yet.
+  // Attach the deployment to each later test just before its function runs. A hook would not do: a
+  // worker-scoped fixture also serves later files, whose hooks do not exist yet.
   const use = (context: object): Promise<void> => useIn(context as TestContext, deployment);
   beforeVitestFunctions.add(use);
   fixture.onEnd(async () => void beforeVitestFunctions.delete(use));

@@ -79,7 +79,8 @@ export function runnerTimerOf(sites: CallSites): RunnerTimer | null {
   if (adapter === undefined) return null;
   const { startsTimeout, startsWait, waits } = adapter;
   const near = sites.slice(first, first + NEAR_FRAMES + 1);
-  // Only the innermost name counts, since a function that waits may also call those that set the runner's own timers.
+  // Use the innermost named stack frame, because a runner's function that sleeps for the test may also call
+  // functions that set the runner's own timers.
   const setter = near.find((site) => fileOf(site) === file && site.getFunctionName());
   if (startsWait?.test(setter?.getFunctionName() ?? '')) return null;
   if (near.some((site) => startsTimeout?.test(site.getFunctionName() ?? '')) && !waits?.files.test(file))

@@ -66,8 +66,8 @@ export class TestFiles<Guarded> {
     const setupFiles = setupFilesOf(globals);
     if (setupFiles !== undefined) return this.#setupFiles !== undefined && setupFiles !== this.#setupFiles;
     if (!isInJest(globals)) return false;
-    // Until Jest loads the test file itself, the setup entry may still run for it, and the caller may be left
-    // over from the file before.
+    // Count the call as a later file's only once Jest is loading or running that file. Before that, the setup
+    // entry may still run for it, and the call may come from the previous file's leftover code.
     if (isCalledInSandbox || stateOfJest(globals)?.rootDescribeBlock.children.length) return true;
     const path = jestTestPath(globals);
     return captureCallSites(this.ofCaller, IMPORT_FRAMES).some((site) => site.getFileName() === path);

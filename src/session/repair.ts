@@ -88,7 +88,8 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
     }
     const needsRecovery = await disturbances.undo();
 
-    // Let the nodes recover. Each step needs healthy nodes, and can unsettle them again.
+    // Wait for the nodes to recover between the repairs below: each needs healthy nodes, and can make them
+    // unhealthy again.
     if (importsFromReplacedMaster(parts)) await disturbances.undo(['migrations']);
     const isUnsettled = isBusy() || (parts.log.total !== events && currentProblem() !== null);
     if (needsRecovery || isUnsettled) await recover();
@@ -153,7 +154,7 @@ async function attachOrphanedReplicas(
 function watchTilts(kit: Kit): () => Kit['builtIn'] {
   const tilting = () => kit.builtIn.filter((one) => one.isRunning && one.node.sentinel?.isTilting === true);
   const earlier = new Set(tilting());
-  // A pause from before the test stays, and so does its effect.
+  // Ignore the Sentinels that were paused before the test, because the test has not caused their TILT mode.
   for (const { state, instance } of kit.members)
     if (state === 'paused' && instance.builtIn !== null) earlier.add(instance.builtIn);
   return () => tilting().filter((process) => !earlier.has(process));

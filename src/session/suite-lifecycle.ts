@@ -11,7 +11,10 @@ export interface SuiteLifecycleOptions {
   readonly call: string;
   /** Puts the hooks and tests in virtual time. */
   readonly time?: FileTime | null;
-  /** With `time` and without handles: the clock and the seed of the deployment that may join() later. */
+  /**
+   * The clock and the seed of a deployment that starts at its first use. It is set only in virtual time,
+   * while no deployment has started.
+   */
   readonly coming?: ComingNodes | undefined;
   /** Runs before each test, unless another one is using the nodes. */
   readonly prepare?: ((test: RunningTest) => Promise<void>) | undefined;

@@ -63,7 +63,8 @@ export class TimeoutNotes {
     if (subject === null || !this.#reportsOverruns) return;
     const transit = noteOnTransit(overrun);
     if (transit !== null) {
-      // With the quicker round trips of a local server, the test would have ended in time.
+      // Do not warn if the test took exactly its timeout: with the quicker round trips of a local server, it
+      // would have ended in time.
       if (overrun.tookMs === overrun.timeoutMs) return;
       warn(
         `${subject} passed after ${overrun.tookMs} ms of virtual time, which is more than its timeout of ${overrun.timeoutMs} ms. ${transit}`,

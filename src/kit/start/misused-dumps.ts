@@ -22,7 +22,8 @@ export function warnOfMisusedDumps(options: DiskOptions, { members }: Core): voi
     if (reason !== null)
       warnOnce(`No node loads ${show(name)} from the option files, because ${reason}. ${REMEDY}`);
   }
-  // A master marks the slots of such keys as importing. Newer releases delete the keys, which does no harm.
+  // A master that loads keys of other masters' slots marks those slots as importing. Newer releases delete
+  // the keys instead, which needs no warning.
   if (members.some((one) => one.isRunning && one.instance.node.cluster?.state.slots.importingFrom.size))
     warnOnce(
       `The option files gives the same data to every node, so masters have loaded keys of other masters' slots. Scans return these keys several times, and resharding fails with BUSYKEY. ${REMEDY}`,

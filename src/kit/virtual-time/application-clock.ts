@@ -15,7 +15,10 @@ const WAITING_READS_PER_MS = 100;
  */
 const MIN_READS = 32;
 const LOOP_TIMEOUT_MS = 400;
-/** How many times slower than real time the clock may run while it is moved by the count of its reads. */
+/**
+ * A busy loop that reads the clock advances it a little with each read. If that is this many times slower
+ * than real time, the clock follows real time instead.
+ */
 const SLOWDOWN = 20;
 /**
  * How far the clock may fall behind real time in a busy-wait, so that a long loop does not take a multiple of
@@ -23,7 +26,8 @@ const SLOWDOWN = 20;
  */
 const MAX_LAG_MS = 1000;
 /**
- * Replaces LOOP_TIMEOUT_MS after the first fallback to real time, when the run is no longer repeatable anyway.
+ * The real time after which a busy loop makes the clock follow real time, once that has happened before. It
+ * is short, because the run is no longer repeatable anyway.
  */
 const SHORT_LOOP_TIMEOUT_MS = 2;
 /** Where performance.now() starts if it must be the same in every run. It is later than any value read before the call. */
@@ -86,7 +90,7 @@ export class ApplicationClock {
    */
   #history = { sinceMs: 0, times: new Offset(0, realMonotonicMs) };
   #nodes: VirtualClock | null = null;
-  /** The monotonic time minus the nodes' steady time. */
+  /** The application's monotonic time minus that of the nodes. */
   #offsetMs = 0;
   /** The nodes' date minus the application's: time that has passed while this clock was frozen. */
   #lagMs = 0;
@@ -96,8 +100,8 @@ export class ApplicationClock {
   #reads = 0;
   #wasRead = false;
   /**
-   * The microseconds that reads under `strict` have added since the last whole millisecond. A jump keeps it,
-   * or a sleep would measure less than its delay.
+   * The microseconds beyond the clock's whole milliseconds. Under `strict`, each read of the monotonic time
+   * adds one. A clock jump keeps them, or a sleep would measure less than its delay.
    */
   #fractionUs = 0;
   /** The real time at which #fractionUs last added up to a millisecond. */
@@ -134,7 +138,9 @@ export class ApplicationClock {
     return this.dateMs - this.monotonicMs;
   }
 
-  /** How far a busy loop has run ahead of the nodes. */
+  /**
+   * How far the application's clock is ahead of the nodes' clock, as after a busy loop or a blocking call.
+   */
   get aheadMs(): number {
     return this.monotonicMs - this.#baseMs;
   }
@@ -161,9 +167,9 @@ export class ApplicationClock {
 
   /**
    * Records a move of the nodes' clock.
-   * @param skippedMs the part of the nodes' move that took no real time.
-   * @param aheadMs how far this clock was ahead of them. The thread was blocked for that time, so it is no
-   * jump of this clock.
+   * @param skippedMs the part of the move that took no real time.
+   * @param aheadMs how far the application's clock was ahead of the nodes' before the move. The thread was
+   * blocked for that time, so it does not count as skipped.
    */
   onMoved(skippedMs: number, aheadMs = 0): void {
     const { times } = this.#history;
@@ -334,14 +340,15 @@ export class ApplicationClock {
   }
 
   /**
-   * Turns 1,000 microseconds of reads into a millisecond of the date, the timers and the nodes, so that the
-   * clocks never drift apart.
+   * Advances the clock by 1 ms once its reads, which take a microsecond each, have added up to that. The
+   * date, the timers and the nodes thus stay in step with performance.now().
    */
   #carryFraction(): void {
     this.#fractionUs = 0;
     if (this.isRunning) this.#noteBlock();
     this.#reachedMs = this.monotonicMs + 1;
-    // At real speed, a loop of quicker reads must not overtake the clocks of other processes.
+    // At real speed, wait until a real millisecond has passed, so that a loop of clock reads cannot get ahead
+    // of the clocks of other processes.
     const earliestMs = this.followsRealTime ? this.#carriedAtMs + 1 : 0;
     do this.#carriedAtMs = realMonotonicMs();
     while (this.#carriedAtMs < earliestMs);
@@ -360,7 +367,8 @@ export class ApplicationClock {
     const nowMs = realMonotonicMs();
     this.#loopStartMs ??= nowMs;
     const countedMs = reads / READS_PER_MS;
-    // A loop that does nothing but read moves the clock fast enough by its reads, and stays repeatable.
+    // Do not fall back to real time while the loop's clock reads alone advance the clock fast enough, so that
+    // the run stays repeatable.
     if (
       nowMs - this.#loopStartMs <
       this.#loopTimeoutMs + Math.min(SLOWDOWN * countedMs, countedMs + MAX_LAG_MS)

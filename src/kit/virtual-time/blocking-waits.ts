@@ -8,9 +8,9 @@ import { warn } from '../../runtime/warning.js';
 import { current } from './context.js';
 
 /**
- * The real time of a blocking call counts in whole steps of this length, so that a quick call takes none and
- * its run repeats. Once the quick calls of a test add up to a step, it may be polling with them, and further
- * calls count in full.
+ * A blocking call such as execSync() advances the clock by its real duration, rounded down to a multiple of
+ * this, so that runs with quick calls repeat. Once a test's quick calls add up to this much, it may be
+ * polling with them, and further calls are not rounded.
  */
 const STEP_MS = 1000;
 const COMPILERS = filesWith('compiler');

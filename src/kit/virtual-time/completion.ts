@@ -1,8 +1,8 @@
 /**
- * Lets commands in flight complete at the end of a test's wait, without moving the clock. Tests advance by a
- * timer's delay, or by 0, and then assert both the time and the result. So each of those two events gets its
- * own budget of rounds (iterations of the clock driver's loop). Without `strict: 'latest'`, any other wait
- * gets what is left of the budget since the application was last idle.
+ * Lets commands in flight get their replies before advance() or another wait returns, without moving the
+ * clock. Tests advance by a timer's delay, or by 0, and then assert both the time and the result. So after a
+ * timer and after advance(0), commands get COMPLETING_ROUNDS iterations of the clock driver's loop. Without
+ * `strict: 'latest'` other waits allow that too, but count from when the application was last idle.
  */
 import type { CommandCompletion } from '../testkit/time/time-control.js';
 import type { Connections } from './connections.js';
@@ -25,16 +25,19 @@ export class Completion implements CommandCompletion {
    */
   #round = 0;
   /**
-   * The latest fired timer or advance(0): its monotonic time, and the value of #round until which its
-   * commands may complete.
+   * When a timer last fired or advance(0) was last called, and the loop iteration (#round) up to which the
+   * resulting commands may finish without taking virtual time.
    */
   #event: { readonly atMs: number; readonly lastRound: number } | null = null;
   /**
-   * The value of #round at which the commands of a timer or advance(0) stop being completed; null if none
-   * are.
+   * The loop iteration (#round) at which a returning advance() stops waiting for commands in flight; null
+   * while it is not waiting for any.
    */
   #lastRound: number | null = null;
-  /** The number of waits that are completing commands without a preceding timer or advance(0). */
+  /**
+   * The number of calls such as waitFor() that are letting commands in flight finish, other than after a
+   * timer or advance(0).
+   */
   #otherWaits = 0;
 
   constructor(nodes: NodeClocks, connections: Connections, driver: DriverState) {
@@ -57,15 +60,16 @@ export class Completion implements CommandCompletion {
   }
 
   onEvent(): void {
-    // explore() completes no commands, because its stored replay strings depend on exactly when each wait
-    // ends.
+    // In explore(), waits do not let commands in flight finish, because stored replay strings depend on
+    // exactly when each wait ends.
     if (this.#driver.options.isExploration) return;
     this.#event = { atMs: this.#driver.steadyMs, lastRound: this.#round + COMPLETING_ROUNDS };
   }
 
   /**
-   * Counts a round of the clock driver's loop, and returns whether the commands of a timer or advance(0) are
-   * still being completed.
+   * Counts a busy iteration of the clock driver's loop.
+   * @returns 'running' while an advance() waits for commands in flight, and 'used-up' once it has reached its
+   * limit of iterations.
    */
   onBusyRound(): 'none' | 'running' | 'used-up' {
     this.#round++;

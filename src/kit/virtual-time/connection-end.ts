@@ -204,8 +204,9 @@ export class End implements SocketDriver, ClientSocket {
   #send(all: Buffer, done: (error?: Error) => void): void {
     const peer = this.#peer;
     if (peer === null) {
-      // A reconnected socket has forgotten this pending write. As in Node.js, the late close of its former
-      // connection then fails the new one.
+      // Fail this pending write if the socket closes before it connects, unless the socket has been reused
+      // for a new connection since. As in Node.js, a late 'close' event of its previous connection also fails
+      // the write.
       const fail = (): void => void ((this.socket.destroyed || !this.#isClosed) && done(unsentError()));
       this.socket.once('close', fail);
       this.#early = () => {
@@ -255,7 +256,8 @@ export class End implements SocketDriver, ClientSocket {
       return;
     }
     const peer = this.#peer;
-    // Node.js writes at once but shuts down in the next turn, so what a client sends now on other sockets leaves first.
+    // A client's shutdown takes effect in the next turn of the event loop, as in Node.js, so what it writes
+    // to other sockets now arrives first.
     if (this.#buffers === null) peer.#onEnding('end');
     else this.#scheduler.later(this.#context, () => peer.#onEnding('end'));
     done();

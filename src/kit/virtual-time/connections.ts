@@ -20,7 +20,7 @@ import { End, type Scheduler } from './connection-end.js';
 import type { EarlyPhases } from './early-phases.js';
 import type { Transit } from './transit.js';
 
-/** Where a connection leads. */
+/** The address that an in-memory connection is made to, with access to the node behind it. */
 export interface Destination {
   readonly host: string;
   readonly port: number;
@@ -49,7 +49,7 @@ export class Connections {
    * Counts the connection attempts that a routing rule has decided on. A refused one never gets to connect().
    */
   routed = 0;
-  /** An attempt has failed or a connection has closed, so `count` stays below `attempts` for good. */
+  /** Whether any connection attempt has failed, or any connection has closed. */
   hasLostOne = false;
   /** Counts the writes in either direction. */
   writes = 0;
@@ -160,8 +160,9 @@ export class Connections {
       this.#scheduler.onReady(client);
     };
     this.attempts++;
-    // The kernel completes a local handshake at once, so a later HTTP request must not get ahead while the driver sleeps.
-    // An earlier close still has to arrive first, because it may free a place under maxclients.
+    // When real time is requested, connect at once, as the kernel does on loopback, so that a later HTTP
+    // request cannot overtake the handshake. A pending close must still arrive first, because it may free a
+    // place under maxclients.
     if (this.transit.isLikeLoopback && ![...this.#ready.keys()].some((end) => end.hasEnded)) {
       client.beforeData = shakeHands;
       client.deliver()?.();
@@ -194,7 +195,10 @@ export class Connections {
     return true;
   }
 
-  /** Gives the nodes at once what the latest exchange has for them, so that later bytes cannot overtake it. */
+  /**
+   * Hands the nodes the bytes that exchange() has scheduled for the next turn of the event loop right now, so
+   * that later bytes cannot overtake them.
+   */
   completeExchange(): void {
     for (const end of this.#exchanged) if (this.#open.has(end.socket)) end.receiveEarly();
   }
@@ -213,7 +217,8 @@ export class Connections {
       ends.push(end);
     }
     if (shuffled !== 'nothing') this.#fixOrder(ends, shuffled === 'replies');
-    // A real client looks up the name before it connects, so a reply that was asked for at the same moment comes first.
+    // Deliver data before handshakes that are due at the same time, because a real client first spends time
+    // on a DNS lookup.
     if (this.transit.roundTripMs > 0)
       ends.sort((one, other) => Number(one.beforeData !== null) - Number(other.beforeData !== null));
     this.#exchanged = ends;
@@ -277,7 +282,8 @@ export class Connections {
     let isAdopted = false;
     const wrap = (secure: () => void): void => {
       withAddressesOf(socket, secure);
-      // TLS around a socket without a handle waits for this event, even if the handshake was held up.
+      // Emit 'connect' again if TLS starts late, because a TLS socket around an in-memory socket waits for
+      // that event.
       if (isAdopted) socket.emit('connect');
     };
     ports.adopt(socket, { findSocket, wrap, hasEnded: () => server.hasEnded });

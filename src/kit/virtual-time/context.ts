@@ -119,8 +119,8 @@ function outside<Result>(run: () => Result): Result {
 function onInit(id: number, type: string, _trigger: number, resource: object): void {
   if (type === 'PROMISE' || type === 'TickObject') return;
   const application = type === 'Timeout' ? (caller ?? current()) : current();
-  // For an inVirtualTime() call on other nodes, code on a whole file's clock also counts as outside of that
-  // call.
+  // Report resources that are created outside an inVirtualTime() call, since a consumer that the call has
+  // woken may have started them. That includes code that runs on the test file's own virtual clock.
   if (application === undefined ? hasNoContext() : application.policy.ownsThread && active.size > 1)
     for (const { wokenClients } of active) {
       if (type === 'Timeout') wokenClients.onOutsideTimer(resource, onInit, application?.timers);

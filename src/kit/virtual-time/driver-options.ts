@@ -1,4 +1,6 @@
-/** The options of virtual time as the driver reads them. */
+/**
+ * The options of virtual time in their resolved form, with defaults applied and durations in milliseconds.
+ */
 import type { OutsidePeers, VirtualTimeOptions } from '../../api/types/time.js';
 import { type Duration, toMilliseconds } from '../../base/duration.js';
 import { MAX_HOLD_MS } from '../waiting/advances.js';

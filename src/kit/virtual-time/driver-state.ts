@@ -1,4 +1,7 @@
-/** What the driver shows to the parts that watch it. */
+/**
+ * The read-only state of the loop that moves the virtual clock, for its helpers and for the slow-clock
+ * warnings.
+ */
 import type { Work } from '../waiting/real-work.js';
 import type { DriverOptions } from './driver-options.js';
 import type { SlowCause, SlowKind } from './speed/causes.js';
@@ -10,7 +13,7 @@ export interface DriverState {
   readonly rounds: number;
   /** Whether the application has been busy for so long that the test's waits end without it becoming idle. */
   readonly isNeverIdle: boolean;
-  /** The clock runs at real speed. */
+  /** Whether the virtual clock is running at real speed instead of jumping. */
   readonly isFlowing: boolean;
   /** Whether a timer, a wait of the test or a blocked client needs time to pass. */
   readonly isTimeAwaited: boolean;
@@ -30,6 +33,6 @@ export interface Obstacles {
   readonly peers: readonly SlowCause[];
   /** Why the clock must run at real speed, whatever the application does. */
   readonly demand: SlowCause | null;
-  /** The clock stands still. */
+  /** Whether the virtual clock is stopped to wait for real work, such as file I/O. */
   readonly isHeld: boolean;
 }

@@ -27,12 +27,13 @@ export class EarlyPhases {
       isTaken = true;
       use();
     };
-    // Nothing calls end() while the driver sleeps, or after it has stopped.
+    // Schedule the callback in any case, because end(), which postpones it, is not called while the clock
+    // driver sleeps or after it has stopped.
     schedule(take(run));
     if (this.#state !== 'none') this.#postponements.push(take(() => schedule(run)));
   }
 
-  /** All timers and replies of this turn have run. */
+  /** Called when all virtual timers and replies of this turn of the event loop have run. */
   end(): void {
     this.#hasImmediates = this.#state === 'has immediates';
     this.#state = 'none';

@@ -54,8 +54,8 @@ const RECENT_TRANSIT_MS = 50;
  */
 const POLLING_TRANSITS = 10;
 /**
- * The total round-trip time from which a hint blames polling. A large pipeline also takes many rounds, but
- * few round trips.
+ * The total round-trip time from which a hint blames a polling loop. A large pipeline also keeps the client
+ * busy, but stays below this.
  */
 const NOTABLE_POLLING_MS = 100;
 const IGNORES_FOLLOW =
@@ -72,8 +72,8 @@ export interface FileScopeOptions extends Omit<VirtualTimeOptions, 'seed'> {
 }
 
 /**
- * A file's application and options, handed to an exploration. The application is on no clock until it enters
- * a scope with these options, or until end().
+ * What explore() needs to take over a test file's virtual time: the file's application and its options. The
+ * application's timers stand still until explore() runs it, or until end() gives it back.
  */
 export interface LentClock extends ScopeOptions {
   readonly application: Application;
@@ -114,15 +114,24 @@ export class FileScope implements FileClockPolicy {
   #testStartedAtMs = 0;
   /** The test runner's timeouts, which are compared with #passedMs. */
   readonly #timeouts: RunnerTimeouts;
-  /** The round trips of the present test: their time, the part under fake timers, and whether a key has expired during one. */
+  /**
+   * The virtual time that Redis round trips have taken in this test, the part of it under fake timers, and
+   * whether a key has expired during a round trip.
+   */
   #transit = { tookMs: 0, fakedMs: 0, hasExpiredKey: false };
-  /** The round trips of the hooks between the tests, whose keys any later test may miss. */
+  /**
+   * The virtual time that Redis round trips have taken in hooks outside the tests, and whether a key has
+   * expired during one. That can explain the failure of any later test.
+   */
   readonly #hookTransit = { tookMs: 0, hasExpiredKey: false };
   #runningTests = 0;
   /** The real time at which bytes were last in flight between clients and nodes. */
   #lastTransitMs = Number.NEGATIVE_INFINITY;
   #transitsInRow = 0;
-  /** The time that an inner suite has skipped on its own clock in the present test. Null once that has been reported. */
+  /**
+   * The time that a nested suite with its own virtual clock has skipped in this test, without the file's
+   * nodes. Null once a warning has reported it.
+   */
   #missedMs: number | null = 0;
   /**
    * Whether to warn of keys that expire under fake timers. False once the warning is given, and if the user
@@ -142,8 +151,8 @@ export class FileScope implements FileClockPolicy {
   /** The real time since which the test has been stuck or out of time. Infinite once that is reported. */
   #hangsSinceMs: number | null = null;
   /**
-   * For each runner's timeout that virtual time has passed, the functions that restore the keys' TTLs as of
-   * that moment.
+   * The functions that restore keys and TTLs to the moment at which virtual time passed a test's timeout, by
+   * timeout. They run if that timeout later fires in real time.
    */
   readonly #savedKeys = new WeakMap<object, (() => void)[]>();
 
@@ -165,7 +174,9 @@ export class FileScope implements FileClockPolicy {
     return file.#enter(await Scope.open(kit, file.#scopeOptions));
   }
 
-  /** As open(), before the file's only deployment has started. */
+  /**
+   * Puts the file in virtual time before its only deployment has started. join() adds the deployment later.
+   */
   static openAhead(nodes: ComingNodes, options: FileScopeOptions = {}): FileScope {
     const file = new FileScope([], { ...nodes, dates: RunDates.of(nodes.clock) }, options);
     return file.#enter(Scope.openAhead(nodes, file.#scopeOptions));
@@ -211,7 +222,10 @@ export class FileScope implements FileClockPolicy {
     return this;
   }
 
-  /** Adds the deployment that has just started with the clock and the seed that openAhead() was given. */
+  /**
+   * Adds a deployment that has started on first use, after the file entered virtual time. It must use the
+   * clock and the seed that were passed to openAhead().
+   */
   join(kit: Kit): void {
     this.#kits.push(kit);
     this.#scope?.join(kit);
@@ -219,8 +233,8 @@ export class FileScope implements FileClockPolicy {
   }
 
   /**
-   * Makes a deployment that the file's own code has just started, with a flowing clock, skip what the file's
-   * clock skips.
+   * Makes the clock of a deployment that the test file has started itself jump whenever the file's virtual
+   * clock does.
    */
   lead(kit: Kit): void {
     if (this.#scope !== undefined)
@@ -257,7 +271,8 @@ export class FileScope implements FileClockPolicy {
   async finishImports(): Promise<void> {
     if (!this.run.isExact || this.#kits.length === 0) return;
     await this.#scope?.run(() => this.#settle(), undefined, { roundTrip: 0 });
-    // If the imports have slept, the heartbeats have run at real speed since.
+    // Reseed the nodes that nothing has used yet. After a sleep in the file's imports, their heartbeats have
+    // run in real time, which would not repeat.
     for (const kit of this.#kits) if (!kit.isStopped) kit.restartUnusedRun();
   }
 
@@ -339,8 +354,8 @@ export class FileScope implements FileClockPolicy {
   }
 
   /**
-   * Lets other nodes take the place of `replaced` on the application's clock.
-   * @returns null inside inVirtualTime(), which needs the clock.
+   * Hands the file's virtual time over to explore(), whose nodes take the place of `replaced`.
+   * @returns null inside inVirtualTime(), which needs the clock itself.
    */
   lend(replaced: Kit): LentClock | null {
     const scope = this.#scope;
@@ -505,12 +520,14 @@ export class FileScope implements FileClockPolicy {
     timeout.beforeFiring(() => {
       if (this.#timeouts.isObsolete(timeout)) return;
       const waiting = this.#scope?.describePending() ?? '';
-      // Once the nodes have started, their handle adds this list to the error.
+      // Add the list of pending work to the timeout's note only if no nodes have started. Otherwise their
+      // handle adds it.
       if (this.#kits.length === 0) this.#hang ??= `${this.#explain()}\n${waiting}`;
       const blamesStart = this.#kits.length > earlierKits && timeout.delayMs <= SHORT_TIMEOUT_MS;
       this.#hang ??= blamesStart ? `${this.#explain()}\n${LATE_START}` : this.#explain();
       this.onTimeout?.(this.#slowTransit === null ? waiting : `${waiting}\n${this.#slowTransit}`);
-      // The keys are not restored during a concurrent test, which may rely on the time that has passed.
+      // Bring back the keys that expired while the clock jumped past this timeout, unless a concurrent test
+      // may rely on the time that has passed.
       if (this.#runningTests <= 1) for (const restore of this.#savedKeys.get(timeout) ?? []) restore();
       // Restart the budget of virtual time, so that the clock jumps again in the cleanup hooks.
       this.#restartBudget();

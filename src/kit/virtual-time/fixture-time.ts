@@ -34,7 +34,8 @@ export class FixtureTime {
     this.#kit = kit;
     this.#options = options;
     const { strict, startTimeMs } = kit.foundation;
-    // In the replay of an earlier date, a set-up with the real Date would store timestamps from the test's future.
+    // Hooks and fixtures also run in virtual time when a failed run is replayed at its original date. With
+    // the real Date, they would store timestamps from the test's future.
     this.#isSetUpVirtual =
       options.outsidePeers !== 'always-real-time' &&
       (strict === 'latest' || (startTimeMs == null && readReplay()?.dates != null));
@@ -103,10 +104,11 @@ export class FixtureTime {
 
   get #setUpOptions(): VirtualTimeOptions {
     const { strict, startTimeMs } = this.#kit.foundation;
-    // Without `strict: 'latest'`, a set-up runs in virtual time only in a replay, which must change nothing
-    // but its date.
+    // Without `strict: 'latest'`, hooks and fixtures are in virtual time only to get the date of a replayed
+    // run, so they keep real speed.
     if (strict !== 'latest') return { ...this.#options, outsidePeers: 'always-real-time' };
-    // Commands must not make the test begin after its startTime.
+    // With `startTime`, the commands of hooks and fixtures take no time, so that the test begins exactly at
+    // that time.
     return startTimeMs == null ? this.#options : { ...this.#options, roundTrip: 0 };
   }
 
@@ -132,8 +134,8 @@ export class FixtureTime {
       try {
         await scope.run(start, undefined, options);
       } catch (error) {
-        // After a TIMEOUT, the set-up is waiting for something that was started outside virtual time. It has
-        // no hold() for that, so it goes on in real time.
+        // A TIMEOUT means that the hook or fixture waits for something outside virtual time. Unlike a test,
+        // it cannot call hold() for that, so it continues in real time instead of failing.
         if (Object(error).code !== 'TIMEOUT') throw error;
       } finally {
         scope.close();
@@ -145,7 +147,8 @@ export class FixtureTime {
 
   async #step<Result>(run: () => Promise<Result>): Promise<Result> {
     this.#standStill().unwatch();
-    // A concurrent test may still be using its sockets.
+    // Mark idle external sockets as unused, so that the clock can jump, unless a concurrent test may still
+    // need them.
     if (this.#runningSteps++ === 0 && this.#kit.foundation.strict === 'latest')
       applicationOf(this.#kit).sockets.beginStep();
     try {

@@ -4,7 +4,10 @@
  */
 import { type CallSites, detached, isOutsideNode } from '../../runtime/call-sites.js';
 
-/** A callback that was set this often in one test, and never by the test runner, costs no further stack. */
+/**
+ * Once a test has set this many timers with one callback, their stack trace is reused instead of captured.
+ * Callbacks of the test runner are excepted.
+ */
 const KNOWN_AFTER = 100;
 /**
  * This many timers in a row with the same callback, delay and call site count as a loop, once their delay has
@@ -58,9 +61,9 @@ export class KnownCallbacks {
   #sleeps = { atMs: 0, count: 0 };
 
   /**
-   * Returns a cached stack for a new timer.
-   * @param needsSetter the timer must not be taken for a sleep from another line.
-   * @returns undefined if the stack has to be captured.
+   * Returns a cached stack trace for a new timer, or undefined if it has to be captured.
+   * @param needsSetter whether the exact line that sets the timer matters, so that the stack of a loop with
+   * the same callback and delay must not be reused.
    */
   sitesOf({ source, delayMs, nowMs }: NewTimer, needsSetter: boolean): CallSites | undefined {
     const callback = this.#callbackOf(source);

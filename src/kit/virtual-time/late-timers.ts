@@ -28,7 +28,10 @@ export class LateTimers {
    */
   #spinningRounds = 0;
 
-  /** @param turnsPerRound the turns of the event loop in one round of the driver, during a busy loop. */
+  /**
+   * @param turnsPerRound how many turns of the event loop one iteration of the clock driver takes while the
+   * application is in a busy loop.
+   */
   constructor(application: Application, driver: DriverState, turnsPerRound: number) {
     this.#application = application;
     this.#driver = driver;
@@ -40,9 +43,9 @@ export class LateTimers {
   }
 
   /**
-   * Measures the waits that end without a jump: for a timer that is late or at real speed, and during a busy
-   * loop.
-   * @returns whether the next timer must wait no longer.
+   * Measures the real time that the application spends waiting while the clock does not jump, as at real
+   * speed or in a busy loop.
+   * @returns true if a busy loop has delayed the next timer for too long, so that it must fire now.
    */
   onRound(hasFired: boolean, isSpinning: boolean): boolean {
     const { clock, slowClock } = this.#application;

@@ -63,7 +63,7 @@ export class LoopbackWait {
     this.#patches.onUndo(joinRouter({ rulesFor: () => [], onRealConnection }));
   }
 
-  /** Whether a handshake or a close may still be on its way, because the driver has gone on without it. */
+  /** Whether a real socket's handshake or close may still be in flight on the loopback interface. */
   get isUnsettled(): boolean {
     return this.#hasOpenedOrClosed;
   }

@@ -42,7 +42,10 @@ export class NodeClocks {
     this.clock = 'length' in kits ? kits[0].pump.clock : kits;
   }
 
-  /** From now on only advance() moves the clocks. @returns a function that gives them back, and ends the waits. */
+  /**
+   * Takes control of the nodes' clocks, so that only advance() moves them.
+   * @returns a function that releases the clocks, and ends all pending waits.
+   */
   takeOver(): () => void {
     for (const { kit, waits } of this.#parts) {
       const isFlowing = kit.pump.mode === 'flowing';
@@ -68,8 +71,8 @@ export class NodeClocks {
   }
 
   /**
-   * The waits of each deployment, in the order of `kits`. An owner that does not call takeOver() hands the
-   * clocks to them itself.
+   * The pending advance() and waitFor() calls of each deployment, in the order of `kits`. A caller that does
+   * not use takeOver() must pass each to its deployment's handOver() itself.
    */
   get waits(): Waits[] {
     return this.#parts.map(({ waits }) => waits);
@@ -122,7 +125,7 @@ export class NodeClocks {
     return ms;
   }
 
-  /** The time that the test has asked to pass. */
+  /** The total virtual time that the test has requested with calls such as advance(). */
   get askedMs(): number {
     return this.#parts.reduce((sum, { waits }) => sum + waits.askedMs, 0);
   }
@@ -182,8 +185,9 @@ export class NodeClocks {
 
   /**
    * Runs the nodes until the time has passed, or something happens that the application could notice.
-   * @param application its activity grows when a listener of the nodes wakes it.
-   * @param isRunning as in `Clock`: keys live through the millisecond of their deadline.
+   * @param application the run ends when its `activity` counter changes, as when an event listener sets a
+   * timer.
+   * @param isRunning whether a key still exists in the millisecond of its expiry time.
    */
   advance(durationMs: number, application: { readonly activity: number }, isRunning = false): void {
     const noticed = (): number => {

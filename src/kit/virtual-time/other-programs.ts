@@ -27,9 +27,11 @@ export class OtherPrograms {
       work: [...sockets.work, ...this.#application.work.pending],
       peers: sockets.peers.filter(({ isDormant }) => hasChosenPeers || isDormant !== true),
     };
-    // An exploration never stops waiting for other programs, because its advance() calls are not the user's.
+    // The limit below, on how long advance() waits for other programs, does not apply in explore(), whose
+    // advance() calls are not the user's.
     if (found.work.length + found.peers.length === 0 || isExploration) return found;
-    // A child process that a timer starts during advance() gets a `maxHold` of its own.
+    // Wait up to `maxHold` for each child process, counted from when it was first seen, since a timer may
+    // start one late in advance().
     const work = found.work.filter(
       (one) => !((one.kind === 'child' || one.kind === 'pipe') && this.#advances.hasLasted(one, maxHoldMs)),
     );

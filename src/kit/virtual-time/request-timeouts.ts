@@ -30,7 +30,7 @@ export class RequestTimeouts {
     this.#onConnection = onConnection;
   }
 
-  /** No server has a connection that could time out. */
+  /** Whether no HTTP server has a connection that could time out. */
   get areIdle(): boolean {
     return this.#busy.size === 0;
   }
@@ -55,7 +55,7 @@ export class RequestTimeouts {
     );
   }
 
-  /** Call it before the clock moves, to note the requests that have begun. */
+  /** Records the start time of new HTTP requests. Call it before the clock moves. */
   look(): void {
     for (const parsers of this.#busy) {
       this.#update(parsers);

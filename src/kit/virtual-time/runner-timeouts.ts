@@ -7,8 +7,8 @@ import { nextTurn } from '../../runtime/natives.js';
 /** A test or a hook has taken at least as much virtual time as its timeout. */
 export interface Overrun extends Timing {
   /**
-   * Names what has overrun, if that is not the hook or test that has just ended.
-   * @returns the start of a sentence; null if it has failed anyway.
+   * Names what has exceeded its timeout, such as "The test file", for the warning. It returns null if that
+   * has failed anyway. Default: the hook or test that has just ended.
    */
   readonly subject?: (() => string | null) | undefined;
 }

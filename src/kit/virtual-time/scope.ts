@@ -62,8 +62,8 @@ export interface ScopeOptions extends Omit<VirtualTimeOptions, 'timeout'> {
   readonly others?: readonly Kit[];
   readonly background?: FileClockPolicy;
   /**
-   * Whether the scope is for the reset or the set-up of a fixture, which brings its own `seed` and leaves the
-   * nodes' next seed to the test.
+   * Whether this period of virtual time runs a fixture's reset or set-up instead of a test. It then draws no
+   * seed from the nodes, so that the test's seed is not affected.
    */
   readonly isAroundTest?: boolean;
 }
@@ -188,7 +188,7 @@ export class Scope implements DriverHost {
     return scope;
   }
 
-  /** As open(), for a file whose only deployment will join() later, or never. */
+  /** Enters virtual time for a file whose only deployment has not started. join() adds it if it ever does. */
   static openAhead(nodes: ComingNodes, options: ScopeOptions): Scope {
     assertKnownRuntime();
     assertRealTimers();
@@ -205,7 +205,7 @@ export class Scope implements DriverHost {
     const isWholeFile = background !== undefined;
     const isExploration = !isWholeFile && application !== undefined;
     const { strict = false } = isStarted ? first.foundation : first;
-    // An exploration decides by itself when each command runs.
+    // explore() does not use the round-trip time of `strict`, because it schedules each command itself.
     const roundTripMs = strict && !isExploration ? STRICT_ROUND_TRIP_MS : DEFAULTS.roundTripMs;
     const isLatest = strict === 'latest' && !isExploration;
     this.#ownOptions = withOptions(
@@ -249,7 +249,10 @@ export class Scope implements DriverHost {
     });
   }
 
-  /** Adds the deployment that has just started with the clock and the seed that openAhead() was given. */
+  /**
+   * Adds a deployment that has started on first use, after virtual time began. It must use the clock and the
+   * seed that were passed to openAhead().
+   */
   join(kit: Kit): void {
     // Skip the deployment's first random number, which the application has already used as its seed.
     kit.faults.random.nextUint32();
@@ -268,7 +271,7 @@ export class Scope implements DriverHost {
     kit.calls.describeVirtualTime = () => this.describePending();
   }
 
-  /** The first deployment. It exists whenever an action runs or a client is refused. */
+  /** The first deployment. Do not read it between openAhead() and join(), when there is none. */
   get #kit(): Kit {
     return this.#kits[0] as Kit;
   }
@@ -374,7 +377,10 @@ export class Scope implements DriverHost {
     if (this.#rejections.length > 0) this.closed = this.#endRejections();
   }
 
-  /** Notes the date of the inVirtualTime() that has opened the scope, or in a replay returns to it. */
+  /**
+   * Records the start date of the outermost inVirtualTime() call. When a failed run is replayed, it sets the
+   * clock to the recorded date instead.
+   */
   beginCall(): void {
     const { isWholeFile, isExploration } = this.options;
     if (isWholeFile || isExploration || this.#leaveDates !== undefined) return;
@@ -433,8 +439,8 @@ export class Scope implements DriverHost {
   }
 
   onAdvanced(durationMs: number, caughtUpMs: number): void {
-    // Time that the test has asked for does not count towards the runner's timeouts. The nodes' catching up
-    // with the application always counts, because a timeout's start time already includes it.
+    // Time that passes in advance() or inVirtualTime() does not count towards the runner's timeouts.
+    // `caughtUpMs` always counts, because the application's clock had passed it before.
     this.#background?.onAdvanced(this.#activeFilePolicy === undefined ? caughtUpMs : durationMs);
   }
 
@@ -454,7 +460,10 @@ export class Scope implements DriverHost {
     );
   }
 
-  /** The file's clock policy, unless the test has asked for time to pass. */
+  /**
+   * The rules for moving a whole file's clock; undefined while inVirtualTime() or a call such as advance() is
+   * running.
+   */
   get #activeFilePolicy(): FileClockPolicy | undefined {
     const isAsked = this.#actions.size > 0 || this.#nodes.msToNextWait !== Number.POSITIVE_INFINITY;
     return isAsked ? undefined : this.#background;
@@ -467,7 +476,8 @@ export class Scope implements DriverHost {
       (all, { options }) => withOptions(all, options),
       this.#ownOptions,
     );
-    // An action can end after its scope, when the application belongs to the next one.
+    // An inVirtualTime() callback can end after this scope has closed, and must not change the settings of
+    // the next scope.
     if (this.isOpen) this.#applyOutsidePeers();
     if (isRunning) this.application.clock.leaveRealTime();
   }

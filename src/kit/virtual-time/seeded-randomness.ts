@@ -35,7 +35,10 @@ export function repeatHint(kit: Kit, { hasDrawn, seed }: SeededRandomness): stri
 export class SeededRandomness {
   readonly seed: number;
   hasDrawn = false;
-  /** The sequence to return to, set when the inVirtualTime() call that owns this one has ended. */
+  /**
+   * The random generator to use instead of this one, once the inVirtualTime() call that owns this one has
+   * ended.
+   */
   successor: SeededRandomness | null = null;
   readonly #numbers: Random;
   readonly #bytes: Random;

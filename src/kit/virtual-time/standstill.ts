@@ -9,8 +9,9 @@ import { isOwnTimer, type RealTimer, realMonotonicMs, startRealTimer } from '../
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
 
 /**
- * A wait without a timer, such as a blocking command, is recognised after this many polls without traffic.
- * They are counted and not timed, so that a computation or a stall of the process is only one of them.
+ * The stopped clock restarts after this many checks without traffic, because the code may be waiting in a
+ * blocking command. Checks are counted instead of timed, so that a long computation or a stall counts only
+ * once.
  */
 const IDLE_POLLS = 20;
 /**
@@ -30,7 +31,11 @@ export class Standstill {
   readonly #hook;
   #pollTimer: RealTimer | undefined;
 
-  /** @param includesSetUp a set-up runs meanwhile in real time, where a child process is a wait like a sleep. */
+  /**
+   * Stops the nodes' clock.
+   * @param includesSetUp whether hooks or fixtures run in real time meanwhile. Waiting for a child process
+   * then restarts the clock, as a sleep does.
+   */
   constructor(pump: RealTimePump, includesSetUp: boolean, onEnd: () => void) {
     this.#pump = pump;
     this.#onEnd = onEnd;

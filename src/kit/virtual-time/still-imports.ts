@@ -1,11 +1,14 @@
-/** With `strict: 'latest'`, the imports of a file take no time, so that their real duration does not enter the run. */
+/**
+ * Stops the virtual clock while a test file's imports load under `strict: 'latest'`, so that their real
+ * duration cannot affect a seeded run.
+ */
 import { isVitestImporting } from '../../runners/vitest-worker.js';
 import type { Application } from './application.js';
 
 /**
- * The fewest idle rounds of the clock driver's loop after which a timer from the imports counts as a
- * top-level sleep, and not as a background timer. It takes one round per millisecond of its delay, between
- * MIN_ROUNDS and MAX_ROUNDS. Each round sleeps for 1 ms, and a stall of the process counts as only one.
+ * The clock is stopped during a file's imports, so a top-level sleep would never end. The clock therefore
+ * restarts once the code has been idle for the next timer's delay, clamped between MIN_ROUNDS and MAX_ROUNDS.
+ * The unit is 1 ms sleeps of the clock driver, so that a stall of the process counts only once.
  */
 const MIN_ROUNDS = 100;
 const MAX_ROUNDS = 1000;
@@ -21,8 +24,8 @@ export class StillImports {
   }
 
   /**
-   * Restarts the clock if the imports turn out to sleep. Call it in each round in which the clock would have
-   * moved.
+   * Restarts the clock if the file's imports seem to be waiting for a timer. Call it whenever the application
+   * is idle and the clock would otherwise have moved.
    */
   onIdleRound(): void {
     const { clock, timers } = this.#application;

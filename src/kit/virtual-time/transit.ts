@@ -6,14 +6,14 @@ export class Transit {
   /** Draws a random extra delay, in whole microseconds below the limit. Null: round trips do not vary. */
   drawDelay: ((limitUs: number) => number) | null = null;
   readonly #clock: ApplicationClock;
-  /** The latest arrival, in microseconds of the monotonic clock. */
+  /** When bytes last arrived at a client or a node, in microseconds of the monotonic clock. */
   #arrivedUs = 0;
 
   constructor(clock: ApplicationClock) {
     this.#clock = clock;
   }
 
-  /** The present, in microseconds. */
+  /** The current monotonic time, in microseconds. */
   get nowUs(): number {
     const wholeUs = this.#clock.monotonicMs * 1000;
     return this.#arrivedUs > wholeUs && this.#arrivedUs < wholeUs + 1000 ? this.#arrivedUs : wholeUs;
@@ -25,8 +25,8 @@ export class Transit {
   }
 
   /**
-   * With `strict`, a scope or a test does not inherit the fraction of a millisecond of the one before, so
-   * that it repeats when it runs alone.
+   * With `strict`, drops the fraction of a millisecond that earlier round trips have left, so that a test has
+   * the same timing when it runs alone.
    */
   restart(): void {
     if (this.#clock.isStrict) this.#arrivedUs = 0;

@@ -61,7 +61,10 @@ export class UnsentCommands {
     this.#pending.clear();
   }
 
-  /** Grows when a command is sent, or a client in virtual time connects in order to send it. */
+  /**
+   * The count of in-memory writes and connection attempts. If it changes after a command was created, that
+   * command is not taken to be in an offline queue.
+   */
   get #moves(): number {
     return this.#application.connections.attempts + this.#application.connections.writes;
   }
@@ -71,8 +74,8 @@ export class UnsentCommands {
    * a stack for each promise is expensive.
    */
   #watchIfNeeded(): void {
-    // Once a connection in virtual time has been lost, check() drops every new command, so watching is
-    // useless.
+    // Stop watching once an in-memory connection has been lost. Its client may need the clock to reconnect,
+    // so check() no longer stops the clock for queued commands.
     if (this.#application.connections.hasLostOne && this.#pending.size === 0) {
       this.#stopWatching?.();
       this.#stopWatching = null;

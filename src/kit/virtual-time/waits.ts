@@ -25,7 +25,7 @@ interface Wait {
 }
 
 export class Waits implements ClockOwner {
-  /** The time that the test has asked to pass. */
+  /** The total virtual time that the test has requested with calls such as advance(). */
   askedMs = 0;
   readonly #pump: RealTimePump;
   readonly #waits = new Set<Wait>();

@@ -11,7 +11,10 @@ import { isRequest, type RealWork } from '../waiting/real-work.js';
 import { EARLIER_TIMER } from './speed/causes.js';
 import type { Timers } from './timers.js';
 
-/** Real time that a consumer gets for one message. Without a limit, the timers of an idle worker would end all jumps. */
+/**
+ * The longest real time for which the clock waits while a consumer handles one message. Without a limit, an
+ * idle worker's timers would keep the clock from ever jumping.
+ */
 const REACTION_MS = 2000;
 /** Enough stack frames to recognise the timers of a test runner. */
 const FRAMES = 8;
@@ -37,10 +40,9 @@ export class WokenClients {
   }
 
   /**
-   * Holds the clock for a timer that a woken consumer may have set.
+   * Stops the clock until a real timer has fired, if a consumer may have set it while handling a message.
    * @param hook the async hook that has seen the timer.
-   * @param ofFile the timers of a file in virtual time, which take this one over and run it at real speed
-   * meanwhile.
+   * @param ofFile the timers of the test file, if that is in virtual time and has taken this timer over.
    */
   onOutsideTimer(resource: object, hook: (...args: never[]) => void, ofFile?: Timers): void {
     const timeout = new RunningTimeout(resource);

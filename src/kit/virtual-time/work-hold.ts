@@ -9,8 +9,8 @@ import type { SlowKind } from './speed/causes.js';
  */
 const GAP_ROUNDS = 20;
 /**
- * Once `maxHold` is used up, this much real time without work also ends the stop of the clock, because
- * GAP_ROUNDS can span many synchronous tests.
+ * After I/O has exceeded `maxHold`, a gap of this much real time gives later I/O a fresh `maxHold`.
+ * GAP_ROUNDS alone is not enough, because it can span many synchronous tests.
  */
 const OVERDUE_GAP_MS = 500;
 /**
@@ -21,7 +21,10 @@ const BRIEF_MS = 1;
 const NONE: readonly Work<SlowKind>[] = [];
 
 export class WorkHold {
-  /** The latest work, once `maxHold` is used up. It stays set in a short gap between two pieces of work. */
+  /**
+   * The pending real work, such as file I/O, once it has stopped the clock for longer than `maxHold`. It
+   * stays set in the short gaps between two operations.
+   */
   overdueWork = NONE;
   /** The real time at which work began to stop the clock; null if no such stop is in progress. */
   #sinceMs: number | null = null;
@@ -39,12 +42,14 @@ export class WorkHold {
     return this.#sinceMs !== null && this.#gapRounds === 0;
   }
 
-  /** The work has only just begun. */
+  /** Whether real work has stopped the clock for less than BRIEF_MS so far. */
   get isBrief(): boolean {
     return this.#sinceMs !== null && realNowMs() - this.#sinceMs < BRIEF_MS;
   }
 
-  /** @returns whether the clock stands still. */
+  /**
+   * Records the pending real work, such as file I/O, and returns whether the clock must stand still for it.
+   */
   onRound(work: readonly Work<SlowKind>[], isQuiet: boolean, maxHoldMs: number, now = realNowMs): boolean {
     if (work.length === 0) {
       const isStale = this.overdueWork !== NONE && now() - this.#lastWorkMs > OVERDUE_GAP_MS;

@@ -8,8 +8,9 @@ import type { Application } from './application.js';
 import type { NodeClocks } from './node-clocks.js';
 
 /**
- * Bytes are delivered once in this many file system requests. One readFile() takes four such steps. With
- * fewer, a node's reply could also be ready for one step in one run, and for the next in another.
+ * During a series of file system requests, Redis traffic is delivered once per this many requests. One
+ * readFile() makes four. With a lower value, the request at which a reply is delivered could differ between
+ * runs.
  */
 const STEPS_PER_EXCHANGE = 5;
 
@@ -18,13 +19,13 @@ export class WorkSeries {
   readonly #application: Application;
   #steps = 0;
 
-  /** @param ifAllowed runs a function, unless the driver is in a round or has stopped. */
+  /** @param ifAllowed runs a function, unless the clock driver is moving the clock or has stopped. */
   constructor(nodes: NodeClocks, application: Application, ifAllowed: (deliver: () => void) => void) {
     this.#nodes = nodes;
     this.#application = application;
     const { connections, sockets, work } = application;
-    // Bytes sent before a blocking call have their own delivery time, to which only the driver can move the
-    // clock.
+    // Leave the delivery to the clock driver if bytes were sent before a blocking call, because it has to
+    // move the clock to their send time first.
     const areWaiting = (): boolean => connections.hasPending && !connections.hasSetAside;
     sockets.onRequest = () => {
       if (areWaiting() && sockets.isBetweenRequests) ifAllowed(() => this.#roundTrip());
@@ -35,7 +36,10 @@ export class WorkSeries {
     };
   }
 
-  /** Called when a gap in the work lets the driver deliver bytes itself. */
+  /**
+   * Restarts the count of I/O requests. Called when the clock driver delivers Redis traffic itself, in a gap
+   * between them.
+   */
   onGap(): void {
     this.#steps = 0;
     if (!this.#application.connections.hasPending) this.#application.sockets.hasResponded = false;
@@ -55,7 +59,7 @@ export class WorkSeries {
 
   #exchange(shuffled: Shuffled): void {
     const { connections } = this.#application;
-    // The bytes take no time, because the clock stands still.
+    // Deliver without a round-trip delay, because the clock is stopped during I/O.
     connections.transit.roundTripMs = 0;
     connections.exchange(shuffled);
   }

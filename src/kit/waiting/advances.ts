@@ -10,12 +10,15 @@ import { OutsideClients } from './outside-clients.js';
 export const MAX_HOLD_MS = 2000;
 
 export class Advances {
-  /** The real time at which each call and each program was first seen. */
+  /** The real time at which each pending advance() call, child process or pipe was first seen. */
   readonly #seenMs = new WeakMap<object, number>();
   /** Watches the clients that run in real time, from the start of the latest advance(). */
   #clients: OutsideClients | null = null;
 
-  /** Whether the user's advance() or advanceTo() has been pending for `maxHoldMs`. Call it in each round. */
+  /**
+   * Whether the user's advance() or advanceTo() has been pending for `maxHoldMs`. Call it regularly, because
+   * the time counts from the first call that sees the advance.
+   */
   isOverdue(kits: readonly Kit[], maxHoldMs: number): boolean {
     return kits.some(({ calls }) =>
       calls.some((call) => {
@@ -26,7 +29,7 @@ export class Advances {
     );
   }
 
-  /** Whether a client that is not in virtual time has sent commands during the overdue call. */
+  /** Whether a client outside virtual time has sent commands since the latest advance() began. */
   leavesClientBehind(isOnClock: (port: number) => boolean): boolean {
     return this.#clients?.haveSent(isOnClock) === true;
   }

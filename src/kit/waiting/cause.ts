@@ -15,7 +15,7 @@ export type SocketKind =
   | 'reply'
   /** A peer outside virtual time may still be working on what it was sent. */
   | 'recent-contact'
-  /** The keys of another Redis server expire in real time. */
+  /** The peer is another Redis server, whose keys expire in real time. */
   | 'redis';
 
 export interface Cause<Kind extends string> {

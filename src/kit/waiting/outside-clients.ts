@@ -22,7 +22,7 @@ export class OutsideClients {
   haveSent(isOnClock: (port: number) => boolean): boolean {
     return this.#sessions.some((session) => {
       if (session.bytesIn <= (this.#bytes.get(session) ?? 0)) return false;
-      // Each client is judged once.
+      // An infinite byte count makes later calls skip this client.
       this.#bytes.set(session, Number.POSITIVE_INFINITY);
       return !isOnClock(Number(session.address.split(':').at(-1)));
     });

@@ -47,7 +47,7 @@ const CRYPTO_JOB = /^(?!HTTP)[A-Z0-9]*REQUEST$/;
 
 interface HandleKind extends Work {
   isBusy(handle: object): boolean;
-  /** Whether the handle can still become busy. The driver checks such handles in every round. */
+  /** Whether the handle can still become busy, and so has to be checked before each move of the clock. */
   isOpen(handle: object): boolean;
 }
 
@@ -91,8 +91,8 @@ export class RealWork {
   /** Counts the attempts of real sockets to connect. */
   connects = 0;
   /**
-   * Called when a request has ended, if no work has run concurrently since takeShuffled(). That moment does
-   * not depend on the speed of the work.
+   * Called after each I/O request of a strictly sequential series, such as awaited file reads. These moments
+   * come in the same order in every run, however fast the I/O is.
    */
   onStepOfSeries: (() => void) | undefined;
   readonly #tracked = new Map<unknown, Tracked>();
@@ -164,7 +164,10 @@ export class RealWork {
     );
   }
 
-  /** Like hold(), but the clock of a whole file runs at real speed meanwhile. */
+  /**
+   * Keeps the clock from jumping until the promise settles. With a whole file in virtual time, the clock runs
+   * at real speed meanwhile instead of stopping.
+   */
   waitForOtherClock<Result>(promise: Result, what: string): Promise<Awaited<Result>> {
     return this.#during(promise, {
       kind: 'work',
@@ -195,8 +198,9 @@ export class RealWork {
   }
 
   /**
-   * Notes whether a pending request races with an immediate that begins, or with a request that ends.
-   * @param endedId the request that has ended. Those that its callback has started do not race with it.
+   * Records whether I/O is pending when a setImmediate() callback starts or other I/O ends. The order of
+   * events then depends on the speed of that I/O.
+   * @param endedId the I/O request that has ended. Requests that its callback has started do not count.
    */
   checkForRace(endedId?: number): void {
     if (this.#hasRaced || this.#requests.size === 0) return;

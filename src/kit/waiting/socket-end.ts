@@ -41,8 +41,8 @@ export function openEnd(
   { key, name, peer, isOwed }: Pick<SocketEnd, 'key' | 'name' | 'peer' | 'isOwed'>,
 ): SocketEnd {
   const reader = readerOf(socket);
-  // The fields are listed one by one: this runs for every socket in every round, and a spread is several
-  // times slower.
+  // The fields are listed one by one: this runs for every socket before each move of the clock, and a spread
+  // is several times slower.
   return {
     key,
     name,

@@ -25,9 +25,9 @@ interface Polled {
   readonly path: string;
   readonly intervalMs: number;
   readonly startMs: number;
-  /** The state of the file that the listeners know. */
+  /** A summary of the file's stats, as last reported to the listeners of fs.watchFile(). */
   reported: string;
-  /** When the file was first seen to differ from `reported`. */
+  /** The real time at which a change of the file was first seen that fs.watchFile() has not reported yet. */
   changeMs: number | null;
 }
 

@@ -200,7 +200,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
 
   #receive(bytes: ByteString | Uint8Array): void {
     this.#pump.traffic++;
-    // A write completes before its reply arrives.
+    // Complete a pending write first, so that its callback runs before the client sees the reply.
     if (this.#tcp !== null) this.onProgress(this.#tcp.client);
     if (!this.destroyed) this.push(typeof bytes === 'string' ? Buffer.from(bytes, 'latin1') : bytes);
   }

@@ -21,8 +21,8 @@ export class Dataset {
   /** The server that holds this dataset. After a kill, it still has what the process had in memory. */
   readonly run: Node;
   /**
-   * The writes that this dataset, or its master's, began with. Their offsets may belong to another
-   * replication stream.
+   * The writes that the node's data already contained at its start, from a file or from its master. Their
+   * offsets may belong to another replication stream.
    */
   readonly origin: Lineage;
   /**

@@ -22,7 +22,8 @@ interface Origin extends Place {
 export class LostList {
   readonly #log: BoundedLog<LostWrite>;
   /**
-   * The position and connection of each write in #log, preceded by those of entries that #log has dropped.
+   * The replication position and the client connection of each lost write in #log. The array can begin with
+   * extra items, for old entries that #log has dropped.
    */
   #origins: Origin[] = [];
 

@@ -1,6 +1,7 @@
 /**
- * A replica that is promoted without the latest writes has an older copy of a key. When MIGRATE takes that copy to another shard,
- * the writes that made it go along, although no replication offset of that shard shows them.
+ * Tracks outdated copies of lost keys. A replica that is promoted without the latest writes of a key still
+ * has its earlier ones. If MIGRATE then moves the key to another shard, those earlier writes survive there,
+ * although that shard's replication offsets do not show them.
  */
 import type { Dataset } from './dataset.js';
 import { contains, type Lineage } from './lineage.js';
@@ -10,16 +11,14 @@ import type { Loss } from './served-slot.js';
 interface Trail {
   /** The latest write that is reported as lost for this key. */
   latest: Write;
-  /** The latest RESTORE of the key since the loss. */
+  /** The latest RESTORE with which a migration has stored the key since its newest value was lost. */
   arrival?: Write;
   /**
-   * The writes in the migrated copy of the key, and the RESTORE that has stored it. Null once some other copy
-   * has moved.
+   * Set once a migration has moved the key's outdated copy: the writes that this copy contains, and the
+   * RESTORE that has stored it on the target. Null once a different copy has been migrated or written to.
    */
   moved?: { readonly content: Lineage; readonly arrival: Write } | null;
-  /**
-   * The writes that a promoted replica's outdated copy of the key contained when a client wrote to that copy.
-   */
+  /** The writes that a node's data contained when a client modified that node's outdated copy of the key. */
   builtOn?: Lineage;
 }
 
@@ -48,7 +47,8 @@ export class OlderCopies {
   }
 
   /**
-   * Whether clients can read the write after all, because an older copy of its key contains it.
+   * Whether a write that seemed lost has survived, because clients now read an older copy of its key that
+   * includes it.
    * @param server the dataset that now serves the key, if the loss is not final yet.
    */
   hasCarried(loss: Loss, write: Write, server?: Dataset): boolean {
@@ -63,8 +63,8 @@ export class OlderCopies {
   }
 
   /**
-   * Records a client's write to this dataset's copy of a lost key. A copy that was migrated elsewhere can
-   * then no longer undo the loss.
+   * Records that a client has modified a key on this dataset after the key's newest value was lost. An older
+   * copy that was migrated to another node then no longer counts as preserving any writes.
    */
   onWritten(loss: Loss, dataset: Dataset): void {
     const trail = this.#trails.get(loss);

@@ -57,9 +57,15 @@ export class ServedSlot {
   readonly servers = new Set<TestNode>();
   /** The existing keys that are not lost. */
   readonly #intact = new Map<KeyId, Copy>();
-  /** The datasets that have lost a key while they claimed the slot, as in a slot dispute. */
+  /**
+   * The datasets whose value of a key became unreadable to clients while their node still claimed the slot,
+   * as when two masters claim it.
+   */
   readonly #holders = new WeakSet<Dataset>();
-  /** The lost keys whose written value a migration has since overwritten or moved away. */
+  /**
+   * The lost keys whose last written value is gone from its node too, because a migration has overwritten or
+   * moved it.
+   */
   readonly #displaced = new WeakSet<Loss>();
   #pruneAtSize = 0;
   #route: Route;
@@ -69,7 +75,10 @@ export class ServedSlot {
     this.#route = route;
   }
 
-  /** Whether clients have relied on this dataset for a key until now. */
+  /**
+   * Whether this dataset serves the slot to clients, or held a value that was lost while its node claimed the
+   * slot.
+   */
   reliesOn(dataset: Dataset): boolean {
     return serves(this.#route, dataset) || this.#holders.has(dataset);
   }
@@ -91,7 +100,10 @@ export class ServedSlot {
     if (loss?.written.on.dataset === by.dataset) this.#displaced.add(loss);
   }
 
-  /** Whether this master still has the lost value, so that a write there builds on it. A late ASK can lead a client there. */
+  /**
+   * Whether this master still stores a value that counts as lost because clients are routed elsewhere. A
+   * delayed ASK redirect can still lead a client here, whose write then modifies that value.
+   */
   holdsLost(id: KeyId, by: Master): boolean {
     const loss = this.losses.get(id);
     return (
@@ -140,8 +152,8 @@ export class ServedSlot {
   }
 
   /**
-   * Returns the copy of a key that clients should read. Eviction and a restored snapshot change keys without
-   * a write, so the master that has served the key is read again.
+   * Returns the value that clients would read for a key if nothing had been lost. It is read again from the
+   * master that last served the key, because eviction and restore() change keys without a client's write.
    */
   #expected(id: KeyId, served: Copy, changed: Dataset | undefined): Copy {
     const known = this.#intact.get(id);

@@ -61,8 +61,8 @@ export class StrandedKeys {
    */
   readonly #cleanups = new Set<number>();
   /**
-   * The write histories of masters that accepted writes after they had been replaced. No ServedSlot has seen
-   * those writes.
+   * Identifies the writes of former masters that went on accepting writes after a failover. The per-slot
+   * check for lost keys has not seen those writes.
    */
   readonly #staleLines = new WeakSet<Line>();
   readonly #staleImports = new WeakMap<Dataset, Set<number>>();
@@ -121,14 +121,17 @@ export class StrandedKeys {
     }
   }
 
-  /** Lists the writes that no client can read any more, unless they are listed for another reason. */
+  /**
+   * Checks the migrated slots, and records the writes that no client can read any more as lost, unless they
+   * are recorded already.
+   */
   review(atMs: number, slots: Iterable<number> = this.#slots.keys()): void {
     this.#survey(slots, atMs, (watched, route) => watched.reroute(route));
   }
 
   /**
-   * Whether the dataset has only a copy of the write that a migration has left behind, so nothing is lost
-   * with it.
+   * Whether this dataset holds the write only in a stale copy of its key, left over from a slot migration.
+   * Losing the dataset then does not lose the write.
    */
   isLeftOver(write: Write, dataset: Dataset): boolean {
     return (
@@ -281,8 +284,8 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
         const own = flushes(write)
           ? group.filter(isRevived)
           : idsOf(write).flatMap((id) => byId.get(id) ?? []);
-        // A migration's own write is not lost if clients still read the migrated value, and miss only a later
-        // write.
+        // Do not report a migration's RESTORE or MIGRATE as lost if clients still read the migrated value,
+        // and miss only a later write.
         const isRead = (one: Finding): boolean =>
           isRevived(one) ||
           hasSameValue(one.loss.written, one.served) ||
@@ -294,13 +297,14 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
         if (replacesItsKeys(write) && own.length > 0 && own.every(wasDeletedLater)) continue;
         // If none of the write's own keys is lost, its value was moved to another key, which is lost.
         add(write, own.length > 0 ? own : group.slice(0, MAX_CAUSES));
-        // The key may have been deleted on another node before the flush.
+        // A lost flush does not fully explain why a key is back: a deletion on another node before the flush
+        // may be lost too.
         if (!flushes(write)) for (const one of own) unexplained.delete(one);
       }
     }
   }
-  // The remaining keys were replaced by a copy from another node, so no dataset lacks a write. The latest
-  // write of such a key always counts as lost.
+  // No missing write explains the remaining lost keys: they were overwritten by a copy from another node.
+  // Report the latest write of each as lost.
   const flush = writes.findLast(flushes);
   for (const one of unexplained) {
     const ofKey = writesOf(one.loss.id);
@@ -326,8 +330,8 @@ function hasOriginal(content: Lineage, restore: Write, writes: readonly Write[])
 }
 
 /**
- * For a key whose value was overwritten by another node's copy: the writes that had produced that value since
- * the key was last migrated.
+ * Returns the writes that were lost when another node's copy of a key overwrote its value. Only the writes
+ * since the key's previous migration count.
  * @param writes all writes to the key.
  */
 function overwritten({ loss: { id, written }, served }: Finding, writes: readonly Write[]): Write[] {

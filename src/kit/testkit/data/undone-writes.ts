@@ -63,8 +63,8 @@ class Comparison {
   readonly #before: Contents;
   readonly #after: Contents;
   /**
-   * Selects the slots in which a key that only `after` has is ignored once the slot has moved to a third
-   * node.
+   * Tells for which slots the comparison checks for a migration to another shard. In a slot that has
+   * migrated, a key that exists only in the new data does not count as a difference.
    */
   readonly #followsSlot: (slot: number) => boolean;
   readonly #named: ReadonlySet<KeyId>;
@@ -145,7 +145,10 @@ class Comparison {
     return isGone;
   }
 
-  /** Records that a script took this member from a key, and turned it into a value that is now lost. */
+  /**
+   * Records that a script has removed this member from a key and stored a value derived from it, which is now
+   * lost.
+   */
   #rewritten(id: KeyId, member: ByteString): Difference[] {
     const members = this.#rewrittenMembers.get(id) ?? new Set();
     this.#rewrittenMembers.set(id, members.add(member));
@@ -173,8 +176,8 @@ class Comparison {
   }
 
   /**
-   * Records that the key did not exist at this point, so its earlier writes matter only if the loss of later
-   * writes has brought it back.
+   * Records that a write has removed the key. Its earlier writes then no longer count as lost, unless the key
+   * exists again in the data after the loss.
    */
   #end(id: KeyId, hasLeftNode: boolean): void {
     this.#carried.delete(id);
@@ -195,8 +198,8 @@ class Comparison {
   }
 
   /**
-   * Whether some key differs that no other write accounts for. This decides for a write whose keys are
-   * unknown.
+   * Whether the data before and after the loss differ in a key that no recorded write names. If so, a write
+   * whose keys are unknown counts as lost.
    */
   #differsElsewhere(db: number): boolean {
     if (this.#flushed.has(-1) || this.#flushed.has(this.#finalDb(db))) return false;

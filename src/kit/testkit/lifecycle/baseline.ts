@@ -64,7 +64,8 @@ export class BuiltInBaseline implements Baseline {
     pump.input(() => {
       for (const { process } of nodes) process.discard(keepsClients);
     });
-    // Clients that are kept must find a node at all times, so nothing is awaited for them before the start.
+    // Open the ports before the start only if no client stays connected. Connected clients could otherwise
+    // send commands during the await, while no node is running.
     if (!keepsClients) await Promise.all(nodes.map(({ ports }) => ports.reopen()));
     this.#kit.assertRunning();
     await topology.start();

@@ -8,7 +8,10 @@ import { onListening } from '../../../server/io/listening.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 
-/** Real time for which a port without connections waits for clients to come back. */
+/**
+ * The real time for which a removed node's port stays open without connections, in case clients reconnect to
+ * it.
+ */
 const GRACE_MS = 10_000;
 
 interface FormerPort {

@@ -17,17 +17,17 @@ interface Filter {
 }
 
 interface Search extends Filter {
-  /** The masters that the hook has searched. */
+  /** The masters on which the hook has run this KEYS or SCAN search. */
   readonly nodes: Set<TestNode>;
-  /** The keys that matched on those masters. */
+  /** The keys that the hook's KEYS or SCAN has matched. */
   readonly found: Set<ByteString>;
-  /** The found keys that the hook has not deleted. */
+  /** The keys that the hook's KEYS or SCAN has matched, and that the hook has not deleted. */
   readonly left: Set<ByteString>;
 }
 
 export class KeySearches {
   readonly #kit: Core;
-  /** The searches of one recording, by their filters. */
+  /** The KEYS and SCAN searches of the hook that is being recorded, by database, pattern and type. */
   readonly #searches = new Map<string, Search>();
 
   constructor(kit: Core) {
@@ -54,7 +54,8 @@ export class KeySearches {
     };
     this.#searches.set(id, search);
     const master = node.master ?? node;
-    // A second search may find keys that the hook has stored after its cleanup.
+    // Ignore a repeated KEYS or SCAN on this master, because it may match keys that the hook has stored after
+    // deleting the first matches.
     if (search.nodes.has(master) && search.found.size > 0) return null;
     search.nodes.add(master);
     for (const key of keysOf(node, filter)) {

@@ -11,7 +11,10 @@ import { millisecondsOf, type StreamId } from '../../../server/structures/stream
 import type { Core } from '../core.js';
 import { StreamReaders } from './stream-readers.js';
 
-/** Which streams keep rising ids: all that a client has read, only those that a kept XREAD follows, or none. */
+/**
+ * For which streams XADD's ids keep increasing across a reset: all that a client has read, only those with an
+ * XREAD loop that outlives the test, or none.
+ */
 export type RisingStreams = 'read' | 'followed' | 'none';
 
 export class StreamIds implements GeneratedStreamIds {

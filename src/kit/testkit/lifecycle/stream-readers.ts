@@ -52,7 +52,8 @@ export class StreamReaders {
     this.#readers.set(name, {
       key,
       connection,
-      // A reader that waits behind an id from the future misses entries on a real server too.
+      // Ignore the reader's position if its id is in the future: such a reader misses entries on a real
+      // server too.
       position: millisecondsOf(position) <= this.#latestMs ? position : MIN_STREAM_ID,
       isKept: earlier?.isKept === true || !this.#isInTest,
     });
@@ -80,7 +81,7 @@ export class StreamReaders {
     }
   }
 
-  /** Marks the readers that are still blocked as kept. */
+  /** Marks the stream readers that are still blocked at the end of a test as outliving it. */
   endTest(): void {
     this.#phase = 'reset';
     if (this.#readers.size === 0) return;

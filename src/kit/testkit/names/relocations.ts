@@ -68,8 +68,9 @@ export class Relocations {
   }
 
   /**
-   * The roles under which a node's moves are recorded. A hostname follows the role after a failover or a
-   * removal, and its former addresses must stay unreachable then.
+   * Returns the keys under which a node's address changes are recorded, such as 'primary' or a replica's
+   * index. They are roles because a hostname passes to another node after a failover or a removal, and its
+   * former addresses must stay unreachable then.
    */
   #rolesOf(node: TestNode): Role[] {
     const { primary, dataNodes } = this.#kit.topology;

@@ -430,7 +430,8 @@ export class TestNode extends ShownNode {
   whenAwake(run: () => void): () => void {
     const process = this.#instance.builtIn;
     const machine = process?.machine;
-    // After a kill or reschedule(), the connection that waits gets no answer any more.
+    // It must still be the same process on the same machine: a connection from before a kill or reschedule()
+    // never gets an answer.
     const isAwake = (): boolean =>
       process?.isRunning === true && process.machine === machine && !process.isSuspended && !this.isDark;
     const stop = (): void => void process?.network.lossWatchers.delete(check);

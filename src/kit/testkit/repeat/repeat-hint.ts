@@ -61,7 +61,8 @@ function forgetStopped(): void {
 
 function onTestEnded(printed: string | null): string {
   for (const [kit, file] of recent) if (file !== vitestWorker()?.filepath) recent.delete(kit);
-  // Our hooks and fixtures add the hint themselves.
+  // Select the deployments that no hook or fixture of ours manages, since those add the hint on how to repeat
+  // the test themselves.
   const bare = [...recent.keys()].filter(({ calls }) => calls.endedTests + calls.owners.size === 0);
   forgetStopped();
   const hint = printed === null || printed.includes(OPENING) ? '' : hintForRuns(bare.map(runOf));

@@ -71,7 +71,8 @@ export function idleStateOf(
   for (const { process } of members) {
     if (!process.isRunning) continue;
     const { node, state } = process;
-    // A node whose clock was set back may wait for a time that it has seen before.
+    // A node whose clock was set back does not count as idle, because timestamps that it has recorded may now
+    // lie in its future.
     if (process.repeatsTime || node.halted) return null;
     if (state === 'paused' || process.busFilter !== null || !process.hasTrueClock) isFaultless = false;
     if (state === 'paused') continue;

@@ -52,7 +52,7 @@ export class IdleTime {
    */
   readonly #lastChange = new LastChange(0);
   #skippedMs = 0;
-  /** The monotonic time at which stepBetweenCommands() next tries to skip, unless a client comes first. */
+  /** The monotonic time of the next attempt to skip idle time. Client traffic causes an earlier attempt. */
   #retryAtMs = 0;
 
   constructor(kit: Core) {
@@ -83,17 +83,20 @@ export class IdleTime {
     else if (nextMs === checkAtMs) this.#skipToCheckpoint(targetMs, skips);
   }
 
-  /** Moves towards `targetMs` without heartbeats, if the topology can do that now. @returns the condition's last answer. */
+  /**
+   * Advances the clock towards `targetMs` without running heartbeats, until the condition holds.
+   * @returns the condition's last result; false if the topology cannot skip heartbeats.
+   */
   runUntil(condition: () => boolean | Promise<boolean>, targetMs: number): boolean | Promise<boolean> {
     return this.#kit.topology.heartbeats?.runUntil?.(condition, targetMs) ?? false;
   }
 
   /**
-   * Moves the clock like step(), but healthy nodes also skip their heartbeats between the polls of a client.
-   * These skips can have any length and need no reseeding, because the result need not match any other way of
-   * passing the same time.
-   * @param isEager whether to try to skip again right after the target. Otherwise a try just before an
-   * application's timer suppresses the one after it, which repeats for ever with a period of a second. The
+   * Moves the clock like step(), but also skips the heartbeats of healthy nodes between the commands of a
+   * polling client. These skips can have any length and need no reseeding, because the result need not match
+   * that of a run without skips.
+   * @param isEager whether the next attempt to skip may come right after `targetMs`, instead of after
+   * RETRY_MS. Without it, an application's timer with a period of a second can prevent skipping for ever. The
    * two modes give different timelines for one seed.
    */
   stepBetweenCommands(targetMs: number, isEager: boolean): void {
@@ -165,7 +168,8 @@ export class IdleTime {
     for (const { process } of this.#kit.members) {
       if (!process.isRunning) continue;
       const { config, keyspace } = process.node;
-      // The nodes' state shows a write that is not acknowledged or saved yet, but not one that waits for the AOF's fsync.
+      // With an AOF, count writes as changes too: the check for idle nodes sees unacknowledged and unsaved
+      // writes, but not those that wait for an fsync.
       changes += config.changes + (config.values.appendonly ? keyspace.dirty : 0);
     }
     return this.#lastChange.unchangedMs(this.#clock.steadyMs(), changes) >= MARGIN_MS;
@@ -225,7 +229,10 @@ export class IdleTime {
     }
   }
 
-  /** The last time at or before `timeMs` at which the heartbeat phases may be drawn again from the seed. */
+  /**
+   * Rounds a time down to a checkpoint: one of the regular moments at which the timing of idle nodes'
+   * heartbeats is reseeded.
+   */
   #lastCheckpointMs(timeMs: number): number {
     const startMs = this.#clock.nowMs() - this.#clock.runMs;
     return startMs + Math.floor((timeMs - startMs) / CHECKPOINT_MS) * CHECKPOINT_MS;

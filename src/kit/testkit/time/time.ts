@@ -96,7 +96,8 @@ export class Time {
     const durationMs = toMilliseconds(duration, 'advance(duration)');
     const flushing = durationMs === 0 ? this.completion?.flush() : null;
     if (flushing != null) await flushing;
-    // With a client that is never idle, a wait for the sockets to settle would move the clock.
+    // Under `strict: 'latest'`, advance(0) is done after the flush. Also waiting for quiet sockets would move
+    // the clock if a client never stops sending.
     if (flushing != null && this.completion?.isExact) this.#kit.assertRunning();
     else {
       await this.#advanceBy(durationMs, options);
@@ -154,7 +155,8 @@ export class Time {
   ): Promise<boolean> {
     const limitMs = limitOf(call, options) ?? DEFAULT_WAIT_MS;
     const isUsers = condition instanceof UserCondition;
-    // A condition such as 'in-sync' is about the commands that clients have sent, so those arrive first.
+    // Only a user's own condition is checked before the clock moves. A built-in one such as 'in-sync' must
+    // wait for the commands in flight to reach the nodes.
     const isExact = isUsers && this.completion?.isExact === true;
     const advance = () =>
       withPredicate(this.#kit, isUsers ? condition.holds : condition, (holds) =>

@@ -30,8 +30,8 @@ import { BusyPeriod, HeldTime, SlowReplies, SlowSleeps, Stalls } from './totals.
  */
 const WARN_AFTER_MS = 2500;
 /**
- * The longest period at real speed, as for a query, that counts as one iteration of a loop. A longer one
- * counts as a separate wait.
+ * After this much time at real speed, the detection of loops that poll for an expiry starts over. A shorter
+ * period, as for a database query, can be part of such a loop.
  */
 const MAX_PASS_MS = 250;
 /**
@@ -61,7 +61,10 @@ export class SpeedObserver {
     if (realMs >= WARN_AFTER_MS) this.warnOf(cause);
   };
   readonly #earlierTimers = new HeldTime();
-  /** The real time for which commands have kept a wait of the handle from jumping. */
+  /**
+   * The real time for which continuous Redis commands have kept the clock from jumping during a call such as
+   * advance().
+   */
   readonly #traffic = new HeldTime();
   readonly #stalls = new Stalls();
   readonly #slowSleeps = new SlowSleeps(this.#report);
@@ -71,7 +74,7 @@ export class SpeedObserver {
    * neither a timer nor a blocked client.
    */
   readonly #slowExpiries = new SlowSleeps(this.#report);
-  /** Why the clock runs at real speed in this round although the test has not asked for that. */
+  /** Why the clock is running at real speed now, although the test has not asked for that. */
   #cause: SlowCause | undefined;
   /** The real time since which the clock has run at real speed without the test asking for that. */
   #slowSinceMs: number | null = null;
@@ -82,7 +85,7 @@ export class SpeedObserver {
   /** Whether no bytes were in flight before the present move of the clock. */
   #wasSilent = false;
   #toExpiryMs: number | null = null;
-  /** The latest line for NODE_DEBUG, which is not repeated in every round. */
+  /** The latest line printed for NODE_DEBUG, kept to avoid printing it twice in a row. */
   #explanation = '';
 
   constructor(nodes: NodeClocks, application: Application, driver: DriverState) {
@@ -102,8 +105,8 @@ export class SpeedObserver {
     if (warnedOf.has(topic)) return;
     warnedOf.add(topic);
     const { isWholeFile, outsidePeers } = this.#driver.options;
-    // At real speed, remedies such as `suspend` are not offered: the cause has advice of its own, and would
-    // outlast a suspension.
+    // Do not suggest options such as `suspend` while the clock runs at real speed. They would not remove the
+    // cause, for which the warning has its own advice.
     const remedies = this.#driver.isFlowing ? [] : remediesFor(this.#nodes.kits);
     const text = [describeRealSpeed(cause, outsidePeers), ...remedies].join(' ');
     warn(`${isWholeFile ? 'virtual time' : 'inVirtualTime()'}: ${text}`);
@@ -124,8 +127,9 @@ export class SpeedObserver {
   }
 
   /**
-   * Called when the driver has set the speed for a round.
-   * @param isSpinning the application is in a busy loop.
+   * Called in each iteration of the clock driver's loop, once it has decided whether the clock stops, jumps
+   * or runs at real speed.
+   * @param isSpinning whether the application is in a busy loop.
    */
   onRound(obstacles: Obstacles, isSpinning: boolean): void {
     this.#cause = blame(obstacles);
@@ -140,7 +144,7 @@ export class SpeedObserver {
     this.#stalls.end();
   }
 
-  /** Called in each round at real speed, with the time for which the clock has run at that speed. */
+  /** Called repeatedly while the clock runs at real speed, with the time for which it has done so. */
   onFlow(realMs: number): void {
     if (realMs > MAX_PASS_MS) this.#application.expiryPolls.clear();
   }
@@ -193,7 +197,11 @@ export class SpeedObserver {
     this.#traffic.clear();
   }
 
-  /** Called after a jump of the clock. `toWakeUpMs` and `toWaitMs` are the values from before the jump. */
+  /**
+   * Called after a jump of the clock.
+   * @param toWakeUpMs the time from the start of the jump until the next timer or the end of a wait.
+   * @param toWaitMs the time from the start of the jump until a wait such as advance() ends.
+   */
   onJumped(durationMs: number, toWakeUpMs: number, toWaitMs: number): void {
     this.#application.expiryPolls.clear();
     this.#application.sockets.contacts.onJumped(durationMs);
@@ -257,7 +265,7 @@ export class SpeedObserver {
     this.#slowSinceMs = null;
   }
 
-  /** Attributes the real time from now on to a cause. */
+  /** Chooses the cause that the slow-clock warning blames for the real time until the next call. */
   #attributeRound({ isHeld }: Obstacles, isSpinning: boolean): void {
     const { slowClock, messages } = this.#application;
     if (this.#cause !== undefined) slowClock.onRound(this.#cause);
@@ -278,7 +286,10 @@ export class SpeedObserver {
   }
 }
 
-/** What to blame for real speed. A child's pipes are named only if the child itself is unref()ed. */
+/**
+ * Chooses the cause that a warning names when the clock runs at real speed. A child process's pipes are named
+ * only if the child itself is unref()ed.
+ */
 function blame({ holding, work, peers, demand, isHeld }: Obstacles): SlowCause | undefined {
   if (isHeld || demand !== null || work.length + peers.length === 0) return undefined;
   const unintended = work.filter(({ isIntended }) => isIntended !== true);

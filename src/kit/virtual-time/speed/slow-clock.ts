@@ -5,7 +5,10 @@
 import { realMonotonicMs } from '../../../runtime/natives.js';
 import { CROWDED_TIMERS, type SlowCause } from './causes.js';
 
-/** One long computation, such as an import, takes as long with a real server, so only this much counts of each pass of a loop. */
+/**
+ * The most real time that one iteration of a waiting loop adds to the slow-clock total. Anything longer is a
+ * computation, such as an import, which a real server would not speed up.
+ */
 const MAX_PASS_MS = 250;
 /** A clock that is this many times faster than real time does not count as slow. */
 const ENOUGH_SPEED = 2;
@@ -19,7 +22,7 @@ export class SlowClock {
   blockingSleepsMs = 0;
   /** How much longer than in real time all tests of the file have waited for timers during busy loops. */
   lateMs = 0;
-  /** A warning has named a cause in this test. */
+  /** Whether a cause of the slow clock has already been reported in this test. */
   isExplained = false;
   /** Whether this test has waited so long that late timers fire even during a busy loop. */
   hasWaitedTooLong = false;
@@ -27,7 +30,9 @@ export class SlowClock {
   /** The real time of the last call of onWait(). */
   #lastWaitMs = 0;
   #round: { readonly cause: SlowCause; readonly realMs: number } | null = null;
-  /** When the next timer is due, and when it would be at real speed. */
+  /**
+   * The next timer's due time on the virtual clock, and the real time at which it would fire at real speed.
+   */
   #next: { readonly dueAtMs: number; readonly realMs: number } | null = null;
   readonly #msByCause = new Map<string, { readonly cause: SlowCause; ms: number }>();
 
@@ -36,7 +41,7 @@ export class SlowClock {
     return [...this.#msByCause.values()].sort((one, other) => other.ms - one.ms)[0]?.cause ?? CROWDED_TIMERS;
   }
 
-  /** Attributes the real time from now on to `cause`. */
+  /** Blames `cause` for the real time until the next call, for the slow-clock warning. */
   onRound(cause: SlowCause, realMs = realMonotonicMs()): void {
     const last = this.#round;
     if (this.#start === null) return;
@@ -48,7 +53,10 @@ export class SlowClock {
     this.#round = { cause, realMs };
   }
 
-  /** Whether the next timer would have fired by now at real speed. Call it in each round. */
+  /**
+   * Whether the next timer would have fired by now at real speed. Call it in each iteration of the clock
+   * driver's loop.
+   */
   isLate(nowMs: number, msToNext: number, realMs = realMonotonicMs()): boolean {
     const dueAtMs = nowMs + msToNext;
     if (this.#next?.dueAtMs !== dueAtMs) this.#next = { dueAtMs, realMs: realMs + msToNext };

@@ -28,8 +28,8 @@ export class HeldTime {
   }
 
   /**
-   * Adds the time since the last call if the clock was stopped. Call it in each round.
-   * @returns the sum; 0 while the clock is not stopped.
+   * Adds the real time since the last call to the total, if the clock was stopped then.
+   * @returns the total; 0 while the clock is not stopped.
    */
   count(isHeld: boolean): number {
     const heldMs = this.#seenMs === null ? 0 : realMonotonicMs() - this.#seenMs;
@@ -47,8 +47,8 @@ export class HeldTime {
 }
 
 /**
- * Adds up the stops of the clock that delay bytes or a timer for a whole `maxHold`, as when a loop of real
- * work polls for their effect.
+ * Adds up the real time lost when I/O stops the clock for a whole `maxHold` while a command or a timer is
+ * waiting. That happens when a loop of file reads polls for the effect of that command or timer.
  */
 export class Stalls {
   /** The real time at which the current stop of the clock began to delay something. */
@@ -56,8 +56,8 @@ export class Stalls {
   #totalMs = 0;
 
   /**
-   * Call it in each round in which work delays bytes or a timer.
-   * @returns the sum when `maxHold` is used up; otherwise 0.
+   * Records that real work, such as file I/O, is delaying a command or a timer.
+   * @returns the total delay in real milliseconds once the work has exceeded `maxHold`; otherwise 0.
    */
   onDelay(
     work: readonly { readonly isSelfContained: boolean }[],
@@ -72,7 +72,7 @@ export class Stalls {
     return this.#totalMs;
   }
 
-  /** Called when the work has ended before `maxHold`, so that this stop does not count. */
+  /** Discards the current delay, because the real work that stopped the clock has ended within `maxHold`. */
   end(): void {
     this.#sinceMs = null;
   }
@@ -94,8 +94,8 @@ interface Stretch {
 }
 
 /**
- * Adds up short stretches at real speed, by their cause. A stretch counts once the timer that it was heading for is due. If that
- * timer is cleared, as the timeout of a query is, a jump would have saved nothing.
+ * Adds up, by cause, the time spent waiting for timers at real speed instead of jumping. A wait counts only
+ * once its timer is due. If the timer is cleared, as a query's timeout is, a jump would have saved nothing.
  */
 export class SlowSleeps {
   readonly #report: (cause: SlowCause, totalMs: number) => void;
@@ -139,7 +139,10 @@ export class SlowSleeps {
   }
 }
 
-/** Adds up the stretches at real speed after which a timer of the nodes has woken a client, as the timeout of BLPOP or an expiry does. */
+/**
+ * Adds up the time that clients spend waiting at real speed for a timer of the nodes, such as the timeout of
+ * BLPOP or a key's expiry.
+ */
 export class SlowReplies {
   readonly #report: (cause: SlowCause, totalMs: number) => void;
   readonly #totals = new Map<string, number>();
@@ -150,7 +153,7 @@ export class SlowReplies {
     this.#report = report;
   }
 
-  /** @param cause why the clock runs at real speed from now on, if it does. */
+  /** Records why the clock runs at real speed from now on. `cause` is undefined if it does not. */
   onRound(cause: SlowCause | undefined): void {
     if (cause?.what !== this.#cause?.what) this.#tookMs = 0;
     this.#cause = cause;

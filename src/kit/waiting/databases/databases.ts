@@ -58,8 +58,8 @@ export class Databases {
   readonly #application: DatabaseUser;
   readonly #connections = new WeakMap<Socket, Connection>();
   /**
-   * The statements that let a server send unsolicited messages on the connections numbered up to `upTo`. They
-   * are keyed by product, since one server can have several addresses.
+   * By database product, a statement after which the server may send unasked on other connections too: those
+   * whose sequence number is at most `upTo`. The key is not an address, since one server can have several.
    */
   readonly #pushTriggers = new Map<string | null, PushTrigger & { readonly upTo: number }>();
   /** The number of open connections, by product. */

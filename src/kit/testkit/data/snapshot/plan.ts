@@ -30,8 +30,8 @@ export interface Target {
    */
   readonly takesPayloads: boolean;
   /**
-   * The result of decoderIdOf(), for a built-in node between tests. Such a node stores values undecoded until
-   * their first use.
+   * An id that is equal for nodes that decode DUMP payloads alike. It is set only for a built-in node between
+   * tests, which stores values undecoded until their first use.
    */
   readonly decoderId?: string;
 }
@@ -126,7 +126,10 @@ function formatOf({ decoderId, limits, rdbVersion }: Target, versions: readonly 
   return { id: [decoderId, ...versions].join(' '), limits, rdbVersion, streamRdbVersion };
 }
 
-/** The value of an earlier restore, if it also fits this one. Strings are alike in all releases. */
+/**
+ * Returns a key's decoded value from an earlier restore of the snapshot, or null if it has to be decoded
+ * again. A string can always be reused, since all releases store it alike.
+ */
 function reused(
   value: PlannedKey['value'] | undefined,
   plan: Plan,

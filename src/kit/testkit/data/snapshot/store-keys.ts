@@ -111,13 +111,15 @@ function storeOnShard(batch: Batch): void {
   const master = batch.plan.node;
   const lengths: number[] = [];
   const calls = new Map<string, number>();
-  // Only the names and lengths of these commands are used, so the times in their payloads may be old.
+  // These commands are only counted and measured, not run, so outdated timestamps in their payloads do not
+  // matter.
   for (const argv of commandsOf(batch, ({ origin }) => origin.payload)) {
     const name = argv[0] as string;
     lengths.push(requestLength(argv));
     calls.set(name, (calls.get(name) ?? 0) + 1);
   }
-  // A replica gets the keys of the MSET last, and KEYS shows that order.
+  // Order the keys as a replica would receive them, with those of the MSET last, because KEYS shows the
+  // insertion order.
   const { keys } = batch;
   const asReplicated = {
     ...batch,
