@@ -113,7 +113,8 @@ function* piecesOf(parts: readonly WordPart[], scope: Scope, isQuoted: boolean):
   for (const part of parts)
     switch (part.type) {
       case 'Literal':
-        // Unescaped literal text is split, which matters only in a default value such as `${NAME:-a b}`.
+        // Unquoted literal text is split at white space, which it can contain only in a default such as
+        // `${NAME:-a b}`.
         add(part.value, !isQuoted && part.text === part.value);
         break;
       case 'SingleQuoted':

@@ -309,7 +309,7 @@ class Prediction {
         isShell || /^(\.|source)$/.test(name) ? first : undefined,
       ))
         run(script);
-      // Programs such as xargs and flock run the rest of their arguments.
+      // Look for a nested command in the arguments, because programs such as xargs and flock run one.
       const runsAll = !isShell && (resetsPath || name === 'eval');
       const at = runsAll
         ? flags.length

@@ -98,7 +98,7 @@ export function separateLoginsIn(variables: Variables): Login[] {
   const secrets = textsOf(variables).flatMap(([name, value]) =>
     mayBePassword(name) ? { group: '', value } : [],
   );
-  // A connection string of Azure, such as `cache:6380,password=secret,ssl=True`.
+  // Read the credentials in Azure connection strings, such as `cache:6380,password=secret,ssl=True`.
   const inStrings = named.flatMap(
     ({ value }) =>
       loginWith(

@@ -1,4 +1,7 @@
-/** Where nodes run: in this process, as processes of a real server, in a container, or elsewhere. The test kit sees only this file. */
+/**
+ * The interface of a backend, which hides from the test kit where nodes run: in this process, as processes of
+ * a real server, in a container, or elsewhere.
+ */
 
 import type { Abilities, TopologyKind } from '../../api/capabilities.js';
 import type { LogLine } from '../../api/types/events.js';
@@ -140,7 +143,7 @@ export interface NodePlan {
   readonly nodesConf?: () => string;
   /** The content of `nodesConf` as state, which saves a built-in node the parsing. */
   readonly preconfigured?: PreconfiguredState | undefined;
-  /** The disk of another instance of this backend. Default: a new one. */
+  /** An existing disk for the new node, taken over from another node of this backend. Default: a new disk. */
   readonly disk?: Disk | undefined;
 }
 
@@ -332,7 +335,10 @@ export interface UnderWay {
   readonly words: string;
   /** Whether the activity soon ends by itself. */
   readonly isTransient: boolean;
-  /** How long the activity can take to end, if that is more than ten seconds. */
+  /**
+   * The longest time that the failover or other activity can take. It is set only if that exceeds ten
+   * seconds.
+   */
   readonly withinMs?: number;
 }
 

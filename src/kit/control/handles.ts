@@ -31,7 +31,10 @@ export class Handles {
     return { id: this.show(value), ...fields };
   }
 
-  /** A held message or command with a number in place of its methods; undefined for any other object. */
+  /**
+   * Serializes a held message or command for a remote caller, with a `number` by which the caller can deliver
+   * or drop it. Returns undefined for any other object.
+   */
   describeMessage(value: object): object | undefined {
     const { deliver, drop: _, release, ...fields } = value as Partial<InFlightMessage & HeldCall>;
     return typeof (deliver ?? release) === 'function'

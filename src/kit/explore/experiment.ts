@@ -13,8 +13,8 @@ export type Removal =
    */
   | { readonly kind: 'effect'; readonly at: string; readonly reply: ReplyFrame }
   /**
-   * A key that expired or was lost is restored for the command, and then lives for at least `ms`. `at` is
-   * null after withFaults(), and `pattern` is empty for a random key.
+   * Restores an expired or lost key just before the command `at`, with a TTL of at least `ms`. `at` is null
+   * for a command after withFaults(), and the key's `pattern` is empty if its name is random.
    */
   | {
       readonly kind: 'missing-key';
@@ -31,8 +31,8 @@ export type Removal =
   /** Prevents NOSCRIPT for these scripts: once one node has had a script, every node gets it. */
   | { readonly kind: 'missing-script'; readonly scripts: readonly string[] }
   /**
-   * Commands with these signatures run in this order. None waits longer than `ms` for its turn. With
-   * `mayPass`, they share a connection, so one can run before those that were sent ahead of it.
+   * Forces the commands with these signatures to run in this order, by delaying each for at most `ms`. With
+   * `mayPass`, commands are also reordered within one connection.
    */
   | {
       readonly kind: 'order';
@@ -66,8 +66,8 @@ export interface Experiment {
    */
   readonly control?: readonly Removal[];
   /**
-   * The removals for a second run, where `removals` would also hide a write from other clients for a while.
-   * This run keeps the write visible. If it still fails, the failure has another cause.
+   * The changes for a second run that confirms the experiment. It is needed where `removals` also delays when
+   * other clients see a write. If this run fails, the suspected cause is wrong.
    */
   readonly crossCheck?: readonly Removal[] | undefined;
 }

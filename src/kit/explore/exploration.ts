@@ -178,8 +178,8 @@ class Exploration {
         return this.#stoppedBy === null;
       },
     });
-    // A failure that needs only the arrival order of commands is reported as a failure without faults, unless
-    // the search has a finding, which explains the race better.
+    // `race` is a run that failed without any fault, just from the order in which commands arrived. Report it
+    // only if the search has no finding, which would explain the race better.
     if (race !== undefined && this.#failures.size + this.#accepted.size === 0) await this.#onFailure(race);
     return await this.#confirm(baseline.schedule);
   }

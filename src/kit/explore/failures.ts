@@ -87,7 +87,8 @@ export class Failures {
       const key = keys[index] as string;
       const isUnchanged = from !== undefined && keysOf(from)[0] === key;
       const own = patternOf(run, found, this.#secrets);
-      // Shrinking can move the cause to another command. The other runs of the group still have it at the old one.
+      // Keep the group's earlier `accept` patterns. Shrinking can move the blame to another command, but the
+      // group's other runs still blame the original one.
       const before = from?.patterns.filter((one) => one.cause === own.cause && one.failure === own.failure);
       const patterns = isUnchanged ? from.patterns : [own, ...(before ?? [])];
       bucket.patterns.set(key, merged([...(bucket.patterns.get(key) ?? []), ...patterns], MAX_PATTERNS));

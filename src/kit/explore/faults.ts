@@ -41,7 +41,8 @@ interface FaultFacts {
   /** The command that the fault hits still reaches the node, so it can overtake a delayed command. */
   readonly mayOvertake?: true;
   /**
-   * The fault lets other clients overtake a command, so it needs a baseline in which clients run serially.
+   * Whether the fault needs concurrent clients to run one after the other, so that only the fault reorders
+   * their commands.
    */
   readonly needsSerial?: true;
 }

@@ -164,8 +164,8 @@ function fitsHolds(kind: ExploreFaultKind, target: Exchange, run: Run, traffic: 
   const history = historyOf(run);
   const waiting = held.filter((one) => history.positionOf(one) > history.positionOf(target));
   if (waiting.length === 0) return true;
-  // A second `reorder` needs a third connection: two that wait for each other repeat the order of a shorter
-  // wait.
+  // Try a second `reorder` only if a third connection sends commands. With two connections that delay each
+  // other, the resulting order is one that a single `reorder` already covers.
   if (kind === 'reorder')
     return traffic.hasOthersAfter(
       target,
@@ -229,8 +229,8 @@ export function longerWaitOf(run: Run): Extensions {
   const wait = last?.fault.wait;
   if (run.failure !== null || !wait?.isLongest || last?.overtakers.length !== wait.commands) return none;
   const { fault, exchange: target, overtakers } = last;
-  // The delayed command runs at once when it is released, so `follows` cannot tell whether the next one has
-  // waited for it.
+  // Find the next command that could overtake by its position in the run. `Exchange.follows` would not show
+  // whether it really waited for the delayed command, which runs as soon as it is released.
   const targets: Exchange[] = targetsOf(run);
   const sentBefore = (rival: Exchange): Exchange[] =>
     overtakers.filter(({ connection }) => connection === rival.connection);
@@ -248,9 +248,8 @@ export function longerWaitOf(run: Run): Extensions {
 }
 
 /**
- * Finds the commands between an attempt and its retry, where `key-expiry` is not tried: a client retries too
- * quickly for an arbitrary TTL to end.
- * @returns a function that tells whether a command comes after an attempt that ran, and not after its retry.
+ * Returns a function that tells whether a command lies between an executed command and its retry (inclusive).
+ * `key-expiry` is not tried there, because clients retry too quickly for a TTL to run out.
  */
 function untilRetries(run: Run): (target: Exchange) => boolean {
   const history = historyOf(run);
@@ -333,7 +332,8 @@ function variantsOf(
       if (target.isOnReplica) return [];
       return traffic.isLastOnNode(target) ? [{}, { stage: 'after' }] : [{}];
     case 'app-crash':
-      // A crash after a read leaves the same state as one before it.
+      // Crash after the command too only if it had an effect. After a read, the state is the same as before
+      // it.
       return target.isAnsweredDuringFaults && (target.wrote || target.calls.some(hasEffect))
         ? [{}, { stage: 'after' }]
         : [{}];

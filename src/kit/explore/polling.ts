@@ -46,7 +46,8 @@ function repeatedIn(tasks: readonly Exchange[], senderOf: (one: Exchange) => str
     tasks.filter((one) => {
       const { fingerprint, name, reply, wrote, role, isPassive } = one;
       if (wrote) writes++;
-      // A timer has no reply, so the number of writes so far shows whether there was progress.
+      // A command counts as a repeated poll if it gets the same reply again. A timer has no reply, so it
+      // counts if nothing was written since it last fired.
       const poll = `${fingerprint} ${name} ${role === 'timer' ? writes : reply} ${isPassive ? '' : senderOf(one)}`;
       const round = wrote || name === 'MULTI' ? 1 : (rounds.get(poll) ?? 0) + 1;
       rounds.set(poll, round);

@@ -8,7 +8,10 @@ import { keyPatternOf } from './trace.js';
  */
 const FIRST_FAULTS: readonly ExploreFaultKind[] = ['lost-reply', 'crash', 'lost-request'];
 
-/** Orders in which up to this many commands overtake are tried early. Most races need few, or all. */
+/**
+ * Reorderings in which at most this many commands overtake the delayed one are tried early, because most
+ * races need either a few overtaking commands or all of them.
+ */
 const FEW_COMMANDS = 3;
 export const LAST_RANK = 7;
 

@@ -75,8 +75,9 @@ export interface CommandId {
 }
 
 /**
- * How far a migration is when the command arrives, named after the reply. `-new`: to a master that has just joined.
- * `unnamed`: only the keys that the command names are left.
+ * How far a slot migration is when the command arrives, named after the error that the command gets. With
+ * `-new`, the target master has just joined. With `unnamed`, all keys have moved except those in the
+ * command's arguments.
  */
 export type MigrationStage = 'moved' | 'ask' | 'tryagain' | 'moved-new' | 'ask-new' | 'unnamed';
 
@@ -93,9 +94,9 @@ export type FailoverStage = (typeof FAILOVER_STAGES)[number];
 export type RestartStage = 'sentinels';
 
 /**
- * The variants of faults that delay replication. `later`: the master of a `lost-write` serves further
- * commands first. `unnamed`: a `stale-read` lasts until a read of a key that one of the two commands does not
- * name.
+ * The variants of faults that delay replication.
+ * - `later`: the master of a `lost-write` serves further commands before it dies.
+ * - `unnamed`: a `stale-read` on a key that the write or the read uses without having it as an argument.
  */
 export type LagStage = 'later' | 'unnamed';
 
@@ -118,7 +119,10 @@ export interface PlannedFault {
   readonly nthKey?: number;
   /** For `key-expiry`, in place of `nthKey`: this many keys with the earliest deadlines are gone before the command begins. */
   readonly earliest?: number;
-  /** For `key-expiry` with `earliest`: the date advances past the expiry times of those keys. */
+  /**
+   * Whether a `key-expiry` fault with `earliest` also advances the date past the deadlines of the expired
+   * keys.
+   */
   readonly movesDate?: true;
   /** For `lost-request` at a MULTI: which of the commands after it is lost instead, counted from 1. */
   readonly nthQueued?: number;

@@ -88,7 +88,10 @@ interface Candidate {
   readonly rank: number;
   readonly tieBreaker: number;
   readonly schedule: Schedule;
-  /** Whether this schedule, or one that it extends, is already searched in arrival order too. */
+  /**
+   * Whether the search already has a variant of this schedule, or of an ancestor, in which commands run in
+   * arrival order instead of one client after the other.
+   */
   readonly hasForked: boolean;
 }
 

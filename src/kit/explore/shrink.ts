@@ -48,7 +48,8 @@ function* smallerThan(faults: readonly PlannedFault[]): Generator<readonly Plann
     const before = faults.slice(0, index);
     const after = faults.slice(index + 1);
     yield [...before, ...after];
-    // The retry that the removed fault caused is gone too, which renumbers the later commands.
+    // Also try the later faults one occurrence earlier, because a retry that the removed fault caused no
+    // longer counts in the numbering of commands.
     if (after.some(({ at }) => at.nth > 1))
       yield [
         ...before,
@@ -64,7 +65,8 @@ function* smallerThan(faults: readonly PlannedFault[]): Generator<readonly Plann
 export function minimalSchedule({ schedule, triggered, entries }: Run): Schedule {
   const known = new Set(schedule.faults.map(({ at }) => at.signature));
   for (const { fault } of triggered) {
-    // A general signature matches only commands without a known specific one, so keep the specific ones too.
+    // Also keep the more specific signatures of other commands that match the fault's signature. Without
+    // them, a replay would count those commands too, and hit the wrong one.
     for (const entry of entries)
       if (isExchange(entry) && entry.id !== null && entry.signatures.includes(fault.at.signature))
         known.add(entry.id.signature);

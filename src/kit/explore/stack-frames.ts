@@ -36,8 +36,8 @@ export function libraryOf(file: string): string | null {
 }
 
 /**
- * Returns a function that tells whether a frame belongs to this package. The built files are in one folder.
- * With source maps, those that call the user's code are in run/.
+ * Returns a function that tells whether a stack frame belongs to this package: its file is in this file's
+ * folder or, with source maps, in a subfolder such as run/.
  */
 function isOwnFrame(): (frame: Frame) => boolean {
   const ownFolder = dirname(framesOf(new Error('here').stack)[0]?.file ?? '');

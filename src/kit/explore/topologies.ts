@@ -65,7 +65,7 @@ export const CLUSTER: ExploredTopology = {
   recoveryMs: ({ parts }) =>
     4 * (parts.nodes.masters[0]?.instance.node.config.values['cluster-node-timeout'] ?? 0),
   start: (options) => startCluster(options),
-  // A takeover also works with fewer than three masters.
+  // A forced promotion uses TAKEOVER, which needs no votes and so also works with fewer than three masters.
   promote: (handle, node, mode) =>
     (handle as Cluster).failover(node, mode === 'force' ? { mode: 'takeover', oldMaster: 'dead' } : {}),
 };
@@ -98,7 +98,7 @@ export const SENTINEL: ExploredTopology = {
     return electionLimitMs(downAfterMs, failoverTimeoutMs);
   },
   start: (options) => startSentinel(options as SentinelOptions),
-  // This handles only a dead primary. The manual failover is in run/sentinel-faults.ts.
+  // Waits for the Sentinels to replace a dead primary. The manual failover is in run/sentinel-faults.ts.
   promote: async (handle, demoted) => {
     await handle.waitFor('ok', { timeout: 60_000 + SENTINEL.recoveryMs(handle) });
     return { promoted: (handle as SentinelGroup).primary, demoted };

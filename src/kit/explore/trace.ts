@@ -108,8 +108,8 @@ export interface Exchange extends CommandFacts {
   /** Identifies the command across runs. Null if no fault can target it. */
   id: CommandId | null;
   /**
-   * Identifies the command in an experiment: its id, or its distance from the last command with an id. Null
-   * outside of withFaults().
+   * The name by which an experiment finds this command in a rerun: its `id` or, if it has none, its distance
+   * from the last command that has one. Null outside of withFaults().
    */
   place: string | null;
   /** The reply as shortened text. Null if the node has not answered. */

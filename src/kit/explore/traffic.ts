@@ -20,8 +20,8 @@ export class Traffic {
   readonly #lastReplicaRead = new Map<ByteString, number>();
   readonly #usedConnections = new Set<number>();
   /**
-   * For each connection, maps any command to the position of the last command on that connection whose reply
-   * it waited for.
+   * The dependencies between commands: `get(connection).get(command)` is the position of the last command on
+   * `connection` whose reply `command` has waited for.
    */
   readonly #awaited = new Map<number, Map<Exchange, number>>();
   /** For each node, the last command that it has answered. */
@@ -196,7 +196,10 @@ export class Traffic {
     return { rivals: rivals.sort((one, other) => this.#positionOf(one) - this.#positionOf(other)), hasMore };
   }
 
-  /** How many commands with the signature of the rival can overtake the target, up to the rival itself. */
+  /**
+   * Counts the commands after `target`, up to and including `rival`, that have the signature of `rival` and
+   * could run before `target`.
+   */
   countAlikeUntil(target: Exchange, rival: Exchange): number {
     return this.#commands
       .slice(this.#positionOf(target) + 1, this.#positionOf(rival) + 1)

@@ -25,7 +25,7 @@ export function noteUse(
     const named = namedKeysOf(exchange);
     for (const key of used) if (!named.has(key)) exchange.derivedKeys.add(key);
   }
-  // SORT writes only to the key that it names.
+  // SORT only reads the keys of its BY and GET patterns, even with STORE.
   const writes = isWrite && name !== 'SORT';
   for (const glob of globsOf(name, argv))
     if (!exchange.patterns.some((one) => one.glob === glob && one.writes === writes))

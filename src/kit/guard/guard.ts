@@ -72,7 +72,8 @@ export function guardThread(membership: Membership): Patches {
 export function guardFile(globals: typeof globalThis): Boundary {
   const { files } = installed();
   const boundary = new Boundary(globals.process);
-  // An inherited server table is not carried over, because it lists the parent's nodes as servers.
+  // Keep the list of servers that the previous test file has started. A list inherited from a parent process
+  // is not kept, because it includes the parent's nodes.
   const { latest } = files;
   if (latest?.isInherited === false) boundary.keepServersOf(latest);
   files.add(globals, boundary);

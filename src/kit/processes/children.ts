@@ -52,8 +52,8 @@ export function patchChildren(
     // environment.
     const expected = servers.flatMap(({ addresses, how, step }) =>
       addresses.flatMap((address) => {
-        // The port of a server in a conditional branch is not released yet, if the wrapper of redis-server
-        // can request it when that branch runs.
+        // Release the port now if this package holds it. For a server in a conditional branch of a script,
+        // leave that to the wrapper script of redis-server, unless the command bypasses that wrapper.
         if (
           how === 'likely' ||
           !isWrappedServer(step.words[0]) ||
@@ -213,7 +213,7 @@ function addWrappers(variables: Variables, program: string, plan: SpawnPlan, run
  */
 function showsItsServers({ servers, steps }: SpawnPlan): boolean {
   if (servers.length === 0) return false;
-  // The wrapper is needed if the port is in use, because the launcher releases a port only on its request.
+  // A server that may start on a busy port needs the wrapper script, which asks the launcher to release it.
   if (servers.some(({ how, addresses }) => how === 'possible' && !addresses.every(isFree))) return false;
   // A configuration file is trusted only if the script has no other command that could write it.
   const isAlone = steps.every(({ name }) => /^(cd|sleep)$|-(server|sentinel)/.test(name));

@@ -46,7 +46,7 @@ export function acceptLogins(
     accept(entry as LoginsEntry);
   });
   const onAccept = (server: object): void => {
-    // The credentials are applied again after a restart, which loses them, because clients report them once.
+    // Apply all credentials again to a new or restarted server, because each client reports them only once.
     if (!informed.has(server)) entries.forEach(accept);
     informed.add(server);
     journal.catchUp();

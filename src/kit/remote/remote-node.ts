@@ -119,7 +119,7 @@ type Sent<T> = T extends TestNode
               >;
             };
 
-/** Each kind of object that stays in the cluster's process, and what other processes get. The first match applies. */
+/** Pairs each local type with the type of its proxy in other processes. The first matching pair applies. */
 type Counterparts = [
   [TestNode, RemoteNode],
   [HealableFault<Message>, RemotePartition],
@@ -166,7 +166,10 @@ type ForwardedMethod<Member> = Member extends {
 
 type Arguments<Args> = Extract<{ [Index in keyof Args]: Named<Args[Index], Sent<Args[Index]>> }, unknown[]>;
 
-/** The methods of a handle, and the named properties, as another process uses them: each returns a promise. */
+/**
+ * The remote form of `Handle`: its methods, apart from `Except`, return promises, and its `Properties` are
+ * promises.
+ */
 export type Forwarded<Handle, Except, Properties = never> = {
   [Name in keyof Handle as Handle[Name] extends Callable
     ? Exclude<Name, Except>

@@ -172,8 +172,9 @@ function outcomeOf(
     outcome = { error: 'ENOTFOUND' };
   if (typeof outcome === 'object' && 'route' in outcome && typeof outcome.route === 'object') {
     const node = outcome.route;
-    // A real connection to a partitioned node is left unanswered, because the operating system would refuse
-    // it at once. A connection in memory, or to a remote node, waits elsewhere until the partition heals.
+    // Make a connection to a partitioned node hang, where a real socket would get ECONNREFUSED at once.
+    // In-memory connections and those to nodes in other processes have their own way to wait for the
+    // partition to heal.
     if (
       node.isDark === true &&
       node.isRemote !== true &&
@@ -250,7 +251,8 @@ function follow(
   const node = nodeOf(outcome);
   const [firstNamed] = typeof outcome === 'object' && 'rules' in outcome ? outcome.nodes : [];
   if (firstNamed !== undefined) nodesOfSockets.set(socket, firstNamed);
-  // A real socket gets a lookup, and Node.js then emits its `lookup` and `connectionAttempt` events.
+  // A real socket to a hostname goes through a DNS lookup, so Node.js itself emits `lookup` and
+  // `connectionAttempt`. For other sockets, those events are imitated below.
   const looksUp =
     node !== undefined &&
     !options['path'] &&

@@ -57,7 +57,8 @@ export function patchLookups(patches: Patches, participants: readonly Participan
     // redirected hostname resolves to the real host.
     const realHost = realHostFor(args);
     if (realHost !== undefined && isForOtherService()) return real.call(self, realHost, ...args.slice(1));
-    // A DNS cache that was installed before this wrapper comes first. On a miss, it asks getaddrinfo() below.
+    // If a DNS cache replaced dns.lookup() before this patch, let it answer for the test's hostnames. Its
+    // cache misses reach the patch of getaddrinfo() below.
     const isInTable = (): boolean =>
       rulesOf(participants, args).some((rule) => rule.nodesNamed?.(canonicalHost(String(args[0]))));
     const isOurs = typeof callback === 'function' && (isOfNode(real) || !isInTable());
@@ -143,7 +144,9 @@ export function deliver(answer: Answer, [name, given]: unknown[], done: Done): v
   });
 }
 
-/** Whether Node.js looks a name up for a UDP socket or for a server, which have nothing to do with a redirected port. */
+/**
+ * Whether the current DNS lookup comes from a UDP socket or from server.listen(), which are never redirected.
+ */
 function isForOtherService(): boolean {
   return captureCallSites(isForOtherService, FRAMES).some(
     (site) => site.getFileName() === 'node:internal/dgram' || site.getFunctionName() === 'lookupAndListen',

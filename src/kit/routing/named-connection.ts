@@ -43,7 +43,9 @@ interface Steps {
   isCarried(ip: string): boolean;
   /** Makes the connection to one address. */
   follow(ip: string, outcome: Outcome | undefined): void;
-  /** Lets Node.js itself fail the socket, with a lookup that gives no valid address. */
+  /**
+   * Connects with a `lookup` that gives no valid address, so that the socket fails with Node.js's own error.
+   */
   reject(lookup: LookupFunction): void;
 }
 
@@ -171,14 +173,14 @@ function lookUp(
     return;
   }
   const check = (reply: Reply): void => {
-    // All tables are checked, because a DNS cache may have an address from when another deployment had the
-    // name.
+    // Check the DNS tables of all deployments, because a DNS cache may return an address from a time when the
+    // hostname belonged to another deployment.
     const tables = rules.filter((one) => one.nodesNamed !== undefined);
     const ips = addressesIn(reply, asked);
     const isOfNodes = (ip: string): boolean =>
       tables.some((table) => table.route(canonicalHost(ip), port, false) !== undefined);
-    // A redirected address never reaches the real network, whatever the socket's lookup says.
-    // Nor does a stub of dns.lookup() lead a hostname of the test there.
+    // The lookup's result must not lead to the real network if the address is redirected, or if a stub of
+    // dns.lookup() has resolved one of the test's hostnames.
     const isGuarded = isRedirected(rules, named) || (lookup !== options['lookup'] && ips.length > 0);
     if ((ips.length > 0 && ips.every(isOfNodes)) || !isGuarded) done(reply);
     else askRules(0, reply);

@@ -1,9 +1,13 @@
-/** The rules of the router work in the two steps of a real network: a name has an IP address, and an address with a port leads to a node. */
+/**
+ * The types of the routing rules. As on a real network, routing has two steps: a hostname resolves to an IP
+ * address, and that address with a port leads to a node.
+ */
 import type { Address } from './hosts.js';
 
 /**
- * The result of a lookup. `others` follow the first address. If the name `hasEveryFamily`, a lookup for IPv6 gets the addresses in their
- * IPv4-mapped form. With 'hangs' it fails with EAI_AGAIN after LOOKUP_TIMEOUT_MS.
+ * The result of a DNS lookup. `others` are further IP addresses. With `hasEveryFamily`, an IPv6 lookup gets
+ * the addresses in their IPv4-mapped form. With 'hangs', the lookup fails with EAI_AGAIN after
+ * LOOKUP_TIMEOUT_MS.
  */
 export type Answer =
   | { readonly address: string; readonly others?: readonly string[]; readonly hasEveryFamily?: true }
@@ -44,10 +48,16 @@ export type Outcome =
    * This port is not redirected, although others of the host are, so the system's DNS must resolve the host.
    */
   | { readonly realHost: string }
-  /** The nodes are starting, and the rules are asked again afterwards. A TLS client has to know now whether they will have TLS. */
+  /**
+   * The nodes are still starting, so the connection is routed again after `wait`. `isSecure` says whether
+   * they will use TLS, which a TLS client must know at once.
+   */
   | { readonly wait: () => Promise<void>; readonly isSecure: boolean };
 
-/** How a TLS client reaches a node whose certificate it cannot know: without TLS, or with this CA, for any name unless `checksName`. */
+/**
+ * How a redirected TLS client connects, since it does not trust the node's certificate: without TLS
+ * (`plain`), or by trusting `ca`. The hostname is verified only with `checksName`.
+ */
 export type TlsShortcut = 'plain' | { readonly ca: string; readonly checksName?: boolean };
 
 /**

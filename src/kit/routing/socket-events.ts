@@ -30,7 +30,10 @@ export function emitAttempt(socket: Socket, ip: string, port: number): void {
   if (!isIntercepted(socket)) socket.emit('connectionAttempt', ip, port, isIP(ip));
 }
 
-/** Reports the last attempt of a socket and its failure, unless the operating system makes it, which has its own events. */
+/**
+ * Emits 'connectionAttempt' for a socket's last attempt, and 'connectionAttemptFailed' if that fails. It does
+ * nothing for a real TCP connection, for which Node.js emits them.
+ */
 export function emitLastAttempt(socket: Socket, ip: string, port: number): void {
   if (socket.destroyed || wireStateOf(socket) !== null) return;
   const onError = (error: NodeJS.ErrnoException): void => {

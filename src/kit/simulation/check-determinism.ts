@@ -4,7 +4,7 @@ import { runPlan, type Workload } from './simulate.js';
 import { SimulationFailure } from './simulation-failure.js';
 import { planRuns, type RunPlan, type SimulateOptions, type SimulationRun } from './simulation-options.js';
 
-/** How many lines before the first difference between two runs the error shows. */
+/** The number of context lines that the error shows before the first difference between two runs. */
 const SHOWN_BEFORE = 5;
 
 /**

@@ -30,7 +30,8 @@ export async function rejoinReplacedNodes(operator: Operator): Promise<void> {
   await until(() => handshakeProblem(nodes));
   for (const [id, newcomer] of formerIds) {
     const replicas = (): TestNode[] => nodes.filter((node) => stateOf(node).myself.replicaOf?.id === id);
-    // A node with the same keys may have taken the newcomer's slots and become its master (clusterUpdateSlotsConfigWith of cluster.c).
+    // The lost id's slots go to one of its replicas, or else to the node that lost it. If that node has
+    // meanwhile become a replica (clusterUpdateSlotsConfigWith of cluster.c), they go to its master.
     const successor = (await promoteOneOf(operator, replicas())) ?? newcomer.master ?? newcomer;
     // Move the replicas first, because CLUSTER FORGET refuses a replica's own master.
     for (const replica of replicas()) await ask(replica, 'CLUSTER', 'REPLICATE', successor.id);
@@ -38,8 +39,8 @@ export async function rejoinReplacedNodes(operator: Operator): Promise<void> {
     for (const node of nodes) {
       const former = stateOf(node).nodes.get(id);
       if (former === undefined) continue;
-      // Collect the former id's slots from every node's view, because not all nodes know the ones that it got
-      // last.
+      // Record the slots that each node attributes to the lost node id. Their views can differ, because not
+      // all of them have heard of its latest slots.
       abandonedSlots.add(former.slots.snapshot());
       await ask(node, 'CLUSTER', 'FORGET', id);
     }

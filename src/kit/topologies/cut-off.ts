@@ -1,6 +1,6 @@
 /**
- * For `'ok'`, a primary that a partition has cut off counts like a paused one: nothing is ok until it has been replaced, and from
- * then on it is left out, with the nodes on its side.
+ * Decides which nodes waitFor('ok') considers during a partition. The wait lasts until a cut-off primary has
+ * been replaced, and then ignores that node and the others on its side.
  */
 
 import type { Kit } from '../testkit/kit.js';

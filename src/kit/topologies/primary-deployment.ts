@@ -39,7 +39,7 @@ export abstract class PrimaryDeployment extends Deployment {
 
   /** Answers the commands that clients have already sent, then stops all nodes and closes their ports and sockets. */
   override async stop(): Promise<void> {
-    // Suites written for a separate server process often leave their last FLUSHALL or QUIT unawaited.
+    // Let pending commands finish first, because suites often do not await their last FLUSHALL or QUIT.
     if (this.nodes.some(({ connectionCount }) => connectionCount > 0))
       await Promise.allSettled([this.parts.time.settle()]);
     await super.stop();

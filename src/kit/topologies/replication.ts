@@ -31,7 +31,7 @@ export function isOnline(master: TestNode, replica: TestNode): boolean {
   const sender = master.instance.builtIn?.node.replication;
   const receiver = replica.instance.builtIn?.node.replication;
   if (sender === undefined || receiver === undefined) {
-    // A real server does not report which part of its stream is heartbeats, but its relay sees them.
+    // A real replica may be behind by just the heartbeat bytes in flight, which the master's relay counts.
     const real = master.instance.node.replication;
     const behind = real.offset() - replica.instance.node.replication.offset();
     return behind === 0 || behind === real.heartbeatBytesInFlightTo?.(replica.name);
@@ -81,7 +81,8 @@ export function isOutOfTouch(links: LinkFaults, node: TestNode): boolean {
   if (node.role !== 'replica') return node.busPort !== 0 && links.isCutting && links.isolates('bus', node);
   if (isStarting(node) || node.instance.busFilter !== null) return true;
   if (!links.isDisturbing || node.busPort === 0) return false;
-  // The replica may still reach its own master, but not the majority.
+  // A partitioned replica that sees the cluster as down is cut off from the majority, even if it reaches its
+  // master.
   if (node.instance.node.cluster?.state.ok === false && [...links.separatedFrom('bus', node)].length > 0)
     return true;
   const { master } = node;
@@ -112,7 +113,7 @@ export function preferUndisturbed(
 export function warnUnlessHandedOver(links: LinkFaults, demoted: TestNode, promoted: TestNode): void {
   if (!demoted.isRunning || demoted.role !== 'master' || !links.silences('replication', demoted, promoted))
     return;
-  // A real server does not report which part of its stream is writes.
+  // Only built-in nodes are checked, because a real server does not report the offset of its last write.
   const [sender, receiver] = [demoted, promoted].map(({ instance }) => instance.builtIn?.node.replication);
   if (sender === undefined || receiver === undefined) return;
   if (sender.lastWriteOffset < receiver.secondReplicationOffset) return;
@@ -141,7 +142,7 @@ export function syncReplicasNow(pump: RealTimePump, processes: readonly NodeProc
   const attached = (): number =>
     masters.reduce((count, { node }) => count + node.replication.replicas.length, 0);
   while (attached() < replicas.length && pump.runNextInstant(limitMs)) {
-    // Each step of the clock advances the replication handshakes.
+    // The loop's condition does the work: each step of the clock advances the replication handshakes.
   }
   pump.input(() => {
     for (const process of masters) {

@@ -100,7 +100,8 @@ async function composeAdvice(
   const ports = [...new Set([...unmet.map(({ address }) => address.port), ...failedPorts])];
   if (ports.length === 0) return null;
   const servedBy = ({ topologies }: ComposeProject): number[] => ports.filter((port) => topologies.has(port));
-  // Tests also connect to addresses that are meant to fail, so one address of each topology is enough.
+  // A Compose project fits if it serves at least one address of each topology that clients have missed. It
+  // need not serve all, because tests also use addresses that are meant to fail.
   const fits = ({ topologies }: ComposeProject): boolean => {
     const served = unmet.filter(({ topology, address }) => topologies.get(address.port) === topology);
     return unmet.every(
@@ -153,8 +154,8 @@ export function settingFor(
     plain,
   );
 
-  // A standalone server is added if standalone clients would otherwise be redirected to the new cluster, or
-  // the option `addresses` to the new Sentinel group.
+  // The suggested options include a standalone server if the new cluster would otherwise get the standalone
+  // clients, or if the new Sentinel group would take over the addresses in the option `addresses`.
   const hasPlainClients =
     without(
       attempts.flatMap(({ topology, address }) => (topology === 'server' ? address : [])),

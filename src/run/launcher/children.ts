@@ -166,8 +166,8 @@ export class Children implements MemberListener {
 
   #holdOf(child: Started, entries: readonly ProcessEntry[], programs: IdlePrograms): Hold | null {
     const { pid, name, waitsFor, starter, sinceMs = 0 } = child;
-    // A thread or a synchronous child has no pid here. It counts as pending work, which advance() never
-    // ignores.
+    // After `maxHold`, advance() stops waiting for external programs. It keeps waiting for worker threads and
+    // synchronous children, which have no pid here.
     const isProgram = pid !== null && waitsFor !== 'any';
     const isLeftBehind = isProgram && this.#maxHoldMs !== null && machineMs() - sinceMs >= this.#maxHoldMs;
     const entry = entries.find((one) => one.pid === pid);
@@ -178,8 +178,8 @@ export class Children implements MemberListener {
   }
 
   /**
-   * Whether a synchronous child has a Node.js descendant that is connected to the launcher. The child's pid
-   * is unknown, so its state is checked together with the background programs.
+   * Whether this is a synchronous child, as of spawnSync(), with a Node.js descendant that is connected to
+   * the launcher. Its pid is unknown, so the search starts at its blocked parent.
    */
   #blocksForMember({ token, starter }: Started, programs: IdlePrograms): boolean {
     if (!starter?.answer?.isBlocked || token !== starter.answer.offspring.at(-1)) return false;

@@ -120,7 +120,7 @@ export class NodeTime {
     );
   }
 
-  /** Whether the test's advance() has waited that long for other programs. */
+  /** Whether the test's advance() has been waiting for other programs for `maxHoldMs` of real time. */
   isAdvanceOverdue(maxHoldMs: number): boolean {
     return this.#userAdvances.isOverdue(this.#kits, maxHoldMs);
   }
@@ -226,8 +226,8 @@ export class NodeTime {
   #endWaits(): void {
     if (this.#clocks.endDueWaits()) {
       this.#endedWaits++;
-      // The clock is marked as stopped, so that advance(ttl) expires the key even if that time passed at real
-      // speed.
+      // Mark the clock as stopped at the end of a wait, so that a key is expired after advance() by exactly
+      // its TTL, even if that time passed at real speed.
       for (const { pump } of this.#kits) pump.clock.isRunning = false;
     }
     this.#arm();

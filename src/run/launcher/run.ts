@@ -53,7 +53,8 @@ export async function runCommand(args: readonly string[]): Promise<number> {
     if (!given.quiet || code !== 0) summary.print(realMs, code !== 0, given.verbose);
     if (given.verbose || code !== 0) {
       if (code !== 0 && composition === undefined) summary.noteUnannouncedSeed(options);
-      // notice() drops the whole report if --verbose has printed it already.
+      // Choose the part of the Compose report that has not been printed yet. With --verbose all of it has
+      // been, and notice() drops the duplicate.
       const unsaid = given.verbose || given.quiet ? composition?.report : composition?.details;
       for (const text of [tree.standIns.usage, composition?.usage, unsaid]) if (text) summary.notice(text);
     }

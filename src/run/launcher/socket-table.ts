@@ -123,8 +123,8 @@ export class SocketTable implements MemberListener {
     const { end, otherKey, member } = known;
     const other = this.#ends.get(otherKey)?.end;
     const who = member?.name;
-    // A connection that a process of the run has begun counts as internal even without its client socket,
-    // because a client that exits or gives up early never reports that socket.
+    // A connection is internal to the run if its other end is known, or if a process has reported beginning
+    // it. A client that exits or gives up early reports only that beginning.
     known.isPaired ||= other !== undefined || this.#begun.has(otherKey);
     if (known.isPaired || end.peer === 'inside') {
       const isUnread = other !== undefined && hasUnread(end, other);
@@ -136,8 +136,8 @@ export class SocketTable implements MemberListener {
     if (end.peer === 'unknown' && this.#ownPaths.has(end.name)) return null;
     const cause = causeOutside(end, rule);
     const contact = known.contactMs === null ? null : contactOf(end, this.#rule, known.contactMs);
-    // A closed connection to the launcher prevents no jump. Only the command knows those ports, so the client
-    // was one of its programs, such as redis-cli.
+    // For the launcher's own sockets, a closed connection does not delay clock jumps. Its client must have
+    // been a program of this run, such as redis-cli, because no others know the port.
     if (member === null) return cause ?? (end.isClosed ? null : whileInEffect(contact, rule));
     if (contact !== null && contact.untilMs > (this.#lastContact?.untilMs ?? 0))
       this.#lastContact = { ...contact, who };

@@ -58,11 +58,12 @@ export function patchWait(patches: Patches, waiter: Waiter): void {
     if (isCalledByNode()) return wait(timeoutMs);
     const endMs = waiter.nowMs + timeoutMs;
     for (let sliceMs = FIRST_SLICE_MS; ; ) {
-      // The value is checked after the poll is read, so that the answer covers every change before the poll.
+      // Read the launcher's poll before checking the shared value. Otherwise this thread could report itself
+      // as idle although the value had changed before the poll.
       const isAsked = waiter.isAsked();
       const result = wait(isAsked ? 0 : Math.min(sliceMs, endMs - waiter.nowMs));
-      // A changed value alone must not end the wait, or the Atomics.notify() that follows would wake the next
-      // wait.
+      // If the shared value has changed, wait briefly for the Atomics.notify() that follows. It would
+      // otherwise wake the caller's next Atomics.wait() by mistake.
       for (let ms = 0; result === 'not-equal' && ms < NOTIFICATION_MS && !hasNotifiedSince(begun); ms++) {
         const present = Atomics.load(array as Int32Array, index as number);
         if (real.call(self, array, index, present, 1) === 'ok') break;

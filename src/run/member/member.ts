@@ -155,7 +155,7 @@ function nameOfThread(): string {
 function peerAt(address: Address, book: AddressBook): SocketEnd['peer'] {
   const ownership = book.own.stateOf(address);
   if (ownership === 'open') return 'inside';
-  // A `closed` port was only probed by the suite, so any kind of server may be listening there now.
+  // In the state `closed`, the suite has only checked that the port is free, so the peer may be any server.
   return ownership !== 'closed' && book.isMeantAsReal(address) ? 'redis' : 'unknown';
 }
 

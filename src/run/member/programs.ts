@@ -70,8 +70,8 @@ export function programOf(options: SpawnOptions): Program {
     [...folders, ...(hasInner ? [join(folder, 'node_modules/.bin')] : [])].some((one) =>
       existsSync(join(one, name)),
     );
-  // A shell may exec its last program or source a script. It may then do other work while Node.js is its
-  // child.
+  // Check that the shell process remains a shell that only waits for its children. If it execs its last
+  // program or sources a script, it may do other work while its Node.js child runs.
   const staysShell =
     plan.hasShell &&
     (process.platform === 'win32' ||

@@ -1,6 +1,6 @@
 /**
- * What passes between the launcher of `redis-test-cluster run` and the members of its tree: one member for each Node.js process and
- * worker thread. They share a folder with a socket, the file of the offset, and the journal.
+ * The messages between the launcher of `redis-test-cluster run` and the run's Node.js processes and worker
+ * threads. They share a folder with a socket, a file with the clock offset, and the append-only journal file.
  */
 
 import { basename, join } from 'node:path';
@@ -51,10 +51,11 @@ export interface Answer {
   readonly kind: 'answer';
   /** Whether the thread has run a callback since its previous answer. */
   readonly isActive: boolean;
-  /** What the thread waits for, other than timers, sockets and children. */
+  /** The pending background work or database query for which this thread needs real time, or null. */
   readonly hold: Cause<'work' | 'database'> | null;
   /**
-   * The due time of the next timer on the shared clock, or null. See TimerOutlook for this and the next two.
+   * The due time of the thread's next timer on the shared clock, or null. TimerOutlook describes this field,
+   * `goalMs` and `isAwaited`.
    */
   readonly nextMs: number | null;
   readonly goalMs: number | null;
@@ -123,7 +124,10 @@ export type Entry =
    * A process has joined the run. This is in the journal because it may exit before its socket is accepted.
    */
   | { readonly kind: 'joined' }
-  /** The launcher listens at this port for a Compose service, until a server of the suite has `wanted` it. */
+  /**
+   * The state of a Compose service's published port: the launcher listens there (`open`), a server of the
+   * suite asks for the port (`wanted`), or the launcher has released it (`closed`).
+   */
   | { readonly kind: 'published'; readonly port: number; readonly state: 'open' | 'wanted' | 'closed' }
   /** A Redis client has begun to connect. */
   | { readonly kind: 'expected'; readonly expectation: Expectation }

@@ -12,8 +12,8 @@ import type { Services } from './protocol.js';
 
 export class Redirects {
   /**
-   * Whether connections to unknown Redis addresses are not refused here, because this process only prepares
-   * the arguments of another Node.js program, which will refuse them itself.
+   * Whether this process lets unknown Redis addresses pass. It is set in the helper that rewrites the
+   * arguments of the emulated redis-cli, because that program refuses them itself.
    */
   leavesRefusals = false;
   readonly #journal: Journal;
@@ -21,7 +21,10 @@ export class Redirects {
   readonly #boundary: Boundary;
   readonly #member: JournalMember;
   #services: Services | undefined;
-  /** The latest sandbox that has a `process` of its own, and those that are newer and may yet get one. */
+  /**
+   * The node:vm contexts that may be running the test file, as under Jest: the latest one with its own
+   * `process` object, and newer ones, which may still get one.
+   */
   #sandboxes: WeakRef<object>[] = [];
 
   /** @param name the name of this process or thread in the summary. */

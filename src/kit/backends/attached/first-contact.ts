@@ -93,7 +93,7 @@ async function ask(commands: ServerCommands, seed: Address): Promise<Listing> {
     seed,
     nodes,
     prefersHostnames: nodes.some(({ hostname }) => hostname !== '' && hostname === endpoint),
-    // Managed services disable CONFIG.
+    // Assume the default node timeout if CONFIG GET failed, as it does on managed services.
     nodeTimeoutMs: (Array.isArray(timeout) && Number(timeout[1])) || DEFAULT_NODE_TIMEOUT_MS,
     catalog: Array.isArray(known) ? catalogOfReply(known) : catalogOfTable(commandTableOf(version)),
   };
@@ -144,7 +144,8 @@ function lineOf(line: string, seed: Address): Line {
   const host = ip || name || seed.host;
   return {
     id,
-    // A node that never met another one does not know its own address.
+    // Use the seed's address for a node that lists itself without an IP address, as it does until it meets
+    // another.
     address: {
       ...(flags.includes('myself') && ip === '' ? seed : { host, port: Number(port) }),
       hostname: name,

@@ -308,7 +308,8 @@ export class BuiltInBackend implements Backend {
       onLog,
       onEvent: ({ name }, event) => this.#observer.onEvent({ atMs: clock.nowMs(), node: name, event }),
       onStateChanged: (process) => {
-        // The ports follow a process that exits or restarts by a command (SHUTDOWN, DEBUG RESTART).
+        // Close the node's ports when it stops and reopen them when it starts, also after SHUTDOWN or DEBUG
+        // RESTART.
         if (process.isRunning) keepPorts(process);
         this.#tlsOfPorts.get(ports)?.onStateChanged(process);
         const work = process.isRunning ? ports.reopen() : ports.close();

@@ -78,7 +78,9 @@ function releasesNearestTo(own: RedisVersion): RedisVersion[] {
   );
 }
 
-/** The node's own modules, and those without which this release does not load the files. */
+/**
+ * Returns the modules that `version` needs to load the node's files, plus those that were already configured.
+ */
 function neededModules(failed: FailedProcess, version: RedisVersion): readonly ModuleName[] {
   const { modules: given = [] } = failed.options;
   if (tryStart(failed, version, given) === 'started') return given;

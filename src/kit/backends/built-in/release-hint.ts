@@ -11,7 +11,7 @@ import { DEFAULT_VERSION, REDIS_VERSIONS, titleOf } from '../../../server/releas
  */
 export function hintAtRelease(argv: readonly string[]): void {
   if (argv[0]?.toLowerCase() === 'client') return;
-  // The default release has the command, and rename-command has removed it.
+  // Give no hint if the default release has the command, which means that rename-command has removed it.
   if (commandTableOf(DEFAULT_VERSION).resolve(argv) !== undefined) return;
   for (const version of REDIS_VERSIONS.slice(REDIS_VERSIONS.indexOf(DEFAULT_VERSION) + 1)) {
     const command = commandTableOf(version).resolve(argv);

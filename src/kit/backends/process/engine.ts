@@ -93,7 +93,7 @@ export function releaseOfText(program: string, text: string): RedisVersion {
       'START_FAILED',
       `${program} --version does not look like a Redis or Valkey server: ${text.trim()}`,
     );
-  // Valkey 7.2 prints no name.
+  // The family defaults to Valkey, because Valkey 7.2 omits its name from the output of --version.
   const [, family = 'valkey', version = ''] = found;
   return releaseOf(family, version);
 }

@@ -94,7 +94,7 @@ export class ManagedServer extends ServerProcess implements Instance {
           control.run(...argv).catch(() => undefined),
         ),
       );
-    // A needless SHUTDOWN ABORT would show in the error statistics.
+    // Return if no shutdown is in progress, because SHUTDOWN ABORT would then show in the error statistics.
     if (infoField(await ask('INFO', 'server'), 'shutdown_in_milliseconds') === '') return;
     // Redis 7.0 crashes on the next command of a client whose SHUTDOWN was aborted.
     const senders = String(await ask('CLIENT', 'LIST')).matchAll(/^id=(\d+) .* cmd=shutdown /gm);

@@ -97,7 +97,8 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     this.capabilities = new Set(CAPABILITIES[this.kind].filter((name) => canPause || name !== 'pause-nodes'));
     this.login = user?.login ?? [toByteString(directive(options.config, 'requirepass'))].filter(Boolean);
     this.ownUser = user?.name;
-    // Only Linux has more than one loopback address.
+    // Servers connect to each other from a second loopback address, which tells them from clients. Only Linux
+    // has more than one loopback address.
     const hasPeerSource = !inContainer && process.platform === 'linux' && options.host === LOOPBACK;
     this.peerSource = hasPeerSource ? '127.0.0.99' : null;
     // Servers in a container cannot reach the relays, so they announce their own ports.

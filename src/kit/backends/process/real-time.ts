@@ -10,7 +10,8 @@ export function pause(durationMs: number): Promise<void> {
 /** The result of `work`, or undefined if it takes longer than that much real time. */
 export function within<Result>(limitMs: number, work: Promise<Result>): Promise<Result | undefined> {
   return new Promise((resolve, reject) => {
-    // If this process was busy, the result may be waiting in a socket.
+    // Time out one event loop turn late: if this process was busy, the result may be waiting unread in a
+    // socket.
     const timer = startRealTimer(limitMs, () => void nextLoopTurn().then(() => resolve(undefined)));
     void work.then(resolve, reject).finally(() => timer.cancel());
   });

@@ -143,7 +143,8 @@ async function clear(initial: InitialState): Promise<void> {
           ['FUNCTION', 'FLUSH'],
         ]),
     ['SCRIPT', 'FLUSH'],
-    // The backlog counts towards maxmemory. A server trims it to its smallest size before it reads the next command.
+    // Shrink the replication backlog for a moment to free its memory, which counts towards maxmemory. The
+    // server trims it before it reads the next command.
     ['CONFIG', 'SET', 'repl-backlog-size', '1'],
   ]);
   await control.runAll([
@@ -163,7 +164,7 @@ async function clearSentinel({ server, files, users, sentinelState }: InitialSta
   const current = await settingsOf(server);
   const isSame = server.disk.load(CONFIG_FILE).equals(files.get(CONFIG_FILE) as Uint8Array);
   const view = server.sentinelView;
-  // A Sentinel that sees the primary as down could still start a failover.
+  // A Sentinel that sees the primary as down needs a restart too, because it could still start a failover.
   const suspects = view?.peerAt(view.primaryPort)?.isDown === true;
   if (!isSame || suspects || current.sentinelState !== sentinelState)
     throw new Error('the Sentinel has changed');
@@ -178,7 +179,8 @@ function commandsToRestoreUsers(initial: readonly string[], current: readonly st
       .map(nameOf)
       .filter((name) => !names.has(name))
       .map((name) => ['ACL', 'DELUSER', name]),
-    // The rule `reset` would add the flag sanitize-payload on Redis 7.0.
+    // Restore the changed ACL users with single rules such as `resetpass`, because the ACL rule `reset` would
+    // add the flag sanitize-payload on Redis 7.0.
     ...initial
       .filter((line) => !current.includes(line))
       .map((line) => [

@@ -29,7 +29,7 @@ export function configurationOf(options: ConfigurationOptions): string {
   const lines = linesOf({
     save: '',
     'repl-diskless-sync-delay': 0,
-    // Nodes list a replica in CLUSTER SLOTS once its offset is not 0.
+    // Ping replicas every second, because CLUSTER SLOTS lists a replica only once its offset is above 0.
     'repl-ping-replica-period': 1,
     'enable-debug-command': 'yes',
     ...(!tls
@@ -59,7 +59,8 @@ export function configurationOf(options: ConfigurationOptions): string {
     daemonize: 'no',
     'cluster-enabled': TOPOLOGIES[options.topology].hasClusterMode ? 'yes' : 'no',
     'cluster-port': inner.busPort,
-    // Without cluster-announce-ip, a node learns its address from the first MEET.
+    // Nodes that start as a formed cluster get no CLUSTER MEET, from which they would learn their own IP
+    // address.
     ...(options.formed ? { 'cluster-announce-ip': announced.ip } : {}),
     'cluster-announce-bus-port': announced.busPort,
     ...(peerSource === null ? {} : { 'bind-source-addr': peerSource }),

@@ -44,7 +44,7 @@ export class ServerLink {
     socket.on('connect', () => handlers.onConnected?.());
     socket.on('data', (chunk) => handlers.onData(chunk));
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      // The error for a name with several addresses has no message.
+      // Fall back to the error code, because the error for a hostname with several addresses has no message.
       this.problem = error.message || (error.code ?? null);
     });
     socket.on('close', () => handlers.onClosed());

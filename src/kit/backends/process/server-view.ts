@@ -77,7 +77,8 @@ async function keysOf(server: ServerCommands, slot: number, info: string): Promi
 }
 
 function stateOf([nodes, info, slots]: readonly ServerReply[], host: ClusterHost): ClusterState {
-  // A master that lost its nodes.conf has no address in the others' views, but still owns its slots there.
+  // Include the `noaddr` nodes that own slots, which is how the others list a master that lost its
+  // nodes.conf.
   const lines = [
     ...memberLines(String(nodes)),
     ...(String(nodes).match(/^\S+ \S+ \S+,noaddr(?: \S+){6,}$/gm) ?? []),
@@ -96,7 +97,8 @@ function stateOf([nodes, info, slots]: readonly ServerReply[], host: ClusterHost
       .map(([id]) => id),
   );
   for (const node of state.nodes.list) {
-    // CLUSTER SLOTS never lists the replica of a master without slots, so waits must not depend on that.
+    // An offset of 1 marks a node as listed in CLUSTER SLOTS. The replica of a master without slots is never
+    // listed, but is marked too, so that nothing waits for it.
     if (listed.has(node.id) || node.replicaOf?.slots.count === 0) node.replicationOffset = 1;
     if (!node.isMyself && connected.has(node.id)) node.link = linkTo(node);
   }

@@ -32,7 +32,7 @@ export function withAdvertisedRedirection(error: ByteString, addresses: NodeAddr
       [node.port, node.tlsPort, node.clientPort, node.clientTlsPort].includes(Number(port)) &&
       [node.ip, node.hostname, node.clientIpv4, node.clientIpv6, '', '?'].includes(host),
   );
-  // Without a host, nodes that share a port differ only in their slots.
+  // A redirect without a host can match several nodes with the same port, so prefer the owner of the slot.
   const target = candidates.find(({ slots }) => slots.has(Number(slot))) ?? candidates[0];
   const address = addresses.announced(target?.id ?? '');
   if (address === null) return error;
@@ -74,7 +74,8 @@ function rewriteSlotRange(range: ReplyItem, addresses: NodeAddresses): void {
     const [endpoint, port, id, metadata] = node.items ?? [];
     const address = addresses.announced(id?.text ?? '');
     if (address === null || endpoint === undefined || port === undefined) continue;
-    // The metadata has the IP address exactly when the endpoint is something else. A null endpoint means "this host".
+    // CLUSTER SLOTS lists a node's IP address as its endpoint, or in the metadata if the endpoint is a
+    // hostname or null. A null endpoint means "this host".
     const ip = fieldOf(metadata, 'ip')?.text ?? endpoint.text;
     if (endpoint.type === '$' && endpoint.text !== null)
       endpoint.text = endpointOf(endpoint.text, ip, address, addresses);

@@ -23,7 +23,7 @@ interface Listening {
 interface ProxyOwner {
   readonly pump: RealTimePump;
   readonly tls: TlsSettings | null;
-  /** `bus` is where the server's own bus port listens. */
+  /** The real servers behind the proxy. `bus` is the address at which each listens for the cluster bus. */
   readonly servers: ReadonlySet<Instance & { readonly bus: Place }>;
 }
 
@@ -109,7 +109,7 @@ class BusLinkProxy {
     from.on('data', (chunk) =>
       this.#owner.pump.input(() => {
         reader.push(chunk);
-        // The reader reuses the memory of a packet.
+        // Each packet is copied, because the reader reuses its buffer.
         for (let packet = reader.next(); packet !== null; packet = reader.next())
           this.#forward(Buffer.from(packet), to, isInbound);
         if (reader.broken) from.destroy();
@@ -122,7 +122,8 @@ class BusLinkProxy {
   #forward(packet: Buffer, to: Socket, isInbound: boolean): void {
     const message = decodeMessage(packet);
     if ('dropped' in message) {
-      // No rule can match a message type that only the server knows.
+      // Forward a bus message that cannot be decoded as it is, because no fault can match an unknown message
+      // type.
       to.write(packet);
       return;
     }

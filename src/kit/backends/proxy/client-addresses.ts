@@ -51,7 +51,8 @@ export class ClientAddresses {
     if (!/^(?:client (?:info|list)|acl log|(?:slow|command)log get)$/.test(command)) return frame;
     const reply = decodeItem(frame);
     if (command === 'client info')
-      // Behind a NAT, only the server knows the address that it sees.
+      // Learn from CLIENT INFO which address the server sees for this client. Behind a NAT it is not the
+      // relay's.
       for (const [, address = '', localAddress = ''] of reply.text?.matchAll(ADDRESS_FIELDS) ?? [])
         this.add(caller, { address, localAddress });
     if (command.endsWith('get')) for (const entry of reply.items ?? []) this.#inLogEntry(entry);

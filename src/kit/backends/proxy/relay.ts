@@ -95,7 +95,7 @@ export class Relay {
     );
   }
 
-  /** The unanswered MIGRATE to that port. */
+  /** Returns the MIGRATE command that this server is currently running with `port` as its target, if any. */
   migrateTo(port: number): object | undefined {
     for (const { current } of this.#connections.values())
       if (current?.name === 'migrate' && Number(current.argv[2]) === port) return current;

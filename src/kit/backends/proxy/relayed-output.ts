@@ -1,4 +1,7 @@
-/** The way back from a server to one client: translates addresses, applies faults on replies and CLIENT REPLY, and keeps the order. */
+/**
+ * Forwards a real server's replies to one client, in order. It translates the addresses in them, and applies
+ * injected faults and the client's CLIENT REPLY mode.
+ */
 
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import type { ReplyAction } from '../../../server/node/clients/command-interceptor.js';
@@ -24,7 +27,10 @@ export interface RelayedCommand extends SentCommand {
   readonly action?: ReplyAction | undefined;
   /** Runs in place of forwarding the server's reply. */
   readonly instead?: () => void;
-  /** The reply is held until the handle knows what the command changed. */
+  /**
+   * Whether the reply is held until the server has been polled for the state that the command may have
+   * changed.
+   */
   readonly needsRefresh?: boolean;
 }
 

@@ -108,7 +108,8 @@ export class ReplyMatcher<Command extends SentCommand> {
     else channels.delete(channel);
     if (channels.size > 0) this.#subscriptions.set(family, channels);
     else this.#subscriptions.delete(family);
-    // The server also unsubscribes a client when the slot of its shard channel moves.
+    // Pass on a confirmation that answers no command, such as the `sunsubscribe` that the server sends when
+    // the slot of a shard channel moves.
     if (source?.name !== kind || (source.argv[this.#confirmations + 1] ?? channel) !== channel) {
       this.#pass(frame);
       return;

@@ -17,7 +17,9 @@ export class TimeObservers {
   #scriptReadsClock = false;
   #pausedUntilMs = 0;
 
-  /** Why the test would notice that the server's clock has not moved; null if it would not. */
+  /**
+   * Describes a use of the server's clock, such as CLIENT PAUSE, that advance() cannot imitate; null if none.
+   */
   get ofClock(): string | null {
     if (this.#pausedUntilMs > realNowMs()) return 'CLIENT PAUSE is in effect';
     return this.#scriptReadsClock ? 'a script reads the server clock with TIME' : null;

@@ -1,7 +1,7 @@
 /**
- * A control experiment for an unproved cause: the command gets its reply, and only then does the connection
- * close. A pass proves nothing, because this undoes most of the fault. But the same failure shows that the
- * reconnect alone breaks the scenario.
+ * Tests whether a reconnect alone breaks the scenario: the failed run is repeated, but the connection closes
+ * only after the command has got its reply. The same failure rules out the suspected cause. A passing run
+ * proves nothing, because most of the fault was left out.
  */
 import type { Removal } from '../experiment.js';
 import type { Run } from '../trace.js';
@@ -26,9 +26,9 @@ export function bareReconnect(evidence: Evidence): Removal[] | undefined {
 }
 
 /**
- * Whether no rule explains why the control run failed. If the reconnect lost the next command or a WATCH,
- * that run has a cause of its own and refutes nothing.
- * @param control a control run that has failed.
+ * Whether the reconnect itself is the only explanation for the failure of `control`. That is not so if, for
+ * example, the reconnect lost the next command or a WATCH.
+ * @param control a failed rerun in which the fault was reduced to a mere reconnect.
  */
 export function isUnexplained(control: Run): boolean {
   const evidence = evidenceOf(control);

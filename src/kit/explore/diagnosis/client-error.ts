@@ -24,7 +24,7 @@ export function clientTextOf(error: unknown): string {
 function isFromClient(error: unknown): boolean {
   const { name, stack, syscall } = Object(error) as Partial<NodeJS.ErrnoException>;
   if (syscall !== undefined) return /^(?:connect|read|write)$/.test(syscall);
-  // node-redis drops the stack of an error reply.
+  // Recognize the error replies of node-redis by their class name, because they have no stack trace.
   if (name !== undefined && stack === undefined)
     return /(?:Simple|Blob)Error|ErrorReply/.test(Object(error).constructor?.name);
   return isPartOfClient(callersIn(stack)[0]?.file ?? '');

@@ -218,7 +218,10 @@ function isOutage({ last }: Evidence): boolean {
   return FAULTS[last.fault.kind].isOutage === true;
 }
 
-/** The connections to data nodes that faults closed and that had been open before, and how many of them were not replaced. */
+/**
+ * Returns the connections to data nodes that were open before the first fault and that a fault then closed.
+ * `missing` counts those for which no client has reconnected.
+ */
 export function closedByFaults({ run, history }: Evidence): {
   readonly closed: ConnectionLife[];
   readonly missing: number;
@@ -258,7 +261,8 @@ function neverReconnected(evidence: Evidence): Difference[] {
   const hasGivenUp = isSentinelDown && (failure.source === 'hang' || isClientError(evidence, GAVE_UP));
   if (missing <= 0 || !(run.hadTimeToReconnect || hasEnded || hasGivenUp)) return [];
   const worker = closed.map((life) => abandonedWaitOf(evidence, life)).find(Boolean);
-  // A pool or a cluster client opens connections only when it needs them, and so does code that makes a client per request.
+  // Blame a missing reconnect only after a hang or a connection error. Pools, cluster clients and per-request
+  // clients connect on demand, so they may just not have needed a connection.
   const isNeeded =
     failure.source === 'hang' ||
     isClientError(evidence, CONNECTION_ERROR) ||
@@ -305,7 +309,8 @@ function outageOf(evidence: Evidence): Difference {
   const when = /^node-/.test(last.fault.kind) ? 'while its node was down' : 'during an outage';
   const title = `${hit.text} failed ${when}, and the error reached the caller`;
   return testedBy(
-    // The experiment must still replace the primary, or a client that never finds the new one would pass too.
+    // Test the cause with a fault that has no downtime. If the outage replaced the primary, so must that
+    // fault, or a client that never finds the new primary would pass.
     hasLostPrimary(evidence)
       ? withMilderFault(last, 'failover', 'the primary is replaced at once', 'demoted')
       : withMilderFault(last, 'lost-request', 'the client can reconnect at once'),

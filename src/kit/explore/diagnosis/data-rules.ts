@@ -206,8 +206,8 @@ function lostMessages(evidence: Evidence): Difference[] {
         propose({ ...missed, weight: 'needs proof' });
       }
       if (channel === undefined) continue;
-      // A subscriber can have patterns and further channels, so a changed number of receivers also shows a
-      // loss.
+      // A PUBLISH to a channel other than the subscriber's first one counts as missed only if its receiver
+      // count differs from the run without faults. The subscriber may have patterns or further channels.
       if (channel !== waitedIn.keys[0] && (history.counterpartOf(one)?.reply ?? one.reply) === one.reply)
         continue;
       propose(difference('lost-message', one, title, REMEDIES.useStream, keyPatternOf({ keys: [channel] })));
@@ -250,7 +250,8 @@ function lostWatches({ history, asReleased }: Evidence): Difference[] {
   const found: Difference[] = [];
   const watching = new Map<number, Exchange[]>();
   /**
-   * For each connection, a second WATCH of the same keys that another transaction's EXEC has already ended.
+   * For each connection that two transactions share, the WATCH of the second one, which the EXEC of the first
+   * has cancelled.
    */
   const ended = new Map<number, Exchange>();
   const lastEnds = new Map(
@@ -259,7 +260,8 @@ function lostWatches({ history, asReleased }: Evidence): Difference[] {
       .map((one) => [history.clientOf(one), history.positionOf(one)]),
   );
   /**
-   * Whether the client sent any attempt of the transaction. After a redirect, only an earlier one shows it.
+   * Whether `client` sent this EXEC or an earlier attempt of it. After a redirect, the last attempt comes on
+   * another connection, which looks like another client.
    */
   const hasSent = (client: number, exec: Exchange): boolean => {
     for (let one: Exchange | undefined = exec; one !== undefined; one = history.earlier.get(one))
@@ -267,8 +269,8 @@ function lostWatches({ history, asReleased }: Evidence): Difference[] {
     return false;
   };
   /**
-   * Whether the WATCH may be meant for this EXEC. It is not if it comes from another client that ends it
-   * later.
+   * Whether `watch` may belong to the transaction of `exec`. It does not if it comes from another client that
+   * later ends its own WATCH.
    */
   const mayGuard = (watch: Exchange, exec: Exchange): boolean =>
     asReleased ||
@@ -324,14 +326,14 @@ function interrupted({ history, last, hit, asReleased }: Evidence): Difference[]
   const done = writes.at(-1);
   if (done === undefined) return [];
   const title = `The application crashed after ${done.text}, and before ${next}`;
-  // Only the run without faults shows whether more writes would have followed the crash.
+  // The crash has prevented a write if it came just before one, or if the run without faults has more writes.
   const isWriteMissing =
     (hit.mayWrite && !isAfter) ||
     (history.baseline?.effective.filter(({ wrote }) => wrote).length ?? 0) > writes.length;
   if (!isWriteMissing && !isAfter) return taken;
   const experiment = withoutEffect(writes, 'the writes before the crash have no effect');
-  // A crash after a write gets the advice about unfinished work. If a missing write is the problem, the
-  // finding shows the run that crashes before that write instead.
+  // The advice depends on whether the application crashed after or before the targeted command. A failure
+  // that is due to a missing write is reported with the run that crashes before that write.
   const remedy = isAfter ? REMEDIES.workFirst : REMEDIES.oneStep;
   return [...taken, testedBy(experiment, difference('partial-update', done, title, remedy, ''))];
 }
@@ -395,7 +397,7 @@ function withFalseStart({ run, history }: Evidence, dropped: Difference): Differ
  */
 function lastAttempts({ run, history, asReleased }: Evidence): Exchange[] {
   const start = history.positionOf(subjectOf(run, run.triggered[0]?.exchange as Exchange));
-  // A blocked command can be sent before a fault, and be refused because of it.
+  // Include commands that got UNBLOCKED, which a fault can cause although they were sent before it.
   const isUnblocked = (one: Exchange): boolean => !asReleased && one.errorCode === 'UNBLOCKED';
   const attempts = history.sent.filter(
     (one) =>
@@ -535,8 +537,8 @@ function isCutShort(evidence: Evidence, one: Exchange): boolean {
 function unanswered(evidence: Evidence): Difference[] {
   const { failure, last } = evidence;
   if (last.fault.kind === 'app-crash') return [];
-  // A client that reconnected to the wrong database is the better explanation. This rule has no experiment,
-  // so it must not hide that cause.
+  // Do not blame an unanswered command if a client has reconnected to the wrong database. That is the
+  // likelier cause, and this untestable guess must not hide it.
   if (failure.source !== 'hang' && hasChangedDatabase(evidence)) return [];
   return lastAttempts(evidence)
     .filter(

@@ -40,7 +40,10 @@ type Verdicts = ReadonlyMap<string, Verdict>;
 
 interface Results {
   readonly verdicts: Verdicts;
-  /** By `Difference.key`, the other failure that a suspected cause leads to when all the rest are removed. */
+  /**
+   * The failures that the run's first failure has hidden: for each suspected cause (by `Difference.key`), the
+   * error that appears once all other causes are removed.
+   */
   readonly masked?: ReadonlyMap<string, RunFailure>;
 }
 
@@ -82,8 +85,8 @@ export class Diagnoser {
     // The cache key includes the kind of experiment, which can vary with the fault for the same difference.
     const keys = proposals.map(({ key, subject, experiment, lastResort }) => {
       const removal = (experiment ?? lastResort)?.removals[0];
-      // The cache key includes the command, because a result at one command says nothing about another. Some
-      // difference keys name no command, and all hangs have the same failure id.
+      // The cache key includes the blamed command, because an experiment's result holds only for that
+      // command. Neither `key` nor the failure id always identifies it.
       return `${key} ${commandGroupOf(subject)} ${removal?.kind === 'fault' ? `milder ${removal.milder?.kind}` : removal?.kind}`;
     });
     const anyFault = [failureIdOf(run.failure as RunFailure), ...keys].join();
@@ -136,8 +139,8 @@ function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
 }
 
 function wentAsPlanned(run: Run, { faults }: Schedule, failed: Run): boolean {
-  // A cluster client connects to a node only when it needs it, so a missing connection alone does not
-  // invalidate the experiment.
+  // A client that was not connected at the start invalidates the experiment only if the experiment failed,
+  // because cluster clients normally connect to a node on demand.
   const mayFailForClient = run.failure !== null && run.lacksClients && !failed.lacksClients;
   return (
     run.hasRemoved && run.obstacle === null && !mayFailForClient && run.triggered.length >= faults.length
@@ -167,7 +170,10 @@ async function testWithControl(
   return refutes ? { verdicts: new Map(proposals.map(({ key }) => [key, 'stays'])) } : results;
 }
 
-/** Runs the `lastResort` experiment of the best-ranked cause, until that cause is proved or has none left. */
+/**
+ * Tests the most likely cause with its fallback experiment (`lastResort`), and repeats that if the result
+ * makes another cause the most likely one.
+ */
 async function withLastResorts(
   proposals: readonly Difference[],
   results: Results,

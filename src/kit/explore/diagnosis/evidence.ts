@@ -30,8 +30,8 @@ export interface Difference {
    */
   readonly experiment?: Experiment | undefined;
   /**
-   * An experiment that can hide other differences too, so it runs only if this cause would otherwise be
-   * reported without a proof.
+   * A fallback experiment, which runs only if this cause would otherwise be reported untested. It is
+   * imprecise, because it can remove other causes too.
    */
   readonly lastResort?: Experiment | undefined;
   /** Whether the error itself shows this cause, so that it is reported unless an experiment refutes it. */

@@ -74,7 +74,10 @@ export function neverRan(history: History): Exchange[] {
   return history.baseline?.effective.filter((one) => !paired.has(one)) ?? [];
 }
 
-/** A difference in what reached the clients: replies, also to commands that have waited since the setup, and messages. */
+/**
+ * Describes a reply or Pub/Sub message that reached the clients differently than in the run without faults
+ * (`baseline`). Returns undefined if there is none.
+ */
 function inDelivery(history: History, baseline: History): string | undefined {
   const lost = history.effective.find((one) => one.lost !== null);
   if (lost !== undefined) return `the reply to ${lost.text} never arrived`;

@@ -106,7 +106,8 @@ export function lostUpdates(evidence: Evidence): Difference[] {
   const hasSlowTask = run.triggered.some(({ fault }) => fault.kind === 'slow-task');
   return [...accessesOf(evidence).values()].flatMap((accesses) => {
     if (history.baseline !== null && inversionIn(history, accesses) === null) return [];
-    // Tasks that share a connection can race too, but only a changed order of commands reveals them.
+    // Look for races within one connection only if a changed order can be detected: by comparison with the
+    // run without faults, or from a `slow-task` fault.
     const mayShare = history.baseline !== null || hasSlowTask;
     const writesSinceRead = new Map<number, Access[]>();
     /** For a conditional write that had no effect, the write that got ahead of it. */
@@ -122,8 +123,8 @@ export function lostUpdates(evidence: Evidence): Difference[] {
         );
       if (!asReleased && isDeclined(access) && rival?.one.wrote) winners.set(access, rival);
       const winner = rival && winners.get(rival);
-      // A further write by the client that won a conditional write, such as releasing its lock, overwrites
-      // nothing. Blame the conditional write that lost.
+      // If this client won a conditional write such as SET NX, its next write (such as releasing the lock) is
+      // no lost update. Blame the other client's refused write instead.
       if (isBlind && rival !== undefined && winner !== undefined && history.clientOf(winner.one) === client)
         refused ??= race(evidence, rival, winner, REMEDIES.atomicUpdate);
       else if (isBlind && rival !== undefined)
@@ -223,7 +224,8 @@ function inUsualOrder(evidence: Evidence, key: ByteString): Experiment | undefin
       (access) => usualPosition(access) > usualPosition(inversion.overtaken),
     ) as Access;
     const before = delay.overtakers.filter((one) => history.positionOf(one) < history.positionOf(first.one));
-    // The rest of a pipeline runs before the delayed code can send anything, so a delay cannot end inside one.
+    // A `slow-task` delay cannot be shortened to end in the middle of a pipeline, because the rest of the
+    // pipeline runs before the delayed code can send anything.
     const previous = before.at(-1);
     const endsInPipeline = previous?.isPipelined && previous.connection === first.one.connection;
     if (delay.fault.kind !== 'slow-task' || !endsInPipeline)

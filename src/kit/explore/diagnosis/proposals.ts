@@ -114,9 +114,8 @@ function racesIn(evidence: Evidence): Difference[] {
 }
 
 /**
- * Proposes a truncated reply ahead of other causes, for a push or a hang. The experiment for a lost message
- * would also undo the truncation, and a hang would be blamed on the unanswered command without any
- * experiment.
+ * Proposes a truncated reply as the first cause to test, if the fault hit a push message or the run hung.
+ * Other rules would wrongly blame a lost message or an unanswered command.
  */
 function likelyCut(evidence: Evidence): Difference[] {
   return evidence.hit.role === 'push' || evidence.failure.source === 'hang' ? cutReply(evidence) : [];

@@ -128,9 +128,9 @@ export function lostResults({ run, history, asReleased }: Evidence): Difference[
     )
       return [];
     const found = lostResult(one, take, neverReached(one));
-    // Two cases need a milder fault as their experiment. A command that blocked before withFaults() is
-    // already on the node, so it cannot be skipped. On a silent connection, the client would never come back
-    // for the data.
+    // The usual experiment skips the command whose reply was lost. That does not work if the command was
+    // already blocked before withFaults(), or if its connection stays silent, so those cases are tested with
+    // a `lost-request` fault instead.
     const waited = run.triggered.find(
       ({ exchange }) => exchange === one && (one.isPassive || isKeptSilent(run, one)),
     );
@@ -258,8 +258,8 @@ function verdictOnWrite(first: Executed, again: Executed, asReleased = false): R
   if (first.reply === again.reply) return null;
   const changesBy = (names: RegExp): boolean =>
     first.calls.some(({ name, hasChanged }) => hasChanged && names.test(name));
-  // A SET suggests that a key is acquired, unless the script also removes something and may only store the
-  // rest.
+  // Treat a write that sets a key as acquiring a lock. A script that also removes data does not count,
+  // because its SET may only store what is left.
   const isClaim = changesBy(/^[MH]?SET(?:NX)?$/) && !changesBy(REMOVES);
   return sawOnlyRetry(first, again, isClaim ? REMEDIES.ownToken : REMEDIES.alreadyDone);
 }
@@ -273,8 +273,8 @@ function sawOnlyRetry(first: Executed, again: Executed, remedy: string): RepeatV
 }
 
 /**
- * The changes for a second experiment, in which the retry has no effect and gets the first attempt's lost
- * reply. It is worth a run only if commands have also changed their order.
+ * Plans a rerun in which the retry is not executed, but gets the lost reply of the first attempt. Returns
+ * undefined unless commands also ran in another order than without faults.
  */
 function withFirstReply(evidence: Evidence, first: Exchange, again: Exchange): Removal[] | undefined {
   const isOnlyRetry = evidence.history.attemptsAfter(first).filter(hasRun).length === 1;

@@ -22,12 +22,12 @@ export function isRefused({ errorCode }: Pick<Exchange, 'errorCode'>): boolean {
 }
 
 /**
- * Equal or similar commands, in order. Clients retry in the same order, so the search for retries only moves
- * forward.
+ * A list of equal or similar commands in which retries are searched. Clients retry commands in their original
+ * order, so the search only moves forward.
  */
 class Series {
   readonly all: Exchange[] = [];
-  /** How many such commands the run without faults has. */
+  /** How many commands of this series were sent in the run without faults. */
   usual = 0;
   #retries = 0;
   #start = 0;

@@ -95,8 +95,8 @@ export function transactionFacts(own: CommandFacts, queued: readonly CommandFact
 }
 
 /**
- * Separate signatures for a blocked command or a subscription from before withFaults(), so that it does not
- * shift the numbers of later commands.
+ * Derives distinct signatures for a command that was already blocked or subscribed before withFaults().
+ * Commands are numbered per signature, so it would otherwise change the ids of later commands.
  */
 export function waitingFacts({ signatures }: CommandFacts): Pick<CommandFacts, 'signatures'> {
   return { signatures: signatures.map((signature) => hashOf(['waiting', signature])) };

@@ -366,7 +366,7 @@ export class Injector {
     await this.#active.endNow('on-nodes');
     const { node, unsent } = hit.connection;
     await start();
-    // A node that dies in the middle of a pipeline takes the earlier replies with it.
+    // If the node died in the middle of a pipeline, mark the replies that it had not sent yet as lost.
     if (!node.isRunning || hit.fault.kind === 'empty-restart')
       for (const exchange of unsent) Object.assign(exchange, { lost: 'reply', isUnsent: true });
     if (hit.exchange.isPassive) hit.exchange.lost = 'request';

@@ -178,7 +178,10 @@ export class KeyWatch {
     };
   };
 
-  /** Notes that a fault could make the key expire here, and does so if that is the plan. */
+  /**
+   * Records the key as a possible target of a `key-expiry` fault, and expires it if this run's fault targets
+   * it.
+   */
   #offerExpiry(running: Running, database: Database, key: ByteString): void {
     const { exchange, seen, earliestMs } = running;
     const keyId = keyIdOf(database, key);

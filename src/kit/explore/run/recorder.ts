@@ -87,8 +87,8 @@ export class Recorder {
   onClosed(connection: InterceptedConnection, lost: readonly Request[], nowMs: number): void {
     const { closedBy, blocked, subscription } = connection;
     const noticedAt = this.entries.length;
-    // Place the close before the notes at the end of the trace. A client can reconnect before the fault has
-    // written its note, and before this method is called.
+    // Date the close before any fault descriptions (notes) at the end of the trace. The client may have
+    // reconnected before those were added, and the close must precede that reconnect.
     const at = this.entries.findLastIndex((entry) => !('note' in entry)) + 1;
     for (const request of lost) this.lose(connection, request);
     const life = this.#open.get(connection);

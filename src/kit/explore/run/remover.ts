@@ -62,7 +62,8 @@ export class Remover {
     if (this.#removals.length === 0 || this.#hasGivenUp) return false;
     const signature = signatureOf(exchange);
     for (const { rest, ms } of this.#orders.filter(({ mayPass }) => mayPass)) {
-      // Nothing can overtake a transaction that has begun, so it waits at its MULTI.
+      // A transaction is identified by its EXEC but delayed at its MULTI, because no command of the same
+      // connection can overtake it once it has begun.
       const own = connection.batches[0]?.at(-1)?.facts.signatures ?? [];
       const isEarly = (): boolean => rest.findIndex((one) => own.includes(one)) > 0;
       if (!isEarly()) continue;
@@ -117,8 +118,8 @@ export class Remover {
     for (const { rest, signatures } of this.#orders) {
       if (rest[0] !== signatureOf(exchange)) continue;
       rest.shift();
-      // In real time, the commands can keep their order without being delayed. That counts as a successful
-      // removal only if their signatures differ, so that the order can be verified.
+      // The commands may have run in the wanted order without being delayed. The experiment then still counts
+      // as carried out, provided that their signatures differ, so that the order could be verified.
       this.#hasActed ||= rest.length === 0 && new Set(signatures).size === signatures.length;
     }
   }
@@ -141,7 +142,8 @@ export class Remover {
   }
 
   #restoreDatabase(connection: InterceptedConnection, { signatures, role, name }: Exchange): void {
-    // Inside a transaction, the SELECT would add a reply to that of EXEC.
+    // Do not insert a SELECT if the client has sent one, or into a transaction, where it would change EXEC's
+    // reply.
     if (connection.selected !== null || role === 'queued' || name === 'EXEC') return;
     if (!this.#all('lost-select').some(({ signature }) => signatures.includes(signature))) return;
     const index = databaseLostBefore(this.#tools.recorder.connections, connection.number);

@@ -37,7 +37,9 @@ export interface RunClock {
   readonly settle: (() => Promise<void>) | null;
   /** Runs a change of the nodes, without advancing the clients' clock. */
   freeze(change: () => unknown): unknown;
-  /** Gives the nodes and the clients the same date again, after changes whose duration the clients did not see. */
+  /**
+   * Gives the nodes and the clients the same date again, after a fault has advanced only the nodes' clock.
+   */
   catchUp(): void;
   /** Gives the clients the date of the nodes, which only virtual time can do. */
   followDate(): void;
@@ -74,7 +76,8 @@ export function clockOf(plan: Plan, stage: Stage, scope: Scope | null): RunClock
       // left alone.
       catchUp: () => {
         const hasDate = kit.pump.mode !== 'manual' || plan.timers !== null;
-        // catchUp() runs inside freeze(), which subtracts this correction from `driftMs`.
+        // `driftMs` is not reset here: catchUp() is called inside freeze(), which measures the change of
+        // date.
         if (hasDate && driftMs >= MIN_DRIFT_MS) stage.setDateBack(driftMs);
       },
       followDate: () => undefined,

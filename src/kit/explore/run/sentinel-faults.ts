@@ -42,8 +42,9 @@ export async function startManualFailover(tools: FaultTools, reached: FailoverSt
 }
 
 /**
- * Kills the Sentinel of this connection, or else the one that a client asked last, and closes the connection so that the client
- * has to ask again. One that died earlier comes back, or no quorum would be left. The port stays bound, as in a crash.
+ * Kills the Sentinel of this connection, or else the one that a client asked last, and closes the connection
+ * so that the client has to ask again. A Sentinel that was killed earlier is restarted, to keep a quorum. The
+ * dead Sentinel's port stays bound.
  */
 export async function killSentinel(tools: FaultTools, connection: InterceptedConnection): Promise<void> {
   const { stage, recorder, dispatcher, active } = tools;

@@ -129,9 +129,9 @@ export class Stage {
   }
 
   /**
-   * Kills a master, forces a failover as an operator would, and restarts the node. Waiting for the node
-   * timeout would expire TTLs in a time that the client's own clock does not see. Sentinels hold their
-   * election, and the date is set back afterwards. The ports stay bound, or a parallel test could take them.
+   * Kills a master, promotes a replica and restarts the node. The failover is forced, because keys would
+   * expire during the node timeout. Sentinels hold a real election, after which the date is set back. The
+   * node's ports stay bound meanwhile, so that no parallel test takes them.
    */
   crash(node: TestNode, when: string, afterPromotion?: () => void): Promise<string> {
     const crash = (): Promise<string> => this.#crash(node, when, afterPromotion);
@@ -271,7 +271,8 @@ export class Stage {
       if (keys.length > 0) await move.continueTo({ keys });
       return { note: `slot ${slot} is migrating ${route}; only the declared keys are left`, finish };
     }
-    // TRYAGAIN needs one key that is still there and one that is not.
+    // To cause TRYAGAIN, some of the command's keys must be on the source and some not, so migrate one if
+    // needed.
     const present = command.keys.filter((key) => source.process.node.keyspace.database(0).isStored(key));
     const [first = ''] = present;
     const name = fromByteString(first);

@@ -147,8 +147,8 @@ export async function takeDown(tools: FaultTools, { node }: InterceptedConnectio
 }
 
 /**
- * Keeps a fault active while the nodes recover at their own pace. A client in real time would wait too long
- * for that, so it sees only the length of an outage, and then `fastForward` does the rest.
+ * Keeps a fault active until the nodes have recovered by themselves. In real time that would take too long,
+ * so `fastForward` completes the recovery after `clock.outageMs`.
  */
 export function lastUntilHealthy(
   { stage, recorder, dispatcher, active, clock }: FaultTools,

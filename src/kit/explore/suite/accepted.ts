@@ -96,7 +96,7 @@ export function entryFor(cause: FindingCause, place: Place, secrets: Secrets): R
 
 /** One glob pattern that matches all these keys. */
 function globOf(keys: readonly ByteString[], secrets: Secrets): string {
-  // What follows the last colon is often an id, even if this run has seen only one.
+  // Treat the part of a key after its last colon as a variable id, even if this run has seen only one value.
   const parts = keys.map((key) => fromByteString(keyPatternOf({ keys: [key] })).replace(/(?<=:)[^:]*$/, '#'));
   const start = /^[\w:{}./ @-]*/.exec(parts.reduce(commonStart))?.[0] ?? '';
   const glob = parts.every((part) => part === start) ? start : `${start.replace(/[^:]*$/, '')}*`;

@@ -18,7 +18,8 @@ type Use = Pick<Call, 'name' | 'keys'>;
 export function holdingKeysOf(write: Write): string[] {
   // Include the command itself, because a blocked command that is served later may have no `calls`.
   const uses: Use[] = [write, ...write.calls.filter(({ hasChanged }) => hasChanged)];
-  // Unlike a script, a transaction cannot pass what it has popped to its next command.
+  // Only a script can store a popped item in another key. A transaction cannot use the results of its
+  // commands.
   const popped = /EVAL|FCALL/.test(write.kind) ? uses.findIndex(({ name }) => name.includes('POP')) : -1;
   return uses.flatMap(({ name, keys }, index) => {
     if (MOVES.test(name)) return keys.slice(-1);
@@ -61,7 +62,7 @@ export class KeptItems {
     const holdingKeys = new Set(holdingKeysOf(taker));
     this.#holdingKeys.set(taker, holdingKeys);
     for (const key of holdingKeys) if (!this.#takers.get(key)?.push(taker)) this.#takers.set(key, [taker]);
-    // A transaction can delete its own temporary list.
+    // The write may have deleted its items itself, like a transaction that removes its temporary list.
     this.#noteDiscards(taker);
   }
 

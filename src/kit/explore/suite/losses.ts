@@ -11,7 +11,10 @@ import { KeptItems } from './kept-items.js';
 import { hasWritten, type KeyUse, type Read, type WireListener, type Write } from './wire.js';
 
 const MAX_LOSSES = 100;
-/** After this many losses on one key, only every 8th, 16th, 32nd ... write loses its reply, so that no lock is starved. */
+/**
+ * How many writes to one key lose their reply in a row. After that only the 8th, 16th, 32nd ... write does,
+ * so that a client can still acquire a lock.
+ */
 const FIRST_OF_KEY = 4;
 /**
  * No more replies are dropped while this many writes lack a retry, because the client seems not to resend.
@@ -54,7 +57,9 @@ export interface LossPlan {
    * effect.
    */
   readonly isAtPlace: (write: Write) => boolean;
-  /** Whether a write with the bytes of a lost one is a call of its own, and so no retry. */
+  /**
+   * Whether `later`, which is identical to `first`, is a separate call by the application and not a retry.
+   */
   readonly isOtherCall: (first: Write, later: Write) => boolean;
   /**
    * Which replies to the call site's writes are lost:
@@ -94,7 +99,8 @@ export class Losses implements WireListener {
   readonly #comparisons = new WeakMap<Write, Comparison>();
   readonly #tally = new AdditiveChanges();
   /**
-   * Writes of the call site that must not run twice, even if their replies leave together with a lost one.
+   * The writes that were not chosen to lose their reply. They must not run twice, even if the client resends
+   * them because another reply of their pipeline was dropped.
    */
   readonly #spared = new WeakSet<Write>();
   #closed = 0;

@@ -45,12 +45,15 @@ export class Places {
   readonly #byKey = new Map<string, Place>();
   /** The call sites in test files, as keyOf() identifies them. */
   readonly #inTests = new Set<string>();
-  /** The call sites with a write whose line `Senders.candidatesFor()` did not predict before the reply. */
+  /**
+   * The call sites that turned out to have sent a write although `Senders.candidatesFor()` had not listed
+   * them.
+   */
   readonly #unforeseen = new Set<Place>();
   readonly #byWrite = new Map<Write, Place>();
   /**
-   * For each description from descriptionsAt(), the call sites of the matching writes, in order. Null stands
-   * for a test or an unknown line.
+   * Maps each lookup key of a write (see descriptionsAt()) to the call sites that sent such writes, in order.
+   * Null stands for a test file or an unknown source line.
    */
   readonly #owners = new Map<string, (Place | null)[]>();
 
@@ -77,8 +80,8 @@ export class Places {
     }
     this.inTests = inTests.size;
     for (const [description, owners] of this.#owners) {
-      // Drop key patterns that several call sites share. A random key has a digit in one run and none in the
-      // next, so the order of writes within a pattern means nothing.
+      // A key pattern that several call sites share cannot identify one of them, so drop it. The order of its
+      // writes does not help, because a random key can have another pattern in each run.
       if (description.startsWith('pattern ') && new Set(owners).size > 1) this.#owners.delete(description);
     }
     const all = [...this.#byKey.values()];
@@ -97,8 +100,9 @@ export class Places {
   }
 
   /**
-   * The call site of a write of a later run. Null if it comes from a test or from a new line of the project,
-   * and undefined if that is not known.
+   * Looks up the recorded call site that has sent a write.
+   * @returns null if the sender is a test or an unrecorded line of the project, and undefined if it is
+   * unknown.
    */
   at(write: Write, sender: Sender | null): Place | null | undefined {
     if (sender === null) return undefined;
@@ -106,10 +110,10 @@ export class Places {
   }
 
   /**
-   * Returns a function that guesses the call site of a write in one later run, before its reply shows the
-   * sender. Call it with each first attempt that had an effect. Usually only one candidate is known to send
-   * such a write, so the order of the tests does not matter. Otherwise the most specific description that was
-   * recorded decides, and among equal writes their order.
+   * Returns a function that guesses which call site has sent a write, which is certain only after the reply.
+   * Use one function per run, and call it for each first attempt that had an effect. If several candidates
+   * are known to send such a write, the most similar recorded write decides, and among equal ones their
+   * order.
    */
   recognizer(): (write: Write, candidates: readonly Sender[]) => Place | null {
     const counts = new Map<string, number>();
@@ -134,8 +138,8 @@ export class Places {
   }
 
   /**
-   * Whether two identical writes, given their possible senders, are known to come from different lines. A
-   * retry never is, because its call is still pending while it is resent.
+   * Whether two identical writes are known to come from different source lines, so that the second is no
+   * retry. `first` and `later` are the possible senders of each.
    */
   areApart(write: Write, first: readonly Sender[], later: readonly Sender[]): boolean {
     if ([...this.#unforeseen].some(({ writes }) => writes[0].kind === write.kind)) return false;
@@ -143,7 +147,9 @@ export class Places {
     return ones.length > 0 && others.length > 0 && !others.some((line) => ones.includes(line));
   }
 
-  /** The possible senders that sent this kind of write in the recorded run, as keyOf() identifies them. */
+  /**
+   * Returns the call site keys of those `candidates` that sent this kind of write in the run without faults.
+   */
   #linesOf(write: Write, candidates: readonly Sender[]): string[] {
     const keys = new Set(candidates.map((sender) => keyOf(write, sender)));
     return [...keys].filter((key) => this.#byKey.has(key) || this.#inTests.has(key));
@@ -187,8 +193,8 @@ function descriptionsOf(write: Write): string[] {
 /** The descriptions of a write, first combined with the lines that may have sent it, then without them. */
 function descriptionsAt(lines: readonly string[], write: Write): string[] {
   const [general, at] = [descriptionsOf(write), hashOf(lines)];
-  // Without candidate source lines, the write's key says more, so the descriptions stay in order of
-  // specificity.
+  // An empty list of source lines identifies a write less well than its Redis key does, so the variants with
+  // `@` are interleaved with the plain ones instead of coming first.
   if (lines.length === 0) return general.flatMap((description) => [`${description} @${at}`, description]);
   return [...general.map((description) => `${description} @${at}`), ...general];
 }

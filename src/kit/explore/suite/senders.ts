@@ -11,8 +11,8 @@ import type { SenderNote } from './note-senders.js';
 const READ_BYTES = 65_536;
 const PROMISES = packagesWith('promises');
 /**
- * Matches the frame of a library that wraps emit(). It is on the stack of what a client sends once it has
- * connected, but has not called the client.
+ * Matches the stack frame of a library that wraps EventEmitter's emit(). That library must not be taken for
+ * the sender of the commands that a client sends when it has connected.
  */
 const EMIT_OF_LIBRARY = /(\(node:events:.*)\n.*\bemit\]? \(.*node_modules.*/g;
 const TEST_FOLDER = /(?:^|\/)(?:tests?|specs?|e2e|__(?:tests?|mocks|fixtures)__|test-(?:utils|helpers))\//;

@@ -21,8 +21,8 @@ import type { Sender, Senders } from './senders.js';
 import { Wire, type Write } from './wire.js';
 
 /**
- * How many subsets of a call site's writes are tried. They separate any two writes fewer than 2 ** MAX_PARTS
- * apart.
+ * How many runs drop the replies to only a subset of a call site's writes. Run N picks the writes whose
+ * sequence number has bit N set.
  */
 const MAX_PARTS = 4;
 /** How often a run is attempted if it attributes writes to the wrong source line. */
@@ -157,10 +157,12 @@ export class Trials {
     // In the experiment, connections close and clients retry as before, but the retries have no effect.
     const experiment = await this.#runUntilAttributed(place, { choice, undoes: 'all' });
     if (experiment.misattributed.size > 0) return { result: 'mixed-up' };
-    // A suite can use one call site with two clients, of which only the second one retries.
+    // The experiment proves nothing if its first lost write was not resent. That happens if a suite uses one
+    // call site with two clients, and only the second one retries.
     if (experiment.outcome.code !== 0 && experiment.losses[0]?.again === null)
       return { result: 'not-resent' };
-    // With --bail, the experiment gets further than the failed run, and so can lose more replies.
+    // The tests fail even with harmless retries, so the cause lies elsewhere. The lost replies of both runs
+    // are considered, because with --bail the experiment can get further than the failed run.
     if (experiment.outcome.code !== 0)
       return { result: 'other-cause', mayPassWithFewer: Math.max(failed.losses, experiment.closed) > 1 };
     if (experiment.losses.every(({ again }) => again === null)) return { result: 'unconfirmed' };
@@ -231,9 +233,8 @@ export class Trials {
   }
 
   /**
-   * Checks the guessed call sites after a run, when the replies show who really sent each write.
-   * @returns the call sites for which a reply of another line was lost, and those with a write that was not
-   * recognized.
+   * Compares the guessed call site of each write with its real sender, which is known after the run.
+   * @returns the call sites to which a write was wrongly attributed, and those whose write was missed.
    */
   #mistakesIn(
     places: readonly Place[],
@@ -285,15 +286,18 @@ function mayCancel(losses: readonly Loss[]): boolean {
 }
 
 /**
- * Whether the retries can mask each other. Even changes in one direction can, if a test only compares two
- * counters or lists.
+ * Whether the effects of several retried writes can hide each other from a test. Even two increments can, if
+ * the test only compares the two counters.
  */
 function mayHide(losses: readonly Loss[]): boolean {
   const targets = losses.map(({ first, changes }) => JSON.stringify([first.keys, changes]));
   return new Set(targets).size > 1 || mayCancel(losses);
 }
 
-/** The `partN` choices that select some of these lost replies, but not all. */
+/**
+ * Returns the ways to drop only some of these replies. `partN` selects the writes whose sequence number has
+ * bit N set.
+ */
 function partsOf(losses: readonly Loss[]): Choice[] {
   return Array.from({ length: MAX_PARTS }, (_, bit) => bit)
     .filter((bit) => new Set(losses.map(({ nth }) => (nth >> bit) & 1)).size > 1)
@@ -329,8 +333,8 @@ function isRecoverable({ cause, first, discard }: Repeat): boolean {
 }
 
 /**
- * Whether a deletion is a test's cleanup. A failed test also deletes its keys, directly or through the
- * application.
+ * Whether the deletion `discard` is only a test's cleanup: it comes from a line of a test that led to neither
+ * the lost write nor its retry.
  */
 function isCleanup(discard: Write, { first, again }: Loss, senders: Senders): boolean {
   const test = senders.of(discard.position)?.test ?? null;
@@ -338,8 +342,8 @@ function isCleanup(discard: Write, { first, again }: Loss, senders: Senders): bo
 }
 
 /**
- * Whether the application has sent the write again by itself, as from a `catch`. That line says nothing about
- * the first attempt.
+ * Whether the application, and not its Redis client, has resent the write, as from a `catch` block. The retry
+ * then has another source line than the first attempt.
  */
 function isOwnRetry(first: Write, sender: Sender | null, senders: Senders): boolean {
   const lines = senders.candidatesFor(first.position).map(({ frame }) => lineOf(frame));

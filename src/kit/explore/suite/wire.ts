@@ -370,8 +370,8 @@ class Relay {
       if (hasWritten(write)) this.#claimReads(write);
       else this.#noteRead(read, frame);
       if (listener.afterRun(write)) connection.isMuted = true;
-      // The reply to a blocked command is sent at once, outside any batch, so list the write only if that
-      // reply is dropped.
+      // Add the write to the current batch. A blocking command is answered outside of any batch, and is added
+      // only if its reply is dropped.
       if (this.#output !== null || connection.isMuted) this.#writes.push(write);
     });
   }

@@ -71,9 +71,11 @@ export class BlockedClients implements Invariant {
     const { connection, key } = client;
     const { node, session } = connection;
     if (!connection.isOpen || session.blocked === null) this.#clients.delete(key);
-    // A command that a pause holds back does not wait for its key yet (clusterRedirectBlockedClientIfNeeded of cluster.c).
+    // A client need not be unblocked while its node is not running, or while a client pause postpones its
+    // command (clusterRedirectBlockedClientIfNeeded of cluster.c).
     else if (node.state !== 'running' || session.blocked.kind === 'pause') client.lostAtMs = null;
-    // In Valkey a demoted master keeps its importing slots, and with them their blocked clients.
+    // A replica must have no blocked clients, except in Valkey for a slot that it was importing when it was
+    // demoted.
     else if (!stateOf(node).myself.isMaster && !(replicasAsk(node.version) && serves(node, slotForKey(key))))
       this.#run.report('S21', `a client waits for ${key} at ${node.name}, which is a replica`);
     else if (stateOf(node).ok && serves(node, slotForKey(key))) client.lostAtMs = null;

@@ -45,7 +45,8 @@ export function redirectProblem(
   const source = myself.isReplica && replicasAsk(node.version) ? myself.replicaOf : myself;
   if (!isMeant || slots.ownerOf(slot) !== source)
     return `replied ASK to ${target.name}, which is not importing slot ${slot} from it`;
-  // ASKING holds for one command: others of a pipeline may be for other migrating slots.
+  // ASK after ASKING is wrong only for the same slot. Other commands of the pipeline may use other migrating
+  // slots.
   if (askedFor === slot) return `redirected a client for slot ${slot} although it had sent ASKING`;
   return inSlot.some((key) => isStored(node, key))
     ? `replied ASK for ${keys.join(' ')}, and has some of them`

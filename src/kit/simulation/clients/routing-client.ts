@@ -246,7 +246,8 @@ function isRedirect(reply: WireReply): reply is WireError {
 function isTransient(reply: WireReply, node: TestNode, { keys }: Request): boolean {
   if (!(reply instanceof WireError)) return false;
   if (reply.word !== 'READONLY') return TRANSIENT.has(reply.word);
-  // In Valkey a demoted master keeps its importing slots, so a write after ASKING passes routing and gets READONLY.
+  // READONLY is transient only from a demoted Valkey master that still imports the key's slot, and so does
+  // not redirect a write after ASKING.
   const { myself, slots } = stateOf(node);
   return (
     replicasAsk(node.version) &&

@@ -69,8 +69,8 @@ export class Availability implements Invariant {
       this.#inMinority.add(node);
       return;
     }
-    // During its startup delay, which begins at its first cron, a master does not count reachable masters, so
-    // it notices no minority.
+    // Record when the node left a minority partition. A master in its startup delay is exempt, because it
+    // does not count reachable masters yet, and so never noticed the minority.
     if (this.#inMinority.delete(node) && !this.#isStarting(node))
       this.#minorityEndedAtMs.set(node, clockOf(node));
   }
@@ -83,7 +83,8 @@ export class Availability implements Invariant {
     const boundMs = 1.5 * this.#watched.nodeTimeoutMs + 2 * CRON_MS + SLACK_MS;
     const nowMs = clockOf(node);
     const sinceMs = nowMs - boundMs;
-    // A paused node learns of changes only when it resumes.
+    // A node that has only just started or resumed is exempt, because it had no time to notice the lost
+    // majority.
     const wentOnAtMs = Math.max(
       this.#countsFromMs.get(node) ?? 0,
       this.#startedAtMs.get(node) ?? 0,
@@ -105,8 +106,8 @@ export class Availability implements Invariant {
   }
 
   /**
-   * Updates a node's times after a pause. A resumed node reads the bus before it checks its state, so it
-   * knows of a minority only from before the pause.
+   * Restarts the timeouts that are checked for a resumed node. Its time in a minority partition counts as
+   * ended at the pause, because it reads the waiting bus messages before it checks the cluster state.
    */
   #onResumed(node: TestNode): void {
     this.#countsFromMs.set(node, clockOf(node));

@@ -14,7 +14,7 @@ export function crossedClaims(watched: Watched, onCrossed: (slot: number) => voi
       if (event.kind !== 'slot-migration' || event.operation !== 'export' || event.state !== 'success')
         return;
       const { myself, slots } = stateOf(source);
-      // The simulation moves one slot at a time.
+      // `event.slots` is a single number, because the simulation moves one slot at a time.
       const slot = Number.parseInt(event.slots, 10);
       if ((slots.ownerOf(slot)?.configEpoch ?? 0) >= myself.configEpoch) return;
       const crossed = new SlotBitmap();

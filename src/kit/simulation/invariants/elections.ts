@@ -64,8 +64,8 @@ export class Elections implements Invariant {
         this.#lastLinkMs.delete(node);
         return;
       case 'link-down':
-        // A paused replica notices the lost link only when it resumes, and counts the age of its data from
-        // then.
+        // The age of a replica's data counts from when it notices the lost link, which a paused one does on
+        // resuming.
         this.#lastLinkMs.set(node, clockOf(node));
         return;
       case 'became-replica':

@@ -46,7 +46,8 @@ export class Epochs implements Invariant {
     const isSame =
       before?.currentEpoch === currentEpoch && before.lastVoteEpoch === lastVoteEpoch && before.life === life;
     if (isSame) return;
-    // An unsaved epoch may be lost in a restart, but a vote may not.
+    // The current epoch may go back across a restart, if it was not saved. The epoch of the last vote never
+    // may.
     if (before?.life === life && currentEpoch < before.currentEpoch)
       report('S5', `the epoch of ${node.name} went from ${before.currentEpoch} to ${currentEpoch}`);
     if (before !== undefined && lastVoteEpoch < before.lastVoteEpoch)

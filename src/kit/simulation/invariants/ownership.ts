@@ -76,7 +76,8 @@ export class Ownership implements Invariant {
   afterInstant(): void {
     if (!this.#isChanged) return;
     this.#isChanged = false;
-    // A node that lost its nodes.conf keeps its keys, even in slots that another node claims (verifyClusterConfigWithData).
+    // Allow foreign keys on a node that lost its nodes.conf: Redis keeps its keys, even in slots that another
+    // node claims (verifyClusterConfigWithData).
     for (const newcomer of this.#watched.formerIds.values()) this.#withForeignKeys.add(newcomer);
     const owners = this.#watched.cluster.nodes.filter(
       (node) => node.isRunning && stateOf(node).myself.slots.count > 0,
@@ -88,8 +89,8 @@ export class Ownership implements Invariant {
   }
 
   /**
-   * Whether the replica's master lost its nodes.conf, and the replica went on with the data of the node that
-   * now has its address, which may own other slots.
+   * Whether the replica has the data of a node other than `formerMaster`. That happens if the master lost its
+   * nodes.conf and came back at the same address, with a new id and possibly other slots.
    */
   #hasCopiedAnother(replica: TestNode, formerMaster: string): boolean {
     return this.#watched.formerIds.has(formerMaster) && this.#copied.get(replica) !== formerMaster;
@@ -112,7 +113,8 @@ export class Ownership implements Invariant {
     const to = nodes.get(toId);
     const former = cluster.nodes.find((node) => node.isRunning && node.id === fromId);
     if (from === undefined || to === undefined || former === undefined) return;
-    // A replica that gets CLUSTER FAILOVER twice in a short time may win with an old epoch, in Redis too; no node follows it.
+    // A node's own claim is exempt: as in Redis, a replica that gets CLUSTER FAILOVER twice in a short time
+    // may win with an old epoch, which no other node accepts.
     if (to.isMyself || to.configEpoch > from.configEpoch) return;
     const { myself } = stateOf(former);
     if (!myself.isMaster || myself.configEpoch !== from.configEpoch) return;
@@ -133,7 +135,8 @@ export class Ownership implements Invariant {
     const { myself: mine } = stateOf(one);
     const { myself: theirs } = stateOf(other);
     if (mine.configEpoch !== theirs.configEpoch) return;
-    // A node that lost its nodes.conf claims the slots in which it has keys, in epoch 0.
+    // Epoch 0 is exempt, because in it a node that lost its nodes.conf claims every slot in which it has
+    // keys.
     if (mine.configEpoch === 0) return;
     if (this.#watched.takeovers.wasSent || this.#watched.unsafeEpochs.has(mine.configEpoch)) return;
     const shared = this.#watched.slotsInUse.find((slot) => mine.slots.has(slot) && theirs.slots.has(slot));
@@ -150,7 +153,8 @@ export class Ownership implements Invariant {
     if (host.keys.totalKeys() === 0) return;
     const { slotsInUse, openSlots } = this.#watched;
     for (const slot of slotsInUse) {
-      // A node with keys in another master's slot marks it as importing at start.
+      // Skip migrating and importing slots. A node that starts with keys in another master's slot marks it as
+      // importing.
       if (openSlots.has(slot) || slots.importingFrom.has(slot)) continue;
       if (master.process.node.keyspace.hidden.slots.has(slot)) continue;
       if (slots.ownerOf(slot) !== myself && host.keys.countKeysInSlot(slot) > 0)

@@ -219,8 +219,8 @@ export class WriteLedger implements Invariant {
     const { myself } = stateOf(winner);
     const { replication } = winner.process.node;
     const graceful = this.#graceful.delete(winner);
-    // The winner may already be a replica again, because elections without a delay can follow within one
-    // instant.
+    // The election's winner may already be a replica again: in releases that do not limit the rate of votes,
+    // a second election can follow at the same virtual time.
     const isReplacedAlready = myself.isReplica && !limitsVoteRate(winner.version);
     if (former !== undefined && this.#ownsStill(former, epoch)) {
       // The replica won with stale votes: the others do not follow it, and its writes are lost.
@@ -239,7 +239,8 @@ export class WriteLedger implements Invariant {
         this.#transfer(write, winner);
         continue;
       }
-      // After a promotion, the earlier replication stream has the secondary replication id.
+      // The write's offset is comparable only if it belongs to the stream that the winner replicated before
+      // its promotion, whose id is now the secondary replication id.
       const sameHistory = write.replicationId === replication.secondReplicationId;
       if (sameHistory && write.offset <= got) {
         this.#report(
@@ -287,8 +288,8 @@ export class WriteLedger implements Invariant {
   }
 
   /**
-   * Checks the writes that a master drops when it loses some of its slots. A master that had been replaced
-   * may come back with an epoch that it took as the target of a migration.
+   * Checks that a master which has lost slots drops only writes that it is allowed to lose. This also covers
+   * a replaced master that stays a master, because a slot migration has raised its epoch.
    */
   #onSlotsLost(node: TestNode, epoch: number): void {
     if (!node.isRunning) return;

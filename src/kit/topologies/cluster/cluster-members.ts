@@ -84,7 +84,7 @@ function actingMasters(kit: ClusterKit): TestNode[] {
 function actingMasterOf(kit: ClusterKit, node: TestNode): TestNode | null {
   const master = node.role === 'master' ? node : node.master;
   if (master === null || !master.isRunning || master.role === 'replica') {
-    // The replica has missed a failover, but still knows the slots of its shard.
+    // The replica's master is outdated, as after a missed failover, so look up the owner of one of its slots.
     const slot = stateOf(node)?.myself.replicaOf?.slots.ranges[0]?.[0];
     return slot === undefined ? (master?.master ?? master) : kit.nodes.nodeForSlot(slot);
   }
@@ -118,7 +118,7 @@ export async function removeNode(kit: ClusterKit, node: TestNode, successor?: Te
       })),
     );
   }
-  // A stopped node's slots are known only from the views of running ones.
+  // Some node must be running, because a stopped node's slots are known only from the views of the others.
   if (!kit.members.some(({ isRunning }) => isRunning))
     invalid(call, 'no node is running; restart() one first');
   const newMaster =

@@ -21,7 +21,7 @@ export async function formCluster(kit: ClusterKit, shape: ClusterShape, readyAtM
   const { backend } = kit;
   const { masters, replicas, formed, tls } = shape;
   const isBuiltIn = backend.kind === 'built-in';
-  // Links over sockets have to be opened one by one.
+  // Only a cluster with an in-memory bus can start fully connected. TCP links have to be opened one by one.
   const isPreconfigured = isBuiltIn && formed && shape.bus === 'memory';
   const announced = formed && kit.hostnames.addresses.areOwn ? announcedBy(shape.config, tls) : null;
   const instances = await backend.createNodes(masters * (1 + replicas), (addresses) => {

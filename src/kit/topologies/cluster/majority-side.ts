@@ -22,7 +22,7 @@ export function cutOffNodes({ members, links }: Parts): ReadonlySet<TestNode> {
   const minority = running.filter((node) => {
     const view = node.instance.node.cluster?.state;
     if (view === undefined) return false;
-    // The only master is a majority by itself.
+    // A cluster's only master is always a majority, so it counts as cut off only if it is isolated.
     if (size === 1 && view.myself.slots.count > 0) return links.isolates('bus', node);
     const separated = [...links.separatedFrom('bus', node)].flatMap((name) => byName.get(name) ?? []);
     const missing = separated.filter((other) => hasSlots(view, other)).length;
@@ -47,7 +47,8 @@ export class MajoritySide {
   get nodes(): readonly TestNode[] {
     const { members, links, backend } = this.#kit;
     if (!links.isCutting) return members;
-    // Only built-in nodes are known to count every change of their view.
+    // Real servers bypass the cache, because only built-in nodes have a counter that shows each change of
+    // view.
     if (backend.kind !== 'built-in' || this.#updateInputs()) {
       const cutOff = cutOffNodes(this.#kit);
       this.#nodes = members.filter((node) => !cutOff.has(node));

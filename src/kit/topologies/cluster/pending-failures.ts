@@ -4,7 +4,10 @@ import type { ClusterNode } from '../../../server/cluster/membership/cluster-nod
 import type { UnderWay } from '../../backends/backend.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 
-/** @param problem why the cluster is not healthy; null if it is. */
+/**
+ * Describes a node failure that the cluster has yet to detect or recover from; null if there is none.
+ * @param problem why the cluster is not healthy; null if it is.
+ */
 export function pendingFailures(nodes: readonly TestNode[], problem: string | null): UnderWay | null {
   if (problem === null) return unnoticedFailure(nodes);
   const lost = nodes.find((node) => !node.isRunning && isIrreplaceable(node, nodes));

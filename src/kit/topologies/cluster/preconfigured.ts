@@ -43,7 +43,7 @@ export function startTogether(
 
   syncReplicasNow(pump, processes);
 
-  // With the first ping in its master's stream a replica has an offset, and is listed.
+  // Give the replicas an offset above 0, as their master's first ping does, so that CLUSTER SLOTS lists them.
   if (startTimeMs === null) pump.input(() => pingReplicas(processes));
   else skipIdleUntil(pump, processes, startTimeMs);
   pump.input(() => {
@@ -61,8 +61,8 @@ export function skipIdleUntil(pump: RealTimePump, processes: readonly NodeProces
 }
 
 /**
- * Advances the replication offsets as if each master had sent one ping. Where a replica is not in sync yet,
- * the real pings are waited for.
+ * Advances the replication offsets as if each master had sent one ping. It does nothing if a replica is not
+ * in sync yet.
  */
 function pingReplicas(processes: readonly NodeProcess[]): void {
   if (processes.some(({ node }) => node.isReplica && !node.replication.isMasterLinkUp())) return;

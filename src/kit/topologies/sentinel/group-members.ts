@@ -45,7 +45,8 @@ export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Pro
       what: `${node.name} to sync and be discovered`,
     });
     if (!isLeftBehind()) return node;
-    // A failover reconfigures only the replicas that the Sentinels have already discovered.
+    // Point the new replica at the new primary, because a failover reconfigures only the replicas that the
+    // Sentinels had already discovered.
     master = topology.primary;
     const { ip, port } = topology.roster.addressOf(master);
     await runOn(node, kit.pump, 'REPLICAOF', ip, port);
@@ -81,7 +82,8 @@ export async function removeMember(kit: GroupKit, node: TestNode): Promise<void>
   if (topology.sentinels.every((one) => one === node))
     invalid(call, `${node.name} is the last Sentinel. Call addSentinel() first.`);
   await runningPrimary(kit, call);
-  // A Sentinel may be needed for the failover, whereas a replica must be gone before it can be promoted.
+  // Remove a Sentinel after a pending failover, which may need its vote. Remove a replica before that
+  // failover, so that it is not promoted.
   const isSentinel = !topology.dataNodes.includes(node);
   if (isSentinel) await untilSafeToReset(kit);
   await node.kill();
@@ -90,7 +92,8 @@ export async function removeMember(kit: GroupKit, node: TestNode): Promise<void>
   // Reset the Sentinels one at a time, because a Sentinel that knows no others could elect itself.
   for (const sentinel of topology.sentinels) {
     if (sentinel.state !== 'running') continue;
-    // The Sentinel would forget all replicas just when it needs one for the failover.
+    // Do not reset a Sentinel that is cut off from the primary: it would forget the replicas that it needs
+    // for the coming failover.
     const { primary } = topology;
     if (isFailoverAhead(kit) && kit.links.separates('replication', sentinel, primary)) continue;
     await runOn(sentinel, kit.pump, 'SENTINEL', 'RESET', topology.shape.name);
@@ -123,7 +126,8 @@ async function untilSafeToReset(kit: GroupKit): Promise<void> {
       !topology.dataNodes.some((node) => willReconfigure(sentinel, node)));
   const isSafe = (): boolean => topology.sentinels.every(isDone);
   if (isSafe()) return;
-  // A replica that has missed a failover is corrected only after the failover timeout.
+  // The wait includes the failover timeout, after which Sentinels reconfigure a replica that missed a
+  // failover.
   await time.runUntil(isSafe, {
     timeout: DISCOVERY_MS + topology.shape.failoverTimeoutMs + rediscoveryMs(kit, topology.dataNodes),
   });
@@ -176,7 +180,8 @@ async function runningPrimary({ topology, time, hostnames }: GroupKit, call: str
   await time.settle();
   assertNotCancelled();
   const { primary } = topology;
-  // A new member would follow a primary that is about to be replaced, and SENTINEL RESET would lose all replicas.
+  // Refuse if no Sentinel knows the primary's current address. A new member would follow a primary that is
+  // about to be replaced, and SENTINEL RESET would lose all replicas.
   const running = topology.sentinels.filter((one) => one.state === 'running' && topology.viewOf(one));
   const isLost = running.length > 0 && running.every((one) => topology.namedBy(one) === undefined);
   if (hostnames.addresses.areOwn && isLost)
@@ -209,7 +214,7 @@ async function start(kit: GroupKit, call: string, node: TestNode): Promise<void>
 function hasFound(kit: GroupKit, sentinel: TestNode, other: TestNode): boolean {
   const { topology, links } = kit;
   const { primary, roster } = topology;
-  // A hostname that moves within the usual time of a discovery is worth the wait.
+  // Give up on a member whose hostname will still resolve to its old address when the discovery times out.
   const isNameLate = kit.hostnames.remainingDelayMs > DISCOVERY_MS && roster.hasOutdatedName(other);
   const isCutOff = (node: TestNode): boolean =>
     node.state !== 'running' || isStarting(node) || links.separates('replication', node, primary);
@@ -221,7 +226,8 @@ function hasFound(kit: GroupKit, sentinel: TestNode, other: TestNode): boolean {
     followsOldAddress(kit, other) ||
     (hasStreamFault(links, other) && !other.instance.node.replication.isMasterLinkUp()) ||
     (other !== primary && (roster.isUnresolvable(other) || isNameLate)) ||
-    // The primary lists only its replicas, and a replaced primary at a new address does not become one.
+    // Sentinels discover data nodes in the primary's list of replicas, so they never find one that is still a
+    // master, or that announces a wrong address.
     (other !== primary && (other.role === 'master' || roster.announcementProblem(other) !== null))
   );
 }

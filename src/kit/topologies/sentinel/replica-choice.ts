@@ -49,7 +49,8 @@ export async function untilPrefersLiveReplica(
     if (peer === undefined || peer.isDown || (!peer.isConnected && !node.isRunning)) return false;
     return peer.priority > 0 && peer.silentMs <= MAX_SILENCE_MS;
   };
-  // The Sentinel closes a silent link, but the kernel of a frozen replica accepts the next one. So does a loading replica.
+  // A paused or loading replica still accepts TCP connections, so the Sentinel will soon reconnect to it, and
+  // could then promote it.
   const isAboutToReturn = (node: TestNode): boolean =>
     (node.state === 'paused' || isStarting(node)) && peerOf(node)?.isConnected === false && mayChoose(node);
   const prefersLiveReplica = (): boolean => {
@@ -59,8 +60,8 @@ export async function untilPrefersLiveReplica(
     if (view?.preferredPort === undefined) return !topology.dataNodes.filter(isSilent).some(mayChoose);
     if (topology.dataNodes.some(isAboutToReturn)) return false;
     const port = view.preferredPort();
-    // Right after its start the Sentinel has not reached any replica, and after reschedule() it may prefer an
-    // address that is gone.
+    // Check that the Sentinel prefers a replica that it can reach. It has none right after its start, and
+    // after reschedule() it may prefer an address that is gone.
     return topology.dataNodes.some(
       (node) => node.port === port && !isSilent(node) && !hasMoved(node) && topology.reaches(leader, node),
     );

@@ -29,7 +29,8 @@ export async function whilePreferring(
         links.silences('replication', sentinel, node) ||
         topology.viewOf(sentinel)?.peerAt(node.instance.addressForNodes.port)?.priority === meanwhile,
     );
-  // Until its previous failover has ended, a Sentinel does not list the old primary as a replica.
+  // Wait longer if a failover is still in progress, because until its end a Sentinel does not list the old
+  // primary as a replica.
   const isBusy = topology.sentinels.some((node) => topology.viewOf(node)?.isFailingOver === true);
   const busyMs = isBusy ? topology.shape.failoverTimeoutMs : 0;
   try {

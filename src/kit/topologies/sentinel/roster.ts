@@ -17,7 +17,7 @@ interface Member {
   readonly hostname: string | null;
 }
 
-/** What the roster needs of the topology. */
+/** The part of the Sentinel topology that the list of members (Roster) uses. */
 interface Owner {
   readonly primary: TestNode;
   onPolled(node: TestNode): void;
@@ -95,7 +95,9 @@ export class Roster {
     return this.#members.get(node)?.id ?? '';
   }
 
-  /** The stopped Sentinel will start as a new one that knows only a primary. */
+  /**
+   * Erases the saved state of a stopped Sentinel, so that it restarts with a new id and knows only a primary.
+   */
   forgetState(sentinel: TestNode): void {
     this.#of(sentinel).id = this.#newId();
     sentinel.instance.loseIdentity();
@@ -215,7 +217,7 @@ export class Roster {
     const node = this.#kit.addNode(instance, null, isSentinel ? SentinelNode : undefined);
     this.#members.set(node, member);
     this.#setMembers([...this.#kit.members]);
-    // Real servers report no events that say when their roles change.
+    // Check a real server for a change of role after each poll, because it reports no event for that.
     if (instance.builtIn === null)
       instance.onPolled = () => this.#kit.pump.input(() => this.#owner.onPolled(node));
     return node;

@@ -112,7 +112,8 @@ export class SentinelDiscovery {
         if (typeof found === 'object') return found;
         if (found === 'none') withoutReplica.push(place);
       }
-      // The role slave-master takes the primary only if no Sentinel knows a replica.
+      // With the client option `role: 'slave-master'`, fall back to the primary if no Sentinel knows a
+      // replica.
       for (const place of withoutReplica) {
         this.#asked = this.#known.indexOf(place) + 1;
         const found = await ask(place, 'master');

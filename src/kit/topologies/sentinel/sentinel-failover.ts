@@ -184,17 +184,20 @@ async function request(
     watching.find((sentinel) => candidates.every(reaches(sentinel))) ??
     watching.find((sentinel) => candidates.some(reaches(sentinel))) ??
     (watching[0] as TestNode);
-  // A replica that is cut off can keep the leader in the previous failover until its timeout, and it would answer INPROG.
+  // Wait until the leading Sentinel has ended its previous failover, or it would answer INPROG. A replica
+  // that is cut off can delay that until the failover timeout.
   const isFree = (): boolean => topology.viewOf(leader)?.failoverState !== 'reconf_slaves';
   const wasBusy = !isFree();
   if (wasBusy) await time.runUntil(isFree, { timeout: limitMs });
   const hasWaited = (await untilPrefersLiveReplica(kit, leader, candidates)) || wasBusy;
-  // A coordinated failover needs votes, and a Sentinel that has lost its file knows nobody to ask until the next hello messages.
+  // A COORDINATED failover needs votes, so wait until the leader knows the other Sentinels. If it has lost
+  // its sentinel.conf, that takes until their next hello messages.
   const knowsVoters = (): boolean =>
     watching.filter(reaches(leader)).every((node) => node === leader || topology.reaches(leader, node));
   if (flags.includes('COORDINATED') && !knowsVoters())
     await time.runUntil(knowsVoters, { timeout: HELLOS_MS });
-  // The wait can outlast down-after-milliseconds, so the Sentinels may have begun to replace a dead primary by themselves.
+  // Skip SENTINEL FAILOVER if the Sentinels have replaced a dead primary by themselves during the waits
+  // above.
   if (hasWaited && topology.primary !== demoted) return;
   await runOn(leader, pump, 'SENTINEL', 'FAILOVER', topology.shape.name, ...flags).catch((error: Error) => {
     if (!hasWaited || !error.message.includes('INPROG')) throw error;

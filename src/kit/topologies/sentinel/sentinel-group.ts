@@ -138,7 +138,8 @@ export class SentinelGroup extends PrimaryDeployment {
     const { addresses, hostnames, topology } = this.parts;
     hostnames.addresses.mayBeBypassed = true;
     const mapped = addresses.natMap;
-    // Members with IP addresses of their own still announce their hostnames.
+    // With `ownAddresses`, the map needs the hostnames too, because the nodes and Sentinels still announce
+    // them.
     if (hostnames.addresses.areOwn) return { ...topology.roster.hostnameMap, ...mapped };
     return Object.keys(mapped).length > 0 ? mapped : topology.roster.hostnameMap;
   }

@@ -1,7 +1,7 @@
 /**
- * Skips the idle time of a Sentinel group. Without network faults its heartbeats repeat exactly, so skipping
- * them needs no checkpoints, and works while nodes are down, up to the next timeout. Under faults
- * testkit/time/idle-time.ts skips after a minute without a change.
+ * Fast-forwards an idle Sentinel group without simulating each heartbeat. Without network faults the
+ * heartbeats repeat exactly, so time can be skipped up to the next timeout, even while nodes are down. Under
+ * faults, testkit/time/idle-time.ts skips instead, after a minute without a change.
  */
 import { isIdle, passIdly } from '../../../server/node/lifecycle/idle.js';
 import type { Node } from '../../../server/node/node.js';
@@ -60,14 +60,15 @@ export class SentinelHeartbeats implements Heartbeats {
 
   idleUntilMs(node: Node): number | null {
     let changes = this.#changes;
-    // A node at `maxclients` lets a Sentinel in as soon as any client leaves.
+    // Rejected connections count as changes, so the group is not idle while a node is at `maxclients`: a
+    // Sentinel gets in as soon as any client leaves.
     for (const { process } of this.#kit.members)
       if (process.isRunning) changes += process.node.config.changes + process.node.stats.rejectedConnections;
     return idleUntilOf(node, this.#lastChange.unchangedMs(this.#kit.pump.clock.steadyMs(), changes));
   }
 
   restart(): void {
-    // There is nothing to restart, because a skip keeps the phases of the heartbeats.
+    // This method has nothing to do, because skipping idle time does not shift the timing of the heartbeats.
   }
 
   skip(targetMs: number): number | null {
@@ -127,8 +128,8 @@ export class SentinelHeartbeats implements Heartbeats {
     if (unchangedMs < MARGIN_MS || steadyMs < this.#retryAtMs || limitMs <= clock.nowMs()) return null;
     this.#retryAtMs = steadyMs + RETRY_MS;
     const nodes = members.flatMap(({ process }) => (process.isRunning ? process.node : []));
-    // The Sentinels cannot be suspended while a primary runs, because it would replicate their hello messages
-    // between its other commands.
+    // Time is not skipped for the Sentinels alone while a primary runs, because their hello messages would be
+    // missing from its replication stream.
     if (suspends && nodes.some(({ sentinel, isReplica }) => sentinel === null && !isReplica)) return null;
     if (!haveBothEnds(nodes)) return null;
     const untilMs = idleUntilMs(nodes, clock.nowMs(), (node) =>
@@ -168,7 +169,8 @@ export class SentinelHeartbeats implements Heartbeats {
 }
 
 function idleUntilOf(node: Node, unchangedMs: number): number | null {
-  // During CLIENT PAUSE the next hello blocks its link, and the PINGs behind it.
+  // A node under CLIENT PAUSE is not idle: a Sentinel's next hello message blocks, and with it the later
+  // PINGs.
   if (node.pause.active !== null) return null;
   if (node.sentinel !== null) return sentinelIdleUntilMs(sentinelOf(node), unchangedMs);
   return showsHeartbeats(node) ? null : Number.POSITIVE_INFINITY;

@@ -149,8 +149,8 @@ export class SentinelTopology implements Topology {
         (node) => !this.reaches(sentinel, node) && !unreachable.includes(node),
       );
       if (unseen !== undefined) return this.#noContact(sentinel, unseen);
-      // With `ownAddresses` this check is skipped: the view already shows an old address, and a Sentinel
-      // retries one for ever.
+      // Detect a Sentinel that is still connected to a node's old address. With `ownAddresses`, the check
+      // above covers that, and this one would never pass, because a Sentinel retries old addresses forever.
       if (!this.#kit.hostnames.addresses.areOwn && this.#kit.network.hasLostConnection(sentinel.name))
         return `the Sentinel ${sentinel.name} still uses the old address of a rescheduled node`;
     }
@@ -207,7 +207,8 @@ export class SentinelTopology implements Topology {
   }
 
   async restore(): Promise<void> {
-    // The roles are in the configuration files, which are restored with the disks.
+    // Roles need no separate step, because they are in the configuration files, which are restored with the
+    // disks.
     await this.roster.restore();
     this.roster.publishAddresses(this.#kit.members);
   }
@@ -306,7 +307,10 @@ export class SentinelTopology implements Topology {
     return stopped === undefined ? null : `the failure of ${stopped.name} has not been detected`;
   }
 
-  /** Adds the role changes that other topologies log too. */
+  /**
+   * Derives promotions and changes of master from Sentinel and replication events, and logs them as the other
+   * topologies do.
+   */
   #onEvent({ node: name, event }: ClusterLogEntry): void {
     if (event.kind === 'sentinel' && ['+promoted-slave', '+switch-master'].includes(event.event))
       this.#notePromotion();

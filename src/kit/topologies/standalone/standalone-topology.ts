@@ -32,10 +32,12 @@ export class StandaloneTopology implements Topology {
     this.#kit = kit;
     this.dataNodes = kit.members;
     kit.log.onEvent(({ event }) => {
-      // A role swap by commands can be seen only while both nodes run.
+      // Remember the current primary now, because a role swap by FAILOVER or REPLICAOF can be detected only
+      // while both nodes run.
       if (event.kind === 'in-sync') this.#primary = this.primary;
       if (this.#uninformed.size === 0 || !['fault', 'process', 'loaded'].includes(event.kind)) return;
-      // A node that refuses stays as it is, and problem() names it.
+      // Tell the nodes that missed a failover about the new primary. Errors are ignored, because problem()
+      // reports a node that has kept its old role.
       this.#informing = this.#informing.then(() => this.#inform()).catch(() => undefined);
     });
   }
@@ -188,13 +190,17 @@ export class StandaloneTopology implements Topology {
     };
   }
 
-  /** The master in the node's rewritten file, unless a control plane would have replaced that entry in a failover. */
+  /**
+   * Returns the master that CONFIG REWRITE has saved for the node; null if there is none, or if a failover
+   * has replaced that master since.
+   */
   #savedMaster(node: TestNode, primary: TestNode): NodeAddress | null {
     const { builtIn } = node.instance;
     const saved = builtIn === null ? null : savedMasterOf(builtIn.storage);
     if (saved === null) return null;
     const master = this.#kit.hostnames.nodeAt(saved.host, saved.port);
-    // An address that leads to no member may be one that a former primary had before reschedule().
+    // The saved master is outdated if it is a former primary. After a failover, so is an unknown address,
+    // which a former primary may have had before reschedule().
     const isOutdated =
       master === undefined
         ? this.#formerPrimaries.size > 0

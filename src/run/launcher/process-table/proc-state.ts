@@ -45,7 +45,8 @@ export function stateOfSleeper(pid: number, name: string, hasThreads: boolean): 
   const { arch } = process;
   const [number = '', ...args] = procFile(pid, 'syscall').trim().split(' ');
   if (number === 'running') return 'running';
-  // Node.js is judged by name, because an idle `node --watch` still has the timers of the garbage collector.
+  // Guess the state from the process name if the system call is unknown. Do so for Node.js too, because even
+  // an idle `node --watch` waits with a timeout, for its garbage collector.
   if (number === '' || name === 'node' || (arch !== 'x64' && arch !== 'arm64')) return sleepingStateOf(name);
   const call = Object.values(CALLS).find((one) => one[arch] === Number(number));
   if (call === undefined) return 'real-time';

@@ -62,7 +62,8 @@ export class ProcTable implements ProcessTable {
     const entries: ProcessEntry[] = [];
     for (const pid of pids) {
       const status = statusOf(pid);
-      // A zombie with a listed parent counts as running, because that parent is about to wake.
+      // Drop the processes that have exited, but keep a zombie whose parent is in `pids`: that parent is
+      // about to wake, so it must not look idle.
       if (status !== null && (status.letter !== 'Z' || pids.has(status.parent)))
         entries.push(entryOf(pid, status));
       else ours.delete(pid);
@@ -102,7 +103,8 @@ export class ProcTable implements ProcessTable {
         this.#found++;
       } else if (status === null || status.letter === 'Z') isComplete = false;
       else if (this.#own?.code !== '0' && (status.code === '0' || status.code !== before?.code)) {
-        // The environment reads as empty during exec(), so the next search looks again.
+        // The process is in exec(), where its environment reads as empty. Forget it, so that the next scan
+        // checks it.
         pids.delete(pid);
         isComplete = false;
       }

@@ -111,7 +111,8 @@ function clusterOf(
       ? hosts.includes(host) && ports.includes(port)
       : published.includes(port);
   const listed = addresses.map((address) => all.find((one) => isAt(one, address)));
-  // A repeated node without a host means that a script computes the list, so the real list is unknown.
+  // The cluster's node list is unknown if a script computes the hosts, so that several entries match one
+  // server.
   const isRepeated = new Set(listed).size < listed.length && addresses.some(([host]) => host === '');
   const isKnown = listed.length > 1 && !listed.includes(undefined) && !isRepeated;
   // For compatibility with 0.8.0, a cluster in a shared network has all nodes if they form equal shards.

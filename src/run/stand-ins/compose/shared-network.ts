@@ -18,7 +18,8 @@ export function networkOwnerOf(service: Service, others: readonly Declared[]): N
       const { name, hosts, ports, isOnHost, isCutOff } = networkOwnerOf(other, rest);
       return { name, hosts, ports, isOnHost, isCutOff };
     } catch (error) {
-      // The owner is often the application, whose variables need not be set.
+      // Skip a service that cannot be read. It is often the application, whose Compose variables may be
+      // unset.
       if (!(error instanceof UnsupportedContainer)) throw error;
     }
   }

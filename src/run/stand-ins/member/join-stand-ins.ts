@@ -51,8 +51,8 @@ export function joinStandIns(
 }
 
 /**
- * Whether this process is the address rewriter for the emulated redis-cli. It then leaves refusals to that
- * program, which can tell whether a port is closed.
+ * Whether this process is the helper (cli-address.cjs) that rewrites the address arguments of redis-cli, and
+ * that redis-cli is the emulated one.
  */
 function wrapsStandIn(folder: string): boolean {
   if (
@@ -155,8 +155,8 @@ function awaitSpawnedServers(
     const options = Object(args[0]) as SpawnOptions;
     const run = (): unknown => real.apply(self, args);
     if (withRealFiles(() => argumentsOfStandIn(options, folder)) === null) return run();
-    // Timers are paused only if the server is the sole command, because the time of others, such as sleep,
-    // counts.
+    // Pause the timers during spawnSync() only if it runs nothing but the server. The time that other
+    // commands take, such as `sleep`, must still pass.
     return planOf(options).programs.filter(({ name }) => name !== 'cd').length === 1
       ? holdTimers(run)
       : run();

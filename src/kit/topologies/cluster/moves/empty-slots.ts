@@ -1,9 +1,8 @@
 /**
- * Moves empty slots in bulk. No client can get ASK for an empty slot, so the new owner takes whole ranges.
- * Only the last slot is migrated, which gives the new owner its epoch and makes it announce all of them.
- *
- * That is outside of Redis's protocol. Until the target has its epoch, a heartbeat of the source takes the
- * ranges back. Until the source knows the new owner, it acknowledges writes that it then deletes.
+ * Moves empty slots in bulk: the target takes whole ranges with CLUSTER DELSLOTS and ADDSLOTS. Only the last
+ * slot is migrated normally, which raises the target's config epoch and makes it announce all of them.
+ * This shortcut has two races to avoid. Until the epoch is raised, a heartbeat of the source takes the ranges
+ * back. Until the source knows the new owner, it acknowledges writes that it then deletes.
  */
 
 import type { CommandArgument } from '../../../../api/types/nodes.js';
@@ -57,7 +56,7 @@ function sendHandover(kit: Kit, from: TestNode, to: TestNode, slots: readonly nu
   const { pump, members, links } = kit;
   const replies = claimPipelines(to, slots).map((commands) => pipelineOn(to, pump, commands));
   const tell = (node: TestNode, told: readonly number[], form: 'pipeline' | 'transaction'): void => {
-    // Over links without a delay, the nodes learn of the new owner by themselves.
+    // Deliver the due bus messages first, so that nodes which learn the new owner from them need no SETSLOT.
     pump.clock.runDue();
     if (node.state !== 'running' || node.role !== 'master') return;
     const commands = told
@@ -68,13 +67,15 @@ function sendHandover(kit: Kit, from: TestNode, to: TestNode, slots: readonly nu
         pipelineOn(node, pump, form === 'pipeline' ? commands : [['MULTI'], ...commands, ['EXEC']]),
       );
   };
-  // Valkey applies each SETSLOT only when the replicas have it. In a transaction it does not wait, and they learn of it from the bus.
+  // Send SETSLOT in a transaction, where Valkey does not wait for its replicas to acknowledge it. They learn
+  // the new owner from the cluster bus.
   tell(to, slots.slice(-1), 'transaction');
   const taken = slots.filter((slot) => seesOwner(to, slot, to));
   const others = members.filter((node) => node.isRunning && hearsOfMove(kit, node, from, to));
   for (const node of new Set([from, ...others])) {
     const hasSlowReplica = node.replicas.some((replica) => links.disturbs('replication', node, replica));
-    // A replica that hears of the loss of its shard's last slot follows the new owner, and never acknowledges.
+    // The SETSLOT for a master's last slot must not wait for replicas: they switch to the slot's new owner,
+    // and never acknowledge it.
     const isEmptied =
       node === from && node.replicas.length > 0 && stateOf(node)?.myself.slots.count === taken.length;
     if (!hasSlowReplica) tell(node, isEmptied ? taken.slice(0, -1) : taken, 'pipeline');
@@ -110,7 +111,9 @@ async function handOverOnServers(
   return empty;
 }
 
-/** The commands by which a master takes the slots, once it is importing the last one. */
+/**
+ * Builds the pipelines that make `to` the owner of empty slots. It must already be importing the last slot.
+ */
 function claimPipelines(to: TestNode, slots: readonly number[]): CommandArgument[][][] {
   const others = slots.slice(0, -1);
   const takeLast = [['CLUSTER', 'SETSLOT', ...slots.slice(-1), 'NODE', to.id]];

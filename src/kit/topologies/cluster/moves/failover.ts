@@ -114,7 +114,8 @@ class Failover {
       await this.#postponeElections();
       for (const node of shard) topology.resyncing.add(node);
       await this.#begin();
-      // A master that is forced out answers the held commands once it is a replica. Otherwise they continue now.
+      // Release the client commands that the option `after` has held. If a non-graceful failover turns the
+      // master into a replica, they stay held until the promotion.
       if (mode === 'graceful' || oldMaster !== 'replica') waiting?.dispose();
       const promoted = await this.#untilPromoted();
       topology.resyncing.delete(promoted);
@@ -292,7 +293,7 @@ class Failover {
     let promoted: TestNode | undefined;
     await this.#waitUntil(async () => {
       await this.#allowElections(this.#kit.time.now());
-      // A replica of another shard can migrate to the master before its failure is known.
+      // Keep the candidates up to date, because replica migration can give the failed master another replica.
       if (candidate === null)
         this.#candidates.push(...master.replicas.filter((node) => !this.#candidates.includes(node)));
       promoted = this.#candidates.find((node) => node.state === 'running' && node.role === 'master');

@@ -36,7 +36,7 @@ export async function cancelAtomicMigrations(kit: Kit, nodes: readonly TestNode[
  */
 export async function closeSlots(kit: Kit, slots: readonly number[]): Promise<void> {
   if (slots.length === 0) return;
-  // A target that has taken a slot may not have told the others yet.
+  // Wait until the nodes agree on the slots' owners, because a migration's target may have just taken one.
   await untilSettled(kit);
   for (const slot of slots) await closeSlot(kit, slot).catch(unlessRefused);
   await kit.time.advance(0);
@@ -50,7 +50,8 @@ async function closeSlot({ members, pump, topology }: Kit, slot: number): Promis
   // Make the slot stable on its owner first, which would otherwise answer the returning keys with ASK.
   await setSlots(pump, owner, [slot], 'STABLE');
   for (const node of masters.filter((master) => master !== owner)) {
-    // Redis learns nothing about a slot that it is importing, and refuses MIGRATE while the slot has no live owner.
+    // Tell the node the slot's current owner. Redis ignores gossip about a slot that it is importing, and
+    // refuses MIGRATE while it knows no live owner.
     if (epochOf(node) < 0 && stateOf(node)?.slots.ownerOf(slot)?.id !== owner.id)
       await setSlots(pump, node, [slot], 'NODE', owner.id);
     let keys = keysOfSlot(node, slot, BATCH);

@@ -82,7 +82,8 @@ export async function tellNewOwner(
   } catch (error) {
     // The node has learnt from the bus meanwhile that its last slot is gone, and is a replica now.
     if (node.role !== 'master') return;
-    // Valkey waits for replicas that have followed the last slot to its owner. In a transaction it does not wait.
+    // Valkey answers NOREPLICAS if the node's replicas have left for the new owner of its last slot. Repeat
+    // SETSLOT in a transaction then, where it does not wait for replicas.
     const hasLostReplicas = node.replicas.length === 0 && (error as Error).message.startsWith('NOREPLICAS');
     if (!hasLostReplicas) throw error;
     await pipelineOn(node, pump, [

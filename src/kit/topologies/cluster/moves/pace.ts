@@ -32,7 +32,7 @@ export class Pace {
   /** Lets the clients run for the duration of one step. @returns false if no time had to pass for them. */
   async afterStep(): Promise<boolean> {
     const { backend, clients, time } = this.#kit;
-    // The steps of real servers take time by themselves.
+    // No pause is needed without clients, or on real servers, whose migration steps take real time anyway.
     if (backend.kind !== 'built-in' || clients.counters.connections.opened === 0) return false;
     const hasTraffic = clients.commandCount !== this.#commands;
     this.#commands = clients.commandCount;
@@ -44,10 +44,7 @@ export class Pace {
     return hasPaused;
   }
 
-  /**
-   * Like afterStep(), and also delivers the step's messages between the nodes. A pause does that too, without
-   * waiting for a busy client to become idle.
-   */
+  /** Like afterStep(), but also delivers the pending messages between the nodes if no time had to pass. */
   async settleStep(): Promise<void> {
     if (!(await this.afterStep())) await this.#kit.time.advance(0);
   }

@@ -20,7 +20,9 @@ export interface PlannedMove {
 
 /** How many non-empty slots are migrated together. */
 const GROUP_SIZE = 16;
-/** How many empty slots are moved together. Such a move ends before a client could ask for one of them. */
+/**
+ * How many empty slots are moved together. The group can be large, because clients never see it half moved.
+ */
 const EMPTY_GROUP_SIZE = 4096;
 
 /**
@@ -92,7 +94,7 @@ async function moveGroup(
   };
   await setSlots(kit.pump, to, slots, 'IMPORTING', from.id);
   await setSlots(kit.pump, from, slots, 'MIGRATING', to.id);
-  // Slots with few keys share a step.
+  // Count keys across slots, so that the migration pauses for clients once per batch and not once per slot.
   let keysInStep = 0;
   for (const slot of slots) {
     const nextBatch = () => keysOfSlot(from, slot, DEFAULT_BATCH);
@@ -118,8 +120,8 @@ async function moveEmptyGroup(
 ): Promise<void> {
   const moved = new Set(await handOverEmptySlots(kit, from, to, slots));
   await tellOthers(kit, from, to, [...moved]);
-  // The remaining slots have got keys meanwhile. One of them may be importing already, so they move before a
-  // cancelled call ends.
+  // Migrate the slots to which clients have written meanwhile key by key. This is done even if the call was
+  // cancelled, because one of them may already be marked as importing.
   const rest = slots.filter((slot) => !moved.has(slot));
   for (let first = 0; first < rest.length; first += GROUP_SIZE)
     await moveGroup(kit, pace, from, to, rest.slice(first, first + GROUP_SIZE));
@@ -129,7 +131,7 @@ async function moveEmptyGroup(
 /** Sends SETSLOT NODE to the source, and then to all other masters that do not know the new owner yet. */
 async function tellOthers(kit: Kit, from: TestNode, to: TestNode, slots: readonly number[]): Promise<void> {
   for (const node of [from, ...kit.members.filter((other) => other !== from && other !== to)]) {
-    // A master that has just lost its last slot is a replica by now.
+    // Skip replicas, which can include the source if it has just lost its last slot.
     if (node.state !== 'running' || node.role !== 'master') continue;
     if (node !== from && !hearsOfMove(kit, node, from, to)) continue;
     const known = node.instance.node.cluster?.state.slots;
@@ -152,7 +154,7 @@ export function planReshard(sources: readonly TestNode[], to: TestNode, count: n
       if (moves.length < count) moves.push({ slot, from: node, to });
     }
   }
-  // Shares are rounded: the biggest source gives what is missing.
+  // If rounding has left too few moves, take the remaining slots from the largest sources first.
   const chosen = new Set(moves.map(({ slot }) => slot));
   for (const { node, slots } of sorted) {
     for (const slot of slots) {

@@ -142,7 +142,8 @@ export function problemApartFromLag(kit: Kit): string | null {
  */
 export async function untilReplicasAreListed(kit: Kit): Promise<void> {
   const isOk = (): boolean => problemApartFromLag(kit) === null;
-  // During a partition, untilSettled() has not waited for the end of the previous change.
+  // Also wait if a replica is cut off: untilSettled() returns at once during a partition, so the previous
+  // topology change may still be in progress.
   const hasCutReplica = kit.nodes.replicas.some(
     (node) => isOutOfTouch(kit.links, node) || hasStreamFault(kit.links, node),
   );
@@ -160,7 +161,7 @@ export async function untilOkApartFromLag(kit: Kit): Promise<void> {
 
 async function untilAgreed(kit: Kit, isReady: (running: readonly TestNode[]) => boolean): Promise<void> {
   const { members, links, time, backend } = kit;
-  // Real servers do not show what is in progress.
+  // Do not wait on real servers, whose internal state does not show here whether a change is in progress.
   if (!backend.capabilities.has('node-state')) return;
   if (links.isCutting || members.some(({ instance }) => instance.busFilter !== null)) return;
   const isSettled = (): boolean => {
@@ -194,9 +195,8 @@ function hasBusFault({ members, links, network }: Kit): boolean {
 }
 
 /**
- * Whether every node knows the config epoch of every master. A master that gets a slot takes a new epoch only
- * when it knows of one that is not below its own: otherwise an older claim that is still in flight would take
- * the slot away again, and leave it without an owner.
+ * Whether every node knows the config epoch of every master. A migration needs that: a target that wrongly
+ * believes its epoch to be the highest does not raise it, and can then lose the slot to an older claim.
  */
 function knowEpochs(running: readonly TestNode[]): boolean {
   const masters = running.filter(({ role }) => role === 'master').map((node) => stateOf(node)?.myself);

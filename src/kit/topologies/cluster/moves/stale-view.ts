@@ -7,7 +7,10 @@ import { NodeFlag } from '../../../../server/cluster/membership/node-flags.js';
 
 const ROLES = NodeFlag.MASTER | NodeFlag.REPLICA;
 
-/** The message without its updates; null if nothing else is left. */
+/**
+ * Strips from a bus message everything that would change the receiver's view of the cluster. Returns null if
+ * the whole message has to be dropped.
+ */
 export function withoutNews(message: BusMessage, state: ClusterState): BusMessage | null {
   const sender = state.nodes.get(message.sender);
   if (sender === undefined) return null;
