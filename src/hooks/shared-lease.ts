@@ -25,8 +25,8 @@ interface Lease {
  * The key of the map of leases on globalThis. The map is global, so that both builds of this library share
  * it.
  */
-const PLACE = Symbol.for('redis-test-cluster.turns');
-const shared = globalThis as { [PLACE]?: Map<string, Lease> };
+const LEASES_KEY = Symbol.for('redis-test-cluster.turns');
+const shared = globalThis as { [LEASES_KEY]?: Map<string, Lease> };
 
 /** Resolves when this process has the lease. `end` gives up this file's share of it. */
 export async function takeLease<Handle extends Remote>(
@@ -35,8 +35,8 @@ export async function takeLease<Handle extends Remote>(
   kind: LeaseKind,
   handover: HandoverMode,
 ): Promise<{ readonly cluster: Handle; end(): Promise<void> }> {
-  shared[PLACE] ??= new Map();
-  const leases = shared[PLACE];
+  shared[LEASES_KEY] ??= new Map();
+  const leases = shared[LEASES_KEY];
   const name = `${kind} ${given ?? process.env[ADDRESS_VARIABLE] ?? ''}`;
   const lease = leases.get(name) ?? { cluster: begin(connect(given), kind, handover), users: 0 };
   leases.set(name, lease);

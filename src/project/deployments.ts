@@ -73,7 +73,7 @@ export class Deployments implements Nodes {
   readonly #lists = new Map<string, () => readonly TestNode[]>();
   readonly #usualLists: (() => readonly TestNode[])[] = [];
   /** The deployments that the file's own code has started, and has not stopped. */
-  readonly #guests = new Set<Deployment>();
+  readonly #userStarted = new Set<Deployment>();
   #knownLogins: Logins | undefined;
   #isInTest = false;
 
@@ -122,12 +122,12 @@ export class Deployments implements Nodes {
   }
 
   /** Its hostnames apply to the whole file, until it stops. */
-  addGuest(handle: Deployment): void {
-    this.#guests.add(handle);
+  addUserStarted(handle: Deployment): void {
+    this.#userStarted.add(handle);
     handle.parts.hostnames.onChange = this.#onNamesChanged;
     this.#onNamesChanged();
     handle.parts.life.onStop(() => {
-      this.#guests.delete(handle);
+      this.#userStarted.delete(handle);
       this.#onNamesChanged();
       return Promise.resolve();
     });
@@ -233,10 +233,10 @@ export class Deployments implements Nodes {
   // Nodes
 
   get rules(): Rule[] {
-    // Guests come last, because their made-up IP addresses can be the same as those of other deployments.
+    // The file's own deployments come last, because their made-up IP addresses can equal those of others.
     return [
       ...this.handles.flatMap(({ parts }) => parts.rules),
-      ...[...this.#guests].map(({ parts }) => parts.nameTable),
+      ...[...this.#userStarted].map(({ parts }) => parts.nameTable),
     ];
   }
 
@@ -319,12 +319,12 @@ export class Deployments implements Nodes {
     };
   }
 
-  get isLent(): boolean {
+  get areReplaced(): boolean {
     return this.standIns.handle !== null;
   }
 
   describeNames(): NamesData {
-    return namesOf([...this.handles, ...this.#guests]);
+    return namesOf([...this.handles, ...this.#userStarted]);
   }
 
   get #logins(): Logins {

@@ -7,7 +7,7 @@ import type { OutsidePeers } from '../api/types/time.js';
 import type { Duration } from '../base/duration.js';
 import type { Kit } from '../kit/testkit/kit.js';
 import type { FileScope } from '../kit/virtual-time/file-scope.js';
-import type { ComingNodes } from '../kit/virtual-time/scope.js';
+import type { LazyDeployment } from '../kit/virtual-time/scope.js';
 import { watchNodeTestHooks } from '../runners/node-test.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
 import { beforeSuiteHook } from '../runners/suite-hooks.js';
@@ -76,16 +76,18 @@ export class FileTime {
   /**
    * Puts this thread on the clock of the nodes.
    * @param handles the deployments, which run in this process.
-   * @param coming without handles, the clock and the seed of a deployment that will join() later.
+   * @param lazyDeployment without handles, the clock and the seed of a deployment that will join() later.
    */
-  async open(handles: readonly WithCalls[], coming?: ComingNodes): Promise<void> {
+  async open(handles: readonly WithCalls[], lazyDeployment?: LazyDeployment): Promise<void> {
     const { FileScope } = await import('../kit/virtual-time/file-scope.js');
     const { timeouts, roundTrip, timeout, maxHold, outsidePeers } = this.#options;
     const given = Object.entries({ timeouts, roundTrip, timeout, maxHold, outsidePeers });
     const kits = handles.map(({ parts }) => parts) as [Kit, ...Kit[]];
     const options = Object.fromEntries(given.filter(([, value]) => value !== undefined));
     this.#scope =
-      coming === undefined ? await FileScope.open(kits, options) : FileScope.openAhead(coming, options);
+      lazyDeployment === undefined
+        ? await FileScope.open(kits, options)
+        : FileScope.openAhead(lazyDeployment, options);
     if (this.#entry?.resets) this.#scope.run.recommendRewind();
     this.#notes = new TimeoutNotes(this.#scope, timeouts === undefined);
   }

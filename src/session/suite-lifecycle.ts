@@ -1,5 +1,5 @@
 /** The nodes, the clock and the tests of one file or suite. The setup entry, the hooks and the fixtures each configure one. */
-import type { ComingNodes } from '../kit/virtual-time/scope.js';
+import type { LazyDeployment } from '../kit/virtual-time/scope.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
 import { useInTest } from './failure-report.js';
 import type { FileTime } from './file-time.js';
@@ -15,7 +15,7 @@ export interface SuiteLifecycleOptions {
    * The clock and the seed of a deployment that starts at its first use. It is set only in virtual time,
    * while no deployment has started.
    */
-  readonly coming?: ComingNodes | undefined;
+  readonly lazyDeployment?: LazyDeployment | undefined;
   /** Runs before each test, unless another one is using the nodes. */
   readonly prepare?: ((test: RunningTest) => Promise<void>) | undefined;
   /** Whether a test's outage ends before the next `beforeAll` or `afterAll` hook. */
@@ -47,7 +47,7 @@ export class SuiteLifecycle {
    * @param handles the deployments. The others follow the first one's clock.
    */
   static async open(handles: readonly Handle[], options: SuiteLifecycleOptions): Promise<SuiteLifecycle> {
-    await options.time?.open(handles, options.coming);
+    await options.time?.open(handles, options.lazyDeployment);
     return new SuiteLifecycle(handles, options);
   }
 

@@ -21,7 +21,7 @@ import { FileTime } from '../session/file-time.js';
 import { type Repairer, repairerOf } from '../session/repair.js';
 import { Rollback } from '../session/rollback.js';
 import { SuiteLifecycle } from '../session/suite-lifecycle.js';
-import { AddressLender } from './lender.js';
+import { SetupExplorationHost } from './exploration-host.js';
 import { RedirectNotes } from './redirect-notes.js';
 
 /** In real time. A client that is still busy after this is not closing, and a longer wait could use up the timeout of the last hook. */
@@ -35,7 +35,7 @@ export class Installation {
   readonly boundary: Boundary;
   readonly #time: FileTime;
   readonly #deployments: Deployments;
-  readonly #lender: AddressLender;
+  readonly #explorationHost: SetupExplorationHost;
   readonly #redirectNotes: RedirectNotes;
   #lifecycle: SuiteLifecycle | undefined;
   /** The port of a server that starts at its first use. */
@@ -53,7 +53,7 @@ export class Installation {
     this.boundary.book.data.isStrict = isStrict();
     this.#time = new FileTime(options, { resets: this.#resets });
     this.#deployments = new Deployments(this.boundary, options);
-    this.#lender = new AddressLender(this.#deployments, this.#time);
+    this.#explorationHost = new SetupExplorationHost(this.#deployments, this.#time);
     this.#redirectNotes = new RedirectNotes(this.boundary.book);
     this.#deployments.onRedirect = (address, place) => this.#redirectNotes.onRedirect(address, place);
     warnOfOpenSockets(this.boundary.book);
@@ -78,32 +78,32 @@ export class Installation {
       if (reservation === null) await deployments.start();
       if (betweenTests === 'rollback') this.#rollback = new Rollback(ENTRY, handles);
       const { virtualTime = handles.every(({ hasVirtualTime }) => hasVirtualTime) } = this.options;
-      const coming =
+      const lazyDeployment =
         reservation !== null && virtualTime
           ? { clock: new VirtualClock(realNowMs()), seed: reservation.seed, strict: reservation.strict }
           : undefined;
       this.#lifecycle = await SuiteLifecycle.open(handles, {
         call: ENTRY,
         time: virtualTime ? this.#time : null,
-        coming,
+        lazyDeployment,
         prepare: this.#resets || betweenTests === 'flush' ? (test) => this.#prepare(test) : undefined,
         aroundTests: () => this.#aroundTests(),
       });
       if (reservation !== null)
-        deployments.onFirstUse = () => this.#startReserved(reservation, coming?.clock);
+        deployments.onFirstUse = () => this.#startReserved(reservation, lazyDeployment?.clock);
     } catch (error) {
       await this.close();
       throw error;
     }
     setUpDeployments.push(...handles);
     runningEntries().add(setUpFile);
-    setUpFile.lender = this.#lender;
+    setUpFile.explorationHost = this.#explorationHost;
     setUpFile.startNodes = () => {
       deployments.onFirstUse?.();
       deployments.expectLogins(process.env);
     };
     setUpFile.onStarted = (handle, isFlowing) => {
-      deployments.addGuest(handle);
+      deployments.addUserStarted(handle);
       if (isFlowing) this.#time.scope?.lead(handle.parts);
     };
     this.boundary.serve(deployments);
@@ -168,15 +168,15 @@ export class Installation {
 
   /** @param keepsNodes for clients that were left open, which would otherwise try to reconnect for good. */
   async close(keepsNodes = false): Promise<void> {
-    await this.#lender.recall();
+    await this.#explorationHost.cancel();
     const reservation = this.#reservation;
     this.#reservation = null;
     this.#deployments.onFirstUse = null;
     this.boundary.close();
-    if (setUpFile.lender === this.#lender) {
+    if (setUpFile.explorationHost === this.#explorationHost) {
       setUpDeployments.splice(0);
       runningEntries().delete(setUpFile);
-      setUpFile.lender = null;
+      setUpFile.explorationHost = null;
       setUpFile.startNodes = null;
       setUpFile.onStarted = null;
     }
@@ -228,7 +228,7 @@ export class Installation {
     const endLogins = this.#deployments.watchLogins();
     return async () => {
       if (this.#repairers === repairers) this.#repairers = null;
-      await this.#lender.recall();
+      await this.#explorationHost.cancel();
       // The deployments that have lost clients share the timeout of one hook.
       const waiting = this.#running.filter(({ parts }) => parts.clients.returning.areExpected).length;
       for (const repair of repairers ?? []) await repair(clientWaitMs() / Math.max(1, waiting));

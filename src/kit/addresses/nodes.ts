@@ -77,5 +77,5 @@ export interface Nodes {
    * Whether other nodes temporarily replace these. Only child processes that start during that time use the
    * replacements.
    */
-  readonly isLent?: boolean;
+  readonly areReplaced?: boolean;
 }

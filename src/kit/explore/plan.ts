@@ -21,7 +21,7 @@ import { currentNowMs, currentTimers } from '../../runtime/natives.js';
 import { TimersInStep } from '../../server/io/fake-timers.js';
 import { EARLIEST_START_MS } from '../../server/io/real-time-pump.js';
 import { type ClusterOptions, resolveClusterOptions } from '../start/cluster-options.js';
-import type { Loan } from '../start/current-deployment.js';
+import type { Redirection } from '../start/current-deployment.js';
 import type { SentinelOptions } from '../start/launch-sentinel.js';
 import type { Deployment } from '../topologies/deployment.js';
 import { acceptedFinding } from './accept.js';
@@ -39,7 +39,7 @@ export interface Plan extends SearchLimits {
   /** Every run has the same address, so clients can live across runs. */
   readonly sharesClients: boolean;
   /** The test file's addresses and clock, which the runs borrow under the setup entry. Otherwise null. */
-  readonly loan: Loan | null;
+  readonly redirection: Redirection | null;
   readonly accept: readonly AcceptedFinding[];
   readonly requireComplete: boolean | undefined;
   readonly seed: number;
@@ -157,7 +157,7 @@ export function planOf(options: unknown, isProgram = false): Plan {
   return {
     topology,
     sharesClients: given.port !== undefined,
-    loan: null,
+    redirection: null,
     accept: given.accept ?? [],
     requireComplete: given.requireComplete,
     seed: replay?.seed ?? seed,

@@ -42,7 +42,7 @@ export class Runner {
     this.#onStart = onStart;
     this.#timeoutMs = FIRST_RUN_MS[subject.isProgram ? 'program' : plan.virtualTime ? 'virtual' : 'scenario'];
     if (plan.virtualTime && plan.sharesClients)
-      this.#application = plan.loan?.clock?.application ?? new Application('exploration');
+      this.#application = plan.redirection?.clock?.application ?? new Application('exploration');
   }
 
   /** The real time to spend on runs that only look for flakiness. */

@@ -4,7 +4,7 @@
  */
 import type { TopologyKind } from '../../api/capabilities.js';
 import { outsideVirtualTime } from '../../runtime/natives.js';
-import { type Loan, setUpDeployments, setUpFile } from '../start/current-deployment.js';
+import { type Redirection, setUpDeployments, setUpFile } from '../start/current-deployment.js';
 import { current, leaveFileScope } from '../virtual-time/context.js';
 import { ExplorationFailure } from './exploration-failure.js';
 import { type Plan, planOf } from './plan.js';
@@ -30,16 +30,21 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     const plan = planOf(options);
     return leaveFileScope(() => explore(plan, onCluster));
   };
-  const { lender } = setUpFile;
+  const { explorationHost } = setUpFile;
   // Runs with a fixed port or with concurrency cannot borrow the addresses of the test file's nodes.
-  if (lender === null || given !== options || given['port'] !== undefined || Number(given['concurrency']) > 1)
+  if (
+    explorationHost === null ||
+    given !== options ||
+    given['port'] !== undefined ||
+    Number(given['concurrency']) > 1
+  )
     return await alone();
   const named = namedKindOf(given);
   const kind =
     named ??
-    (lender.optionsOf('cluster') ? 'cluster' : setUpDeployments[0]?.parts.topology.kind) ??
+    (explorationHost.optionsOf('cluster') ? 'cluster' : setUpDeployments[0]?.parts.topology.kind) ??
     'cluster';
-  const inherited = lender.optionsOf(kind) as { readonly config?: object } | null;
+  const inherited = explorationHost.optionsOf(kind) as { readonly config?: object } | null;
   if (inherited === null) return await alone();
   const defined = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   const merged = { ...inherited, ...TOPOLOGY_OPTIONS[kind], ...defined };
@@ -68,20 +73,21 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     needsCluster = true;
     throw new Error('the scenario needs a cluster');
   };
-  // Let clients finish connecting first. Otherwise they would reach the test file's nodes after lend() has
+  // Let clients finish connecting first. Otherwise they would reach the test file's nodes after redirect() has
   // closed the connections to them.
   for (const { parts } of [...setUpDeployments]) if (!parts.isStopped) await parts.time.settle();
-  const loan = await lender.lend(kind, plan.virtualTime);
-  const run = (): Promise<ExploreResult> => explore(withLoan(plan, loan), isGuessed ? onCluster : null);
+  const redirection = await explorationHost.redirect(kind, plan.virtualTime);
+  const run = (): Promise<ExploreResult> =>
+    explore(withRedirection(plan, redirection), isGuessed ? onCluster : null);
   try {
     // If the runs borrow the caller's virtual clock, explore outside virtual time, so that this clock does
     // not wait for the exploration itself.
-    const isLent = loan.clock !== null && loan.clock.application === current();
-    return await (isLent ? outsideVirtualTime(run) : leaveFileScope(run));
+    const hasFileClock = redirection.clock !== null && redirection.clock.application === current();
+    return await (hasFileClock ? outsideVirtualTime(run) : leaveFileScope(run));
   } catch (error) {
     if (!needsCluster) throw error;
   } finally {
-    await loan.end();
+    await redirection.end();
   }
   return await alone();
 }
@@ -103,12 +109,13 @@ function namedKindOf({
   return [standalone, sentinel, masters].some((value) => value !== undefined) ? 'cluster' : null;
 }
 
-function withLoan(plan: Plan, loan: Loan): Plan {
-  const signal = plan.signal === undefined ? loan.signal : AbortSignal.any([plan.signal, loan.signal]);
-  const { clock } = loan;
+function withRedirection(plan: Plan, redirection: Redirection): Plan {
+  const signal =
+    plan.signal === undefined ? redirection.signal : AbortSignal.any([plan.signal, redirection.signal]);
+  const { clock } = redirection;
   return {
     ...plan,
-    loan,
+    redirection,
     signal,
     sharesClients: true,
     // The application lives across runs, so each run starts at its current date, which must not go back.

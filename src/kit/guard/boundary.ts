@@ -50,7 +50,8 @@ export class Boundary implements Rule, Parent {
   #head: JournalHead | null = null;
   #fileJournal: TestFileJournal | null = null;
   #member: JournalMember | null = null;
-  #describeNodes = (): NodesData | undefined => (this.#nodes?.isLent ? undefined : this.#nodes?.describe());
+  #describeNodes = (): NodesData | undefined =>
+    this.#nodes?.areReplaced ? undefined : this.#nodes?.describe();
 
   /**
    * @param owner the `process` object of the test file. It is held weakly, because Jest gives each file a

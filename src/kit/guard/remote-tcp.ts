@@ -36,10 +36,10 @@ export class RemoteTcp {
           if (errno === 0) this.#describe(handle, port, member.sockets);
           return errno;
         };
-        if (!isDark(member, port)) return connect();
+        if (!isBlackholed(member, port)) return connect();
         repeatSyn(handle, (isTooLate) => {
           member.journal.catchUp();
-          if (!isTooLate && isDark(member, port)) return false;
+          if (!isTooLate && isBlackholed(member, port)) return false;
           const errno = isTooLate ? errnoOf('ETIMEDOUT') : connect();
           if (errno !== 0) failConnect(handle, args[0], errno);
           return true;
@@ -81,7 +81,7 @@ export class RemoteTcp {
   }
 }
 
-function isDark({ facts }: JournalMember, port: number): boolean {
+function isBlackholed({ facts }: JournalMember, port: number): boolean {
   return facts.names?.darkPorts.includes(port) === true;
 }
 

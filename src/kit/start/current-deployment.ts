@@ -7,7 +7,7 @@ import type { Cluster } from '../topologies/cluster/cluster.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelGroup } from '../topologies/sentinel/sentinel-group.js';
 import type { Server } from '../topologies/standalone/server.js';
-import type { LentClock } from '../virtual-time/file-scope.js';
+import type { ClockHandover } from '../virtual-time/file-scope.js';
 
 const CALL = 'currentDeployment()';
 const KINDS = new Map<unknown, TopologyKind>([
@@ -23,14 +23,14 @@ export const setUpDeployments: Deployment[] = [];
  * A temporary redirection of one deployment's addresses to the nodes that explore() starts for its runs.
  * @internal
  */
-export interface Loan {
+export interface Redirection {
   /** Aborts when the test has ended. */
   readonly signal: AbortSignal;
   /**
    * The file's virtual clock, for the exploration to drive. Null if the file is not in virtual time, or keeps
    * its clock.
    */
-  readonly clock: LentClock | null;
+  readonly clock: ClockHandover | null;
   /** How many connections the application has to the nodes. */
   connections: number;
   /** Routes the addresses to this deployment. With null, connections to them are refused. */
@@ -42,13 +42,13 @@ export interface Loan {
  * Lets explore() take over the addresses and the clock of the setup entry's deployments.
  * @internal
  */
-export interface Lender {
+export interface ExplorationHost {
   /** The options of explore() that fit the file's first deployment of this kind; null if it has none. */
   optionsOf(kind: TopologyKind): object | null;
   /**
    * Hands the addresses of a deployment over to an exploration, after any earlier one has given them back.
    */
-  lend(kind: TopologyKind, withClock: boolean): Promise<Loan>;
+  redirect(kind: TopologyKind, withClock: boolean): Promise<Redirection>;
 }
 
 /**
@@ -57,13 +57,13 @@ export interface Lender {
  * @internal
  */
 export const setUpFile: {
-  lender: Lender | null;
+  explorationHost: ExplorationHost | null;
   startNodes: (() => void) | null;
   /** Called for each start of built-in nodes. */
   onStarted: ((handle: Deployment, isFlowing: boolean) => void) | null;
 } = {
   onStarted: null,
-  lender: null,
+  explorationHost: null,
   startNodes: null,
 };
 

@@ -25,7 +25,7 @@ import { Followers } from './followers.js';
 import { describeLeftTimers } from './hang-report.js';
 import { KnownCallbacks } from './known-callbacks.js';
 import { noteOnTransit, type Overrun, RunnerTimeouts } from './runner-timeouts.js';
-import { type ComingNodes, type FileClockPolicy, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
+import { type FileClockPolicy, type LazyDeployment, Scope, type ScopeOptions, SPARE_MS } from './scope.js';
 import { INNER_SUITE, OUTSIDE_TESTS, type SlowCause, USED_UP_TIMEOUT } from './speed/causes.js';
 import { StillImports } from './still-imports.js';
 
@@ -75,7 +75,7 @@ export interface FileScopeOptions extends Omit<VirtualTimeOptions, 'seed'> {
  * What explore() needs to take over a test file's virtual time: the file's application and its options. The
  * application's timers stand still until explore() runs it, or until end() gives it back.
  */
-export interface LentClock extends ScopeOptions {
+export interface ClockHandover extends ScopeOptions {
   readonly application: Application;
   end(): Promise<void>;
 }
@@ -177,7 +177,7 @@ export class FileScope implements FileClockPolicy {
   /**
    * Puts the file in virtual time before its only deployment has started. join() adds the deployment later.
    */
-  static openAhead(nodes: ComingNodes, options: FileScopeOptions = {}): FileScope {
+  static openAhead(nodes: LazyDeployment, options: FileScopeOptions = {}): FileScope {
     const file = new FileScope([], { ...nodes, dates: RunDates.of(nodes.clock) }, options);
     return file.#enter(Scope.openAhead(nodes, file.#scopeOptions));
   }
@@ -357,7 +357,7 @@ export class FileScope implements FileClockPolicy {
    * Hands the file's virtual time over to explore(), whose nodes take the place of `replaced`.
    * @returns null inside inVirtualTime(), which needs the clock itself.
    */
-  lend(replaced: Kit): LentClock | null {
+  handOverClock(replaced: Kit): ClockHandover | null {
     const scope = this.#scope;
     if (scope?.isOutermostCall !== true) return null;
     const { application } = this;

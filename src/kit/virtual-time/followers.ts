@@ -33,7 +33,7 @@ export class Followers {
       const { leadMs, clock } = pump;
       const targetMs = clock.nowMs() + durationMs;
       pump.jump(() => {
-        while (clock.nowMs() < targetMs) pump.rush(targetMs);
+        while (clock.nowMs() < targetMs) pump.advanceSync(targetMs);
       });
       pump.creditRealTime(durationMs, leadMs);
     }

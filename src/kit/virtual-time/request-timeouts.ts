@@ -56,7 +56,7 @@ export class RequestTimeouts {
   }
 
   /** Records the start time of new HTTP requests. Call it before the clock moves. */
-  look(): void {
+  recordStarts(): void {
     for (const parsers of this.#busy) {
       this.#update(parsers);
       if (parsers.all().length === 0) this.#busy.delete(parsers);

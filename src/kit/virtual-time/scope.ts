@@ -69,7 +69,7 @@ export interface ScopeOptions extends Omit<VirtualTimeOptions, 'timeout'> {
 }
 
 /** The parts of a deployment that a file's virtual time needs before that deployment has started. */
-export interface ComingNodes {
+export interface LazyDeployment {
   readonly clock: VirtualClock;
   readonly seed: number;
   readonly strict?: Strict;
@@ -189,7 +189,7 @@ export class Scope implements DriverHost {
   }
 
   /** Enters virtual time for a file whose only deployment has not started. join() adds it if it ever does. */
-  static openAhead(nodes: ComingNodes, options: ScopeOptions): Scope {
+  static openAhead(nodes: LazyDeployment, options: ScopeOptions): Scope {
     assertKnownRuntime();
     assertRealTimers();
     const scope = new Scope(nodes, options);
@@ -197,7 +197,7 @@ export class Scope implements DriverHost {
     return scope;
   }
 
-  private constructor(first: Kit | ComingNodes, options: ScopeOptions) {
+  private constructor(first: Kit | LazyDeployment, options: ScopeOptions) {
     const { application, others = [], background } = options;
     const isStarted = 'pump' in first;
     this.#kits = isStarted ? [first, ...others] : [];

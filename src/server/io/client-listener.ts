@@ -10,7 +10,7 @@ import type { ClientHost } from '../virtual-network/client-link.js';
 import {
   type ClientInput,
   ClientLink,
-  isDark,
+  isBlackholed,
   type Welcome,
   welcomeOf,
 } from '../virtual-network/client-link.js';
@@ -167,7 +167,7 @@ export class ClientListener {
     const { process } = this;
     if (process?.isSuspended === undefined || process.network.isStopping || socket.destroyed) return false;
     if (process.isPeer(peerOf(socket))) return false;
-    return this.#sockets.get(socket) !== process.machine || isDark(process);
+    return this.#sockets.get(socket) !== process.machine || isBlackholed(process);
   }
 
   #plainServer(): Server {
@@ -286,7 +286,8 @@ export class ClientListener {
     if (this.#cutOff.has(socket)) return;
     const { process } = this;
     const machine = this.#sockets.get(socket) ?? process?.machine;
-    const isCutOff = (): boolean => process !== null && (process.machine !== machine || isDark(process));
+    const isCutOff = (): boolean =>
+      process !== null && (process.machine !== machine || isBlackholed(process));
     // A relay cannot tell a client from another server before the handshake.
     if (process?.isSuspended === undefined || !(process.isSuspended || isCutOff())) {
       shakeHands();
@@ -373,7 +374,7 @@ export class ClientListener {
     const isHeldUp = (): boolean =>
       process.machine !== machine ||
       process.isSuspended === true ||
-      (isDark(process) && !process.isPeer(peerOf(socket)));
+      (isBlackholed(process) && !process.isPeer(peerOf(socket)));
     return (goOn) => {
       if (!isHeldUp()) {
         goOn();

@@ -1,5 +1,5 @@
 /** The directive `timeout` for a connection whose TLS handshake is not complete, and which therefore has no session yet. */
-import { type ClientHost, isDark } from '../virtual-network/client-link.js';
+import { type ClientHost, isBlackholed } from '../virtual-network/client-link.js';
 
 /** Checks every second, because CONFIG SET applies to open connections too. @returns a function that stops it. */
 export function watchHandshake(process: ClientHost, close: () => void): () => void {
@@ -10,7 +10,7 @@ export function watchHandshake(process: ClientHost, close: () => void): () => vo
     if (!process.isRunning || process.machine !== machine) return;
     const { timeout } = process.node.config.values;
     idleS++;
-    if (timeout > 0 && idleS > timeout && process.isSuspended !== true && !isDark(process)) close();
+    if (timeout > 0 && idleS > timeout && process.isSuspended !== true && !isBlackholed(process)) close();
     else timer = clock.scheduleAfter(1000, check);
   };
   let timer = clock.scheduleAfter(1000, check);

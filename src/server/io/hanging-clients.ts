@@ -17,7 +17,7 @@ interface Client {
 }
 
 /** Real time between checks. A client that has made no progress between two is hanging. */
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const SENDS_BY_IMMEDIATE = 'node-redis';
 
 const clients = new Set<Client>();
@@ -34,10 +34,10 @@ export function watchForHanging(socket: Socket, libraryOf: () => string): void {
     clients.delete(client);
     if (clients.size === 0) stopLooking();
   });
-  timer ??= startRealTimer(LOOK_MS, look);
+  timer ??= startRealTimer(POLL_MS, checkClients);
 }
 
-function look(): void {
+function checkClients(): void {
   timer = null;
   if (isSetImmediateFaked() && isAnyHanging()) {
     warned = true;
@@ -45,7 +45,7 @@ function look(): void {
     clients.clear();
   }
   for (const client of clients) client.bytesRead = client.socket.bytesRead;
-  if (clients.size > 0) timer = startRealTimer(LOOK_MS, look);
+  if (clients.size > 0) timer = startRealTimer(POLL_MS, checkClients);
 }
 
 function stopLooking(): void {

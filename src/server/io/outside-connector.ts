@@ -6,7 +6,7 @@ import type { BlockingConnection, ConnectFailure } from '../commands/generic/mig
 import type { RedisVersion } from '../releases/releases.js';
 import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
 import { connectBlocking } from '../virtual-network/blocking-connection.js';
-import { isDark } from '../virtual-network/client-link.js';
+import { isBlackholed } from '../virtual-network/client-link.js';
 import type { FrameInfo, Network } from '../virtual-network/network.js';
 import type { NodeProcess, OutsideConnector } from '../virtual-network/node-process.js';
 import {
@@ -179,7 +179,8 @@ export class TcpConnector implements OutsideConnector {
     for (const { pump, network } of connectors) {
       if (network === undefined) continue;
       // To each deployment, the nodes of the other are clients.
-      const isLost = (): boolean => isDark(process) || isDark({ network, name: network.hostAt(ip, port) });
+      const isLost = (): boolean =>
+        isBlackholed(process) || isBlackholed({ network, name: network.hostAt(ip, port) });
       if (network.listenerAt(ip, port) === undefined && !isLost()) continue;
       // A cluster of this process could not answer while this thread waits for a socket.
       const enter = (run: () => void): void => pump.input(run);

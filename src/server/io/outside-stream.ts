@@ -1,6 +1,6 @@
 /** A node's stream to a server outside its deployment. The faults of the node's own machine apply to it, whatever carries the bytes. */
 import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
-import { isDark } from '../virtual-network/client-link.js';
+import { isBlackholed } from '../virtual-network/client-link.js';
 import type { NodeProcess } from '../virtual-network/node-process.js';
 import type { RealTimePump } from './real-time-pump.js';
 
@@ -16,10 +16,10 @@ export function openOutsideStream(
   streams: Map<ByteStream, NodeProcess>,
 ): ByteStream {
   const { node, network, machine } = process;
-  const unlessDark = holdingWhileDark(process);
+  const whenReachable = holdingWhileBlackholed(process);
   let isOpen = true;
   const input = (run: () => void): void =>
-    unlessDark(() =>
+    whenReachable(() =>
       pump.input(() =>
         process.deliver(() => {
           if (isOpen && process.node === node) run();
@@ -55,12 +55,12 @@ export function openOutsideStream(
     get pendingBytes() {
       return wire.pendingBytes ?? 0;
     },
-    write: (bytes) => unlessDark(() => isLost() || wire.write(bytes)),
+    write: (bytes) => whenReachable(() => isLost() || wire.write(bytes)),
     setReading: (isReading) => wire.setReading?.(isReading),
     close(): void {
       isOpen = false;
       if (network.isStopping) end();
-      else unlessDark(() => (isLost() ? network.unansweredClients.add(leftBehind) : end()));
+      else whenReachable(() => (isLost() ? network.unansweredClients.add(leftBehind) : end()));
     },
   };
   streams.set(stream, process);
@@ -68,16 +68,16 @@ export function openOutsideStream(
 }
 
 /** @returns what runs a step of a connection in order: at once, or when the node's packets are no longer lost. */
-function holdingWhileDark(process: NodeProcess): (step: () => void) => void {
+function holdingWhileBlackholed(process: NodeProcess): (step: () => void) => void {
   const { lossWatchers } = process.network;
   const held: (() => void)[] = [];
   const release = (): void => {
-    if (isDark(process)) return;
+    if (isBlackholed(process)) return;
     lossWatchers.delete(release);
     for (let step = held.shift(); step !== undefined; step = held.shift()) step();
   };
   return (step) => {
-    if (held.length === 0 && !isDark(process)) return step();
+    if (held.length === 0 && !isBlackholed(process)) return step();
     held.push(step);
     lossWatchers.add(release);
   };

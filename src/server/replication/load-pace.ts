@@ -4,7 +4,7 @@ import type { ReplicationHost } from './ports.js';
 import type { SnapshotReceiver } from './snapshot-receiver.js';
 
 /** Polled, because the directive can change during the load. */
-const LOOK_EVERY_MS = 100;
+const CHECK_EVERY_MS = 100;
 
 export class LoadPace {
   readonly #host: ReplicationHost;
@@ -36,7 +36,7 @@ export class LoadPace {
       return;
     }
     this.#timer?.cancel();
-    this.#timer = clock.scheduleAfter(Math.min(leftMs, LOOK_EVERY_MS), () => this.check());
+    this.#timer = clock.scheduleAfter(Math.min(leftMs, CHECK_EVERY_MS), () => this.check());
     this.#setBusy(true);
   }
 

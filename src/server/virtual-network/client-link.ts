@@ -86,7 +86,7 @@ export type ConnectionInterceptor = (
 ) => ClientInput;
 
 /** Whether a partition drops the packets between a node and its clients, in either direction. */
-export function isDark({ network, name }: Pick<ClientHost, 'network' | 'name'>): boolean {
+export function isBlackholed({ network, name }: Pick<ClientHost, 'network' | 'name'>): boolean {
   return network.dropsClientPackets(CLIENTS, name) || network.dropsClientPackets(name, CLIENTS);
 }
 

@@ -120,7 +120,7 @@ export class Reporter {
       ...(failure.source === 'hang' &&
       this.#plan.virtualTime &&
       this.#plan.sharesClients &&
-      !this.#plan.loan?.clock
+      !this.#plan.redirection?.clock
         ? [
             'A client from outside waits in real time. With virtualTime, connect it in the scenario and disconnect it in defer().',
           ]
@@ -162,7 +162,7 @@ export class Reporter {
         ]
       : [
           'the scenario sent no command inside withFaults()',
-          `Connect the client to the ${this.#plan.topology.handleName} that the scenario receives.${setUpFile.lender !== null && this.#plan.loan === null ? ' The addresses of the setup entry lead there only with the same topology, and without port and concurrency.' : ''}`,
+          `Connect the client to the ${this.#plan.topology.handleName} that the scenario receives.${setUpFile.explorationHost !== null && this.#plan.redirection === null ? ' The addresses of the setup entry lead there only with the same topology, and without port and concurrency.' : ''}`,
           'Wrap the code under test: await withFaults(() => ...).',
         ];
     const usual =

@@ -187,11 +187,11 @@ export function routeOf(slot: number, masters: readonly Master[]): Route | undef
   const asked = owner.dataset.run.cluster?.state.slots.migratingTo.get(slot);
   const importers = asked === undefined ? [] : masters.filter((one) => imports(one, slot));
   // The slot's owner may not know yet that a replica has replaced the migration's target.
-  const isUnheardOf = ({ node }: Master): boolean =>
+  const isUnknownSuccessor = ({ node }: Master): boolean =>
     owner.dataset.run.cluster?.state.nodes.get(node.id)?.isMaster !== true;
   return {
     owner,
-    target: importers.find(({ node }) => node.id === asked?.id) ?? importers.find(isUnheardOf),
+    target: importers.find(({ node }) => node.id === asked?.id) ?? importers.find(isUnknownSuccessor),
   };
 }
 

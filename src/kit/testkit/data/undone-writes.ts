@@ -125,7 +125,7 @@ class Comparison {
     let isGone = false;
     for (const step of steps.toReversed()) {
       const { targets, drawn } = keysOf(step, (db) => this.#finalDb(db));
-      const atStake = targets.flatMap((id) => this.#atStake(id));
+      const differences = targets.flatMap((id) => this.#differencesFrom(id));
       const feedsLoss = isGone;
       isGone = this.#isStepGone(step) || isGone;
       const members = namesItsMembers(step.command) ? step.argv.slice(2) : [];
@@ -140,7 +140,7 @@ class Comparison {
       }
       if (targets.length === 0) continue;
       for (const member of members)
-        stored.set(member, [...new Set([...(stored.get(member) ?? []), ...atStake])]);
+        stored.set(member, [...new Set([...(stored.get(member) ?? []), ...differences])]);
     }
     return isGone;
   }
@@ -163,11 +163,11 @@ class Comparison {
     if (name === 'swapdb') return this.#isSwapGone(Number(step.argv[1]), Number(step.argv[2]));
     const keys = keysOf(step, (db) => this.#finalDb(db));
     const { written, targets } = keys;
-    const moved = keys.sources.length === 0 ? [] : targets.flatMap((id) => this.#atStake(id));
+    const moved = keys.sources.length === 0 ? [] : targets.flatMap((id) => this.#differencesFrom(id));
     for (const id of keys.removed) this.#end(id, name === 'migrate');
     const isVague = isScript(step.command) || written.length === 0;
     const isGone =
-      written.some((id) => this.#atStake(id).some((difference) => accountsFor(step, difference))) ||
+      written.some((id) => this.#differencesFrom(id).some((difference) => accountsFor(step, difference))) ||
       (isVague && this.#differsElsewhere(step.db));
     if (step.created && targets.length === 1 && !isVague) this.#end(targets[0] as KeyId, false);
     this.#carry(keys.sources, name === 'sort' && moved.length > 0 ? ['whole'] : moved);
@@ -192,7 +192,7 @@ class Comparison {
   }
 
   /** The differences between the data before and after the loss that a write to this key may have caused. */
-  #atStake(id: KeyId): Difference[] {
+  #differencesFrom(id: KeyId): Difference[] {
     const own = this.#hasEnded(id) ? null : this.#differenceAt(id);
     return [...(own === null ? [] : [own]), ...(this.#carried.get(id) ?? [])];
   }

@@ -178,7 +178,8 @@ export class WriteLedger {
     if (dataset === undefined) return;
     if (change.kind === 'saved') this.#files.set(change.rdb, dataset.content);
     else if (change.kind === 'syncing') {
-      if (exceeds(stakeOf(dataset), dataset.settled)) dataset.flushed ??= new Contents(dataset.run).keep();
+      if (exceeds(writesAtRisk(dataset), dataset.settled))
+        dataset.flushed ??= new Contents(dataset.run).keep();
     } else if (change.kind === 'synced') this.#onFullSync(node, dataset, change.rdb, atMs);
     else if (change.kind === 'slots-lost') {
       this.#onSlotsLost(node, dataset, change, atMs);
@@ -367,13 +368,13 @@ export class WriteLedger {
   }
 
   #judge({ from, to, atMs, explain, elsewhere = NO_WRITES }: Change): void {
-    const stake = stakeOf(from);
+    const atRisk = writesAtRisk(from);
     const kept = to.content;
     const safe = union(kept, from.settled, elsewhere);
-    if (!exceeds(stake, safe)) return;
+    if (!exceeds(atRisk, safe)) return;
     const writes = this.#recent.all();
     const undone = this.#lost.unlisted(
-      writes.filter((write) => contains(stake, write) && !contains(safe, write)),
+      writes.filter((write) => contains(atRisk, write) && !contains(safe, write)),
     );
     if (undone.length === 0) return;
     const had = from.content;
@@ -415,7 +416,7 @@ function areOfOneShard(one: Dataset, other: Dataset): boolean {
 /**
  * The writes that would be lost with this dataset: all of a master's, and only the local ones of a replica.
  */
-function stakeOf(dataset: Dataset): Lineage {
+function writesAtRisk(dataset: Dataset): Lineage {
   return dataset.leads ? dataset.content : dataset.own;
 }
 

@@ -187,7 +187,7 @@ export class IdleTime {
   }
 
   /** Moves towards `targetMs` without yielding to the event loop, and gives up if that takes too long. */
-  rush(targetMs: number): void {
+  advanceSync(targetMs: number): void {
     const clock = this.#clock;
     const wasOnTime = clock.expiresOnTime;
     const limitMs = clock.nowMs() - this.#skippedMs + LONGEST_BLOCKING_MS;
@@ -249,6 +249,6 @@ export class IdleTime {
    */
   #noteActivity(): boolean {
     const activity = this.#pump.traffic + this.#network.notable + this.#network.changes;
-    return this.#lastActivity.look(activity, this.#clock.steadyMs());
+    return this.#lastActivity.sample(activity, this.#clock.steadyMs());
   }
 }

@@ -16,7 +16,7 @@ export class LastChange {
   }
 
   /** Samples the counter, and returns whether it has changed since the last sample. */
-  look(count: number, steadyMs: number): boolean {
+  sample(count: number, steadyMs: number): boolean {
     if (count === this.#count) return false;
     this.#count = count;
     this.#atMs = steadyMs;
@@ -28,7 +28,7 @@ export class LastChange {
    * @param count a new sample to take first.
    */
   unchangedMs(steadyMs: number, count?: number): number {
-    if (count !== undefined) this.look(count, steadyMs);
+    if (count !== undefined) this.sample(count, steadyMs);
     return steadyMs - this.#atMs;
   }
 }

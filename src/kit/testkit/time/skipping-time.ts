@@ -31,14 +31,14 @@ export class SkippingTime {
 
   start(): void {
     this.#isOn = true;
-    this.look();
+    this.check();
   }
 
   /**
    * Starts to skip time if a client waits for a deadline. It is called whenever the nodes have done some
    * work.
    */
-  look(): void {
+  check(): void {
     if (!this.#isOn || this.#isBusy || this.#nextDeadlineMs === null) return;
     this.#isBusy = true;
     const end = (): void => {

@@ -65,14 +65,14 @@ export class Time {
     this.#virtual = new TimeControl(pump);
     this.#virtual.idleTime = idleTime;
     this.#control = kit.backend.createTime?.(inProgress) ?? this.#virtual;
-    pump.rush = (targetMs) => idleTime.rush(targetMs);
+    pump.advanceSync = (targetMs) => idleTime.advanceSync(targetMs);
     pump.onShift = (byMs) => {
       network.shiftTime(byMs);
       events.shiftTimeline(byMs);
     };
     pump.afterWork = () => {
       this.#waits.check();
-      if (this.#modeAfterHandOver === null) this.#skipping?.look();
+      if (this.#modeAfterHandOver === null) this.#skipping?.check();
     };
   }
 
@@ -248,7 +248,7 @@ export class Time {
       if (pump.isStopped) return;
       this.idle.expireOnTime(false);
       this.#setMode(nextMode);
-      this.#skipping?.look();
+      this.#skipping?.check();
     };
   }
 

@@ -2,12 +2,12 @@
 import { realMonotonicMs } from '../../../runtime/natives.js';
 
 /** The nodes are checked once in this many exchanges of bytes, which are ten commands in a row. */
-const EXCHANGES_PER_LOOK = 20;
+const EXCHANGES_PER_CHECK = 20;
 /**
  * How many unchanged checks make a polling loop. A test that sends fewer commands between long computations
  * is not one.
  */
-const MIN_LOOKS = 5;
+const MIN_CHECKS = 5;
 
 interface Keys {
   readonly steadyMs: number;
@@ -19,7 +19,7 @@ interface Stretch {
   readonly startMs: number;
   readonly deadlineMs: number;
   readonly keyCount: number;
-  looks: number;
+  checks: number;
 }
 
 export class ExpiryPolls {
@@ -32,12 +32,12 @@ export class ExpiryPolls {
    * @returns for how many real milliseconds neither has changed; 0 if that is not known yet.
    */
   onExchange(nodes: Keys): number {
-    if (++this.#exchanges % EXCHANGES_PER_LOOK !== 0) return 0;
+    if (++this.#exchanges % EXCHANGES_PER_CHECK !== 0) return 0;
     const { keyCount, msToNextExpiry, steadyMs } = nodes;
     const deadlineMs = steadyMs + msToNextExpiry;
     if (this.#stretch?.deadlineMs !== deadlineMs || this.#stretch.keyCount !== keyCount)
-      this.#stretch = { startMs: realMonotonicMs(), deadlineMs, keyCount, looks: 0 };
-    const isPolling = ++this.#stretch.looks >= MIN_LOOKS && Number.isFinite(deadlineMs);
+      this.#stretch = { startMs: realMonotonicMs(), deadlineMs, keyCount, checks: 0 };
+    const isPolling = ++this.#stretch.checks >= MIN_CHECKS && Number.isFinite(deadlineMs);
     return isPolling ? realMonotonicMs() - this.#stretch.startMs : 0;
   }
 

@@ -48,7 +48,7 @@ const TRAFFIC_ROUNDS = 2000;
  * How many rounds of the clock driver's loop pass between two checks whether a busy loop delays a client.
  * Each check visits every client.
  */
-const ROUNDS_PER_LOOK = 200;
+const ROUNDS_PER_CHECK = 200;
 
 /** The causes that this process has already warned of, as topicOf() gives them. */
 const warnedOf = new Set<string>();
@@ -176,13 +176,13 @@ export class SpeedObserver {
 
   /**
    * Called for each round of the clock driver's loop in which the application was busy.
-   * @param isCreeping whether the clock moves only by the small steps that the driver adds for busy code.
+   * @param movesInSmallSteps whether the clock moves only by the steps that the driver adds for busy code.
    */
-  onBusyRound(isCreeping: boolean, hasExchanged: boolean): void {
-    this.#busyPeriod = isCreeping ? (this.#busyPeriod ?? new BusyPeriod()) : null;
+  onBusyRound(movesInSmallSteps: boolean, hasExchanged: boolean): void {
+    this.#busyPeriod = movesInSmallSteps ? (this.#busyPeriod ?? new BusyPeriod()) : null;
     if (this.#busyPeriod === null) return;
     this.#busyPeriod.onRound(hasExchanged);
-    if (this.#driver.rounds % ROUNDS_PER_LOOK === 0 && this.#driver.isTimeAwaited)
+    if (this.#driver.rounds % ROUNDS_PER_CHECK === 0 && this.#driver.isTimeAwaited)
       this.#report(IMMEDIATE_LOOP, this.#busyPeriod.realMs);
   }
 

@@ -1,8 +1,8 @@
-/** Lends the application's addresses and its clock to explore(), whose runs each have nodes of their own. */
+/** Hands the application's addresses and its clock to explore(), whose runs each have nodes of their own. */
 import type { TopologyKind } from '../api/capabilities.js';
 import { RedisTestClusterError } from '../base/error.js';
 import type { Deployment } from '../index.js';
-import { type Lender, type Loan, setUpDeployments } from '../kit/start/current-deployment.js';
+import { type ExplorationHost, type Redirection, setUpDeployments } from '../kit/start/current-deployment.js';
 import type { Deployments } from '../project/deployments.js';
 import type { FileTime } from '../session/file-time.js';
 
@@ -14,12 +14,12 @@ const INHERITED = new Set([
   'strict',
 ]);
 
-export class AddressLender implements Lender {
+export class SetupExplorationHost implements ExplorationHost {
   readonly #deployments: Deployments;
   readonly #time: FileTime;
-  /** Settles when every loan so far has ended. */
+  /** Settles when every redirection so far has ended. */
   #returned: Promise<void> = Promise.resolve();
-  #recall = new AbortController();
+  #cancellation = new AbortController();
 
   constructor(deployments: Deployments, time: FileTime) {
     this.#deployments = deployments;
@@ -33,8 +33,8 @@ export class AddressLender implements Lender {
     return { ...Object.fromEntries(inherited), virtualTime: this.#time.scope !== null };
   }
 
-  async lend(kind: TopologyKind, withClock: boolean): Promise<Loan> {
-    const { signal } = this.#recall;
+  async redirect(kind: TopologyKind, withClock: boolean): Promise<Redirection> {
+    const { signal } = this.#cancellation;
     const earlier = this.#returned;
     let giveBack = (): void => undefined;
     this.#returned = new Promise((resolve) => {
@@ -52,7 +52,7 @@ export class AddressLender implements Lender {
     use(null);
     // A test may have stopped it.
     if (!own.parts.isStopped) own.resetConnections();
-    const clock = withClock ? (this.#time.scope?.lend(own.parts) ?? null) : null;
+    const clock = withClock ? (this.#time.scope?.handOverClock(own.parts) ?? null) : null;
     return {
       signal,
       clock,
@@ -67,11 +67,11 @@ export class AddressLender implements Lender {
   }
 
   /** Stops an exploration whose test has ended, so that the next test finds its nodes. */
-  async recall(): Promise<void> {
-    this.#recall.abort(
+  async cancel(): Promise<void> {
+    this.#cancellation.abort(
       new RedisTestClusterError('CANCELLED', 'explore() was stopped because its test has ended.'),
     );
-    this.#recall = new AbortController();
+    this.#cancellation = new AbortController();
     await this.#returned;
   }
 
