@@ -31,7 +31,8 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     return leaveFileScope(() => explore(plan, onCluster));
   };
   const { explorationHost } = setUpFile;
-  // Runs with a fixed port or with concurrency cannot borrow the addresses of the test file's nodes.
+  // Explore independently of the test file's nodes if their addresses cannot be reused, as with the options
+  // `port` and `concurrency`.
   if (
     explorationHost === null ||
     given !== options ||
@@ -49,7 +50,8 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
   const defined = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   const merged = { ...inherited, ...TOPOLOGY_OPTIONS[kind], ...defined };
   const config = { ...inherited.config, ...(given['config'] as object) };
-  // Without a topology in the options, the scenario may also have been written for the default cluster.
+  // If the options name no topology, the test file's topology is only a guess: the scenario may expect the
+  // cluster that explore() starts by default.
   const isGuessed = named === null && kind !== 'cluster';
   let plan: Plan;
   try {
@@ -61,8 +63,8 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     return await alone(() => {
       usesCluster = true;
     }).catch((failure: unknown) => {
-      // A scenario that never used `cluster` was written for the test file's nodes, so add why the options do
-      // not fit those nodes.
+      // If the fallback to a cluster found nothing to try and the scenario never used `cluster`, it was meant
+      // for the test file's nodes. The error then also says why the options do not fit those.
       const hasMissedNodes =
         !usesCluster && failure instanceof ExplorationFailure && failure.coverage.schedules === 0;
       throw hasMissedNodes ? withLack(failure, error as Error) : failure;
@@ -80,8 +82,8 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
   const run = (): Promise<ExploreResult> =>
     explore(withRedirection(plan, redirection), isGuessed ? onCluster : null);
   try {
-    // If the runs borrow the caller's virtual clock, explore outside virtual time, so that this clock does
-    // not wait for the exploration itself.
+    // If the runs use the caller's virtual clock, the code that drives them must run outside virtual time.
+    // Otherwise that clock would wait for it.
     const hasFileClock = redirection.clock !== null && redirection.clock.application === current();
     return await (hasFileClock ? outsideVirtualTime(run) : leaveFileScope(run));
   } catch (error) {

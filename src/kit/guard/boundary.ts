@@ -44,8 +44,8 @@ export class Boundary implements Rule, Parent {
   readonly #waiting: (() => void)[] = [];
   readonly #connecting = new Set<Socket>();
   /**
-   * The publishing side of the journal. In a test file, it and #fileJournal exist from the start of the first
-   * child process until the tests have ended.
+   * Publishes the redirects and nodes to other processes through the journal file. In a test file, it exists
+   * from the start of the first child process until the tests have ended.
    */
   #head: JournalHead | null = null;
   #fileJournal: TestFileJournal | null = null;
@@ -250,8 +250,8 @@ export class Boundary implements Rule, Parent {
     // HTTP clients are not redirected by a variable alone: REDIS_ADMIN_PORT may be the port of a web server.
     if (book.isOnlyNamed({ host, port }) && isCalledByHttpClient())
       return this.lookUp(host, false) && { realHost: host };
-    // The synthetic addresses of nodes and containers are loopback addresses too, but are not the suite's
-    // servers.
+    // Check whether the suite has started its own server at this address, unless it is the synthetic loopback
+    // address of a node or container.
     if (!host.startsWith('127.') || !this.#nodes?.announces(host)) book.own.lookAt({ host, port });
     const found =
       this.#nodes === null
