@@ -144,7 +144,8 @@ export function withAddressesReplaced(variables: Variables, replace: Replacement
       continue;
     const real = replace({ host: canonicalHost(hostText), port: number });
     if (real === undefined) continue;
-    // A URL without a port variable is skipped, because the node's address was written into it above.
+    // Write the node's host into the host variable, unless that is a URL without a port variable, which was
+    // rewritten above.
     if (host === undefined) result[partnerOf(port as Variable, 'HOST')] = real.host;
     else if (port !== undefined || !host.value.includes('://'))
       result[host.name] = host.value

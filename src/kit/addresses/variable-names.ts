@@ -82,8 +82,8 @@ export function meaningOf(name: string): VariableRole | undefined {
   if (NO_ADDRESS.test(words.at(-1) as string)) return undefined;
   const isOfSentinel = /SENTINEL(?!.*(MASTER|PRIMARY))/.test(words.join());
   const last = words.length - 1;
-  // The last role word of the name decides, so USER_REDIS_HOST is a host. Location words have the lowest
-  // priority, so REDIS_PORT_NODE_1 is a port.
+  // The last word such as HOST, PORT or USER decides the role, so USER_REDIS_HOST is a host. Words such as
+  // NODE have the lowest priority, so REDIS_PORT_NODE_1 is a port.
   for (const roles of [ROLES.slice(0, -1), ROLES.slice(-1)])
     for (let index = last; index >= 0; index--)
       for (const [role, whole, ending] of roles) {

@@ -128,7 +128,9 @@ class Exploration {
     return result;
   }
 
-  /** Why no race was tried, although the search was meant to and commands share keys. */
+  /**
+   * Explains why the search has tried no race although several commands use the same keys; otherwise null.
+   */
   get #untriedRace(): Status['untriedRace'] {
     const { kinds } = this.#plan;
     if (!this.#hasConflicts || this.#tally.hasTriedRace || this.#stoppedBy !== null) return null;

@@ -17,7 +17,10 @@ import { LOOKAHEAD, Traffic } from './traffic.js';
 
 /** A delayed command waits as long as the competing command took to arrive, plus twice this margin. */
 const WAIT_MARGIN_MS = 50;
-/** A wait longer than this gets a 5% margin on the excess, because the other client's real delays add up. */
+/**
+ * When a command is delayed for longer than this to let another client overtake, the excess is extended by
+ * 5%, because the real delays of that client add up.
+ */
 const SHORT_WAIT_MS = 1000;
 /**
  * The number of equal commands after which an overtaking client counts as looping, so that a `reorder` stops

@@ -228,7 +228,8 @@ function hadNoRival({ faults }: Schedule, run: Run): boolean {
   const hit = run.triggered.find(({ fault }) => fault === last);
   if (run.obstacle !== null) return false;
   if (last?.kind === 'slow-task' && hit?.overtakers.length === 0) return run.failure === null;
-  // Check every `reorder`, because a later one can delay the command that an earlier one waits for.
+  // Look at all faults that did not trigger, and not only the last, because a later `reorder` can delay the
+  // command that an earlier one waits for.
   const unmet = faults.filter(({ at }) => !run.triggered.some(({ fault }) => fault.at === at));
   const sent = new Set(unmet.length === 0 ? [] : targetsOf(run).map(({ id }) => idText(id)));
   return unmet.length > 0 && unmet.every(({ kind, at }) => kind === 'reorder' && sent.has(idText(at)));

@@ -224,8 +224,8 @@ export class Traffic {
   }
 
   /**
-   * Whether `later` can overtake `target`. The replies to a pipeline arrive together, so the code that
-   * follows them may have needed only the first one.
+   * Whether `later` can run before `target`, because its sender did not need the reply to `target`. Code that
+   * follows a pipeline is assumed to need only its first reply, since all of them arrive together.
    */
   #mayPass(later: Exchange, target: Exchange): boolean {
     if (target.role === 'pipelined-exec') return !this.#waitedFor(later, target);

@@ -32,8 +32,8 @@ export function patchBackstop(patches: Patches, bookOf: () => AddressBook | unde
       const book = routed.has(socket) ? undefined : bookOf();
       const address = book && { host: book.nameOf(canonicalHost(String(args[1]))), port: Number(args[2]) };
       if (address === undefined || book?.placeOf(address) === undefined) return real.apply(self, args);
-      // A socket created before connect() was patched bypasses the router anyway, so only a newer socket
-      // proves that the patch was removed.
+      // This connection has bypassed the patch of connect(), so reinstall it. Only a socket that was created
+      // after the patching proves that other code has removed the patch.
       renewRouter(created.has(socket));
       warnOnce(
         `A connection to ${textOf(address)} was refused, because it began before the setup entry was loaded, or because a library had removed the redirects from net.Socket. Load the entry before every other setup file. ${USE_RUN}`,

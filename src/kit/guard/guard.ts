@@ -150,8 +150,8 @@ function hideTraces({ nodeOptions = null, launcher }: Inheritance): void {
   for (const [name, value] of Object.entries(launcher?.variables ?? {}))
     if (env[name] === value) delete env[name];
   if (execArgv[1] === PRELOAD) execArgv.splice(0, 2);
-  // NODE_OPTIONS is read again because an intermediate shell may have changed it. A thread restores the saved
-  // value instead, since its copy may lack the process-wide flags.
+  // Remove the preload from the current NODE_OPTIONS, which a shell may have changed since the spawn. A
+  // worker thread gets the saved value back instead, because its copy may lack the process-wide flags.
   const present = env['NODE_OPTIONS'];
   if (present === undefined || withoutPreload(present) === present) return;
   const given = isMainThread ? (withoutPreload(present) ?? (nodeOptions === '' ? '' : null)) : nodeOptions;

@@ -23,7 +23,8 @@ export function preloadEdits(steps: readonly Step[], flags: string, inheritance:
   return steps.flatMap((step) => {
     const edits = optionsSetBy(step).flatMap(({ insert }) => insert(0, `${flags} `));
     if (unsetsOptions(step)) return step.exportAfter({ [OPTIONS]: flags });
-    // Only Node.js and redis-cli get the variables back. After `env -i`, other programs must see none.
+    // After `env -i`, restore this package's variables only for Node.js and redis-cli. Other programs must
+    // see none.
     const needsGuard = (): boolean =>
       steps.some(startsNode) || isNode(step) || (CLI.test(step.name) && step.path !== undefined);
     const end = removesOptions(step) && needsGuard() ? step.removal?.end : undefined;

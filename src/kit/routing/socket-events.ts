@@ -16,7 +16,7 @@ const EVENTS = [
 
 export function emitLookup(socket: Socket, name: string, ips: readonly string[]): void {
   for (const ip of ips) if (!socket.destroyed) socket.emit('lookup', null, ip, isIP(ip), name);
-  // The time of the lookup does not count against the timeout of the attempt.
+  // Restart the socket's timeout, so that the time of the DNS lookup does not count against it.
   restartIdleTimeout(socket);
 }
 

@@ -199,8 +199,8 @@ export class TreeDriver {
     // A pending wait such as advance('30d') counts as activity, so that it is not mistaken for a hang.
     if (traffic !== this.#traffic || Number.isFinite(nodes.msToNextWait)) this.#hangDetector.onTraffic();
     this.#traffic = traffic;
-    // The lock makes a process that wakes now wait for the new clock offset. If one has woken earlier, its
-    // timer is due, so no gap is found below.
+    // Lock the clock offset, so that a process that wakes during the jump waits for the new value. If one has
+    // woken already, its timer is due, and the code below finds no time to skip.
     file.lock();
     try {
       nodes.sync();

@@ -124,7 +124,8 @@ export class Tree {
       const code = await (driver === null ? exited : Promise.race([exited, driver.run().then(() => exited)]));
       const realMs = machineMs() - startMs;
       driver?.stop();
-      // After a signal to the group, the end of the command can be reported before the launcher's own signal.
+      // Check the command's exit signal too: after a signal to the whole process group, its exit can be
+      // reported before the launcher gets that signal.
       isInterrupted ||= /^SIG(INT|TERM|HUP)$/.test(child.signalCode ?? '');
       // After a signal, descendants get time to clean up. A shell exits at once, but the test runner below it
       // still needs the nodes, and must not get a second signal.

@@ -148,7 +148,7 @@ export class Follower implements Waiter {
     try {
       return wait();
     } finally {
-      // No rearming is needed: if libuv wakes too early, Node.js schedules the timers again.
+      // Postpone the timers by the blocked time. If libuv then wakes too early, Node.js schedules them again.
       if (this.doubt === null) this.#timers.age(-Math.floor(machineMs() - startMs));
     }
   }

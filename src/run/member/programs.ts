@@ -76,8 +76,8 @@ export function programOf(options: SpawnOptions): Program {
     plan.hasShell &&
     (process.platform === 'win32' ||
       others.every((step) => (step === steps.at(-1) ? isTool(step) : !INCLUDES.test(step.name))));
-  // If none of the programs exists, the shell's own error is enough. If one does, it could install the others
-  // or change the PATH.
+  // No warning is needed if none of the script's programs is installed, because the shell reports that
+  // itself. A single installed program could install the others or change the PATH.
   const areMissing =
     process.platform !== 'win32' &&
     'PATH' in variables &&

@@ -68,8 +68,8 @@ export class Redirects {
   }
 
   onSandbox(globals: object): void {
-    // Only contexts without `process` are pruned, so that thousands of them cannot displace the test file's
-    // own.
+    // Bound the list by dropping the vm contexts without a `process` object, which keeps that of the test
+    // file.
     if (this.#sandboxes.length > 100)
       this.#sandboxes = this.#sandboxes.filter((one) => 'process' in (one.deref() ?? {}));
     this.#sandboxes.unshift(new WeakRef(globals));
@@ -82,8 +82,8 @@ export class Redirects {
 
   refusalOf(address: Address, expected?: Expectation): Error | null {
     if (this.leavesRefusals) return null;
-    // The run's address book is checked too, because that of a test file lacks the servers of other
-    // processes.
+    // Allow a server that any process of the run has started. A test file's own address book does not list
+    // them all.
     if (this.boundary.book.isMeantAsReal(address)) return null;
     return refuseUnlisted(address, expected, (text) => this.#journal.appendOnce({ kind: 'notice', text }));
   }

@@ -49,7 +49,8 @@ export async function untilServing(
     if (problem !== null) return problem;
     if (answer !== undefined && 'message' in answer) reason = answer.message;
     else if (answer?.isOwn === false) {
-      // A server that refuses our login cannot prove that it is ours.
+      // A server that refuses our login may still be the one that we started. Report the refusal once that
+      // one has had time to bind its port.
       const refusal = accessProblem(answer.reply, control);
       if (proof?.hasPidFile() === true) boundAtMs = Math.min(boundAtMs, realNowMs());
       if (refusal !== null && realNowMs() > boundAtMs + BIND_MS) return refusal;

@@ -35,7 +35,8 @@ export function prepareLoading(disk: ServerDisk, configuration: string, loadingM
 function withExpiredKeys(file: Buffer | null, loadingMs: number): Buffer {
   const before = file ?? EMPTY_FILE;
   const contents = Buffer.from(before.subarray(0, before.length - 1 - NO_CHECKSUM.length));
-  // A replica that continued its master's stream would keep these keys. Renaming the field forces a full resync.
+  // Rename the RDB field `repl-id` to force a full resync. After a partial one, a replica would keep the
+  // expired keys that are added here.
   const stream = contents.indexOf('repl-id');
   if (stream >= 0) contents.write('unknown', stream);
   const keys = Array.from({ length: Math.ceil(loadingMs / DELAY_MS) }, (_, index) => expiredKey(index));

@@ -100,7 +100,8 @@ export class RelayedConnection {
     const session = this.#session;
     switch (action.kind) {
       case 'run':
-        // Nothing runs after a command whose reply ends the connection.
+        // If the fault will close the connection at this command's reply, stop reading the client's later
+        // commands.
         if (this.forward(argv, { action: action.reply }) && action.reply.kind !== 'mark') this.#stopReading();
         return;
       case 'answer':

@@ -172,8 +172,8 @@ export class RelayedOutput {
     for (const piece of frame) this.#collected.push(piece);
     if (action === null) return;
     const session = this.#session;
-    // Hide the session's blocked state. Otherwise the fault's action would be applied to the reply of the
-    // blocking command, which comes later.
+    // Unblock the session for a moment, so that the fault applies to this reply and not to that of a later
+    // blocking command.
     const { blocked } = session;
     if (blocked !== null) session.resume();
     session.runUnder(action, () => {

@@ -172,8 +172,8 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
   }
   const found: Difference = {
     ...difference('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : ''),
-    // If silence was the only fault, the cause needs no proof. The experiment closes the connection instead,
-    // so it cannot pass with a client that throws on a close.
+    // If all faults were `silent-connection`, report this cause without a proof. Its experiment closes the
+    // connection instead, which also fails with a client that throws on a close.
     isEvident: run.triggered.every(({ fault }) => fault.kind === 'silent-connection'),
     ...(needed === undefined && last.fault.kind !== 'silent-connection' && { weight: 'needs proof' }),
   };

@@ -299,8 +299,8 @@ function lostWatches({ history, asReleased }: Evidence): Difference[] {
         ),
       );
     else if (open.some((watch) => mayGuard(watch, one))) found.push(moved);
-    // Report only a weak suspicion, because clients that reconnect together and send the same commands can be
-    // mistaken for each other.
+    // A WATCH that seems to be another client's is only weak evidence of a lost WATCH. It still counts,
+    // because clients that reconnect together and send the same commands can be mistaken for each other.
     else if (open.length > 0 && isUsuallyWatched(history, one)) found.push(weak(moved));
   }
   return found.map((one) => checkedBy(withAbort(one.subject), one));
@@ -463,8 +463,8 @@ function lostFunctions({ run, history, clientText, asReleased }: Evidence): Diff
 }
 
 function finalErrors(evidence: Evidence): Difference[] {
-  // After a timeout in real time, a client that still gets errors may only be slow, so they are not blamed.
-  // In virtual time its backoff would have been skipped.
+  // Do not blame error replies if the run timed out in real time, because the client may just be retrying
+  // slowly. In virtual time its backoff would have been skipped.
   if (isUnfinished(evidence) && (evidence.asReleased || !evidence.failure.hasHeldClock)) return [];
   const usual = new Set(
     evidence.history.baseline?.sent.filter(isRefused).map(({ fingerprint }) => fingerprint),

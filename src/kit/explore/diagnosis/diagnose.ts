@@ -201,7 +201,8 @@ async function test(proposals: readonly Difference[], trial: Trial): Promise<Res
     if (verdicts.get(one.key) === 'gone') return { verdicts };
   }
   for (const one of testable.filter(isAboutOrder)) verdicts.set(one.key, await verdictOn(one));
-  // Two causes can each break the same assertion. Then the failure stays until both are removed.
+  // If removing one cause at a time has not helped, remove them all, because several can break the same
+  // assertion.
   if (ofData.length < 2 || [...verdicts.values()].includes('gone') || (await trial(ofData)) !== 'gone')
     return { verdicts };
   const masked = new Map<string, RunFailure>();

@@ -77,8 +77,8 @@ function groupSizesOf(one: Exchange): Map<string, number> {
 }
 
 /**
- * Proposes the loss of all data in a restart as the cause. Data can span keys, such as a job and its queue,
- * and the failed run stops at the first missing key, so it does not show which ones matter.
+ * Proposes the loss of all data in an `empty-restart` as the cause. It names no key, because the run stops at
+ * the first missing one, while the scenario may need several, such as a job and its queue.
  */
 export function lostKeys({ run }: Evidence): Difference[] {
   const restart = run.triggered.find(({ fault }) => fault.kind === 'empty-restart');

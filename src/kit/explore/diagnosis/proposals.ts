@@ -101,8 +101,8 @@ function inData(evidence: Evidence): Difference[] {
       .sort((one, other) => history.positionOf(one.subject) - history.positionOf(other.subject));
   // A retry that only got a different reply has harmed no data, so that cause comes last.
   const found = [...earliestFirst([...DATA_RULES, lostUpdates]), ...earliestFirst([sawOwnWrite])];
-  // Propose races only after faults that change nothing but the order, because any delay reorders a polling
-  // worker.
+  // Suspect a race only after a `reorder` or `slow-task` fault. Other faults change the order of commands as
+  // a side effect, for example those of a polling worker.
   if (!run.triggered.some(({ fault }) => fault.kind === 'reorder' || fault.kind === 'slow-task'))
     return found;
   const races = racesIn(evidence);

@@ -177,7 +177,8 @@ function withoutFirst({ history }: Evidence, first: Exchange): Experiment | unde
   const isEqual = (one: Exchange): boolean => one.fingerprint === first.fingerprint && hasRun(one);
   const equal = history.sent.filter(isEqual);
   const surplus = equal.length - (history.baseline?.sent.filter(isEqual).length ?? 0);
-  // Replies to retries on the same connection queue behind the delayed reply, so they can time out too.
+  // After a late reply, several attempts may have to be skipped: retries on the same connection get their
+  // replies behind the late one, so they can time out too.
   const behind = first.isLate
     ? equal.slice(equal.indexOf(first)).filter((one) => one.connection === first.connection)
     : [first];

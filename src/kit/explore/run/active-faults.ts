@@ -8,7 +8,7 @@ export interface ActiveFault {
   readonly affectsNodes: boolean;
   /** Whether withFaults() waits for the fault to end on its own. */
   readonly isAwaited?: boolean;
-  /** Whether the fault ends at this command, which then waits until it has ended. */
+  /** Whether this command has to wait until the fault has been ended. */
   delays?(exchange: Exchange): boolean;
   /**
    * Lets the fault delay this command until the fault ends.

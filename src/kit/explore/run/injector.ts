@@ -126,7 +126,8 @@ export class Injector {
   onPush(connection: InterceptedConnection, facts: CommandFacts, frame: ReplyFrame): void {
     const exchange = this.#recorder.push(connection, facts, frame);
     if (exchange === null) return;
-    // A push is only hit by faults that act on a reply, and these start synchronously.
+    // The faults need not be awaited: only faults on replies can hit a push message, and they start
+    // synchronously.
     for (const hit of this.#hitsOf(connection, exchange)) void this.#start(hit);
     this.#atReply.get(exchange)?.();
     if (connection.silenced !== null && this.remover.delivers(exchange)) connection.deliver(frame);

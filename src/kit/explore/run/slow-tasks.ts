@@ -69,8 +69,8 @@ export class SlowTasks {
         release();
         await clock.settle?.();
       });
-      // Stop watching promises as early as possible. A watched promise is linked to its `await` one microtask
-      // late, and an error before that lacks its async stack.
+      // Remove the promise hooks after the last delayed reply, because they can cost an error its async stack
+      // trace: they link each promise to its `await` one microtask late.
       if (--this.#repliesLeft === 0) this.#promises?.stop();
       if (resume == null) onUnable();
       else this.#hold(hit, resume);

@@ -128,8 +128,8 @@ export class ClientCalls {
   }
 
   #sitesOf({ sites, entry }: Call): CallSites {
-    // Append the project's frames only if the library that it called sent the command itself. A write by a
-    // web framework's plugin must not be attributed to the test that sent the request.
+    // Append the stack of the user's call into a library only if that same library sent the command. A write
+    // by a web framework's plugin must not be attributed to the test that sent the HTTP request.
     const caller = this.#ownersIn(sites).find((owner) => owner !== OF_CLIENT);
     return entry !== undefined && entry.library === caller ? [...sites, ...entry.sites] : sites;
   }

@@ -57,7 +57,10 @@ export class KeptItems {
     this.#noteDiscards(write);
   }
 
-  /** Starts to track the items of a write whose reply may be lost. Call it after afterRun(). */
+  /**
+   * Starts to track the items that a write such as LMOVE has taken but kept in Redis. Call it after
+   * afterRun().
+   */
   follow(taker: Write): void {
     const holdingKeys = new Set(holdingKeysOf(taker));
     this.#holdingKeys.set(taker, holdingKeys);

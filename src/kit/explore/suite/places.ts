@@ -190,7 +190,10 @@ function descriptionsOf(write: Write): string[] {
   ].map((part) => `${part} ${kind}`);
 }
 
-/** The descriptions of a write, first combined with the lines that may have sent it, then without them. */
+/**
+ * Returns the lookup keys by which a write is recognized in another run, with and without the source lines
+ * that may have sent it. The most specific come first.
+ */
 function descriptionsAt(lines: readonly string[], write: Write): string[] {
   const [general, at] = [descriptionsOf(write), hashOf(lines)];
   // An empty list of source lines identifies a write less well than its Redis key does, so the variants with

@@ -52,7 +52,8 @@ export class Recording implements WireListener {
       withoutTtl.delete(key);
       if (after === 'bare' && name !== 'PERSIST') withoutTtl.set(key, write);
       if (first === undefined || first === write || before !== 'bare' || after !== 'expiring') return;
-      // SETNX followed by SETEX with the same value has the same gap as SETNX followed by EXPIRE.
+      // Check that the second write only adds a TTL: it is an EXPIRE, or for example a SETEX with the same
+      // value.
       const keepsValue =
         SETS_TTL.test(name) || (typeof value === 'string' && value === database.peekStored(key));
       if (keepsValue && write.atMs - first.atMs <= LONGEST_GAP_MS)

@@ -36,7 +36,8 @@ export async function checkTakeover(
 ): Promise<void> {
   const names = master.replicas.map(({ name }) => name);
   const electionMs = ELECTION_DELAY_MS + (names.length - 1) * RANK_DELAY_MS + SLACK_MS;
-  // An election without a winner is repeated after four node timeouts.
+  // The time limit for a failover with `count` elections. One without a winner is repeated after four node
+  // timeouts.
   const boundFor = (count: number): number =>
     2 * nodeTimeoutMs + electionMs + Math.max(0, count - 1) * (4 * nodeTimeoutMs + electionMs);
   const startMs = nowMs();

@@ -181,7 +181,8 @@ export async function rollingReplace(
   if (problem !== null)
     invalid(call, `the cluster must be ok: ${readinessProblem(kit, () => true) ?? problem}`);
   const steps: Replacement[] = [];
-  // Replaced masters go first: their successors may have no replica, and would attract the new replicas of other masters.
+  // Begin with masters that have lost their slots in a failover. Their successors may have no replica, and
+  // would otherwise take the new replicas of other masters by replica migration.
   const deposed = kit.nodes.masters.filter((master) => isReplaced(kit, master));
   for (const replaced of [...deposed, ...kit.nodes.replicas, ...actingMasters(kit)]) {
     const isEmpty = replaced.role === 'master' && lacksElection(replaced, kit.backend);

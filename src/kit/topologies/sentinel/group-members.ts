@@ -50,7 +50,7 @@ export async function addReplica(kit: GroupKit, options: AddReplicaOptions): Pro
     master = topology.primary;
     const { ip, port } = topology.roster.addressOf(master);
     await runOn(node, kit.pump, 'REPLICAOF', ip, port);
-    // CONFIG may be disabled, which does not stop a Sentinel either.
+    // Ignore an error, as a Sentinel does, because the command CONFIG may be disabled.
     await runOn(node, kit.pump, 'CONFIG', 'REWRITE').catch(() => {});
   }
 }

@@ -94,8 +94,8 @@ export async function failOver(
       'COMMAND_FAILED',
       `${CALL}: the Sentinels promoted ${promoted.name}, because their leader had no contact with ${to.name}. End its faults first.`,
     );
-  // The leading Sentinel waits for an unresponsive replica until it marks it as down. By then the old primary
-  // has stopped accepting writes, so a test could no longer lose any there.
+  // Detect unresponsive nodes. The leading Sentinel waits for such a replica until it marks it as down, and
+  // by then a test could no longer write to the old primary.
   const isSilent = (node: TestNode): boolean =>
     node.state !== 'running' || isHeldBack(links, node) || links.silences('replication', node, promoted);
   const isConvertible =

@@ -97,7 +97,8 @@ export class PsTable implements ProcessTable {
     for (const pid of unknown) {
       const line = lines.find((one) => Number.parseInt(one, 10) === pid) ?? '';
       if (line.includes(this.#mark)) this.#ours.add(pid);
-      // A new process without PATH stays undecided, because the environment reads as empty during exec().
+      // Count the process as unrelated, unless it is new and shows no PATH: it may be in exec(), where its
+      // environment reads as empty.
       else if (/ PATH=/.test(line) || (rows.get(pid) as Row).age > 0) this.#others.add(pid);
     }
     return unknown.every((pid) => this.#ours.has(pid) || this.#others.has(pid));

@@ -114,7 +114,8 @@ export class Container {
         // real network.
         host.network.reserve(ip, process.options.port, process.name);
         process.outside &&= containedConnector(process.outside);
-        // Before Redis 7, any bind turned protected mode off, so those images are checked only at their start.
+        // Apply protected mode to each new client. Images before Redis 7, where any `bind` directive turned
+        // that mode off, are checked only at their start.
         const refusal = () => (image.older === undefined ? refusalOfRemoteClient(process) : null);
         this.#listeners = new ContainedListeners(host.pump, process, tls, refusal);
         return this.#listeners;

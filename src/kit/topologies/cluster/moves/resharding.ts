@@ -88,7 +88,8 @@ async function moveGroup(
   slots: readonly number[],
 ): Promise<void> {
   const serveClients = async (): Promise<void> => {
-    // A cancelled call completes its group, so that it leaves no slot open.
+    // If the call was cancelled, finish this group of slots without pauses, so that no slot stays half
+    // migrated.
     if (!isCancelled()) await uninterrupted(() => pace.afterStep());
     assertCanGiveKeys(from);
   };
