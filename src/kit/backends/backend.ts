@@ -57,8 +57,9 @@ export interface Backend extends Abilities {
   /** The nodes have TLS with a certificate that certify() can replace. */
   readonly issuesCertificates?: boolean;
   /**
-   * Makes the generated certificate valid for these hosts too, in place of those of the last call.
-   * @param chosen nodes whose certificates list only the hosts given here.
+   * Adds `hosts` to the names for which the generated TLS certificate is valid. The hosts that the previous
+   * call added are removed.
+   * @param chosen the nodes that get a certificate of their own, each with the only hosts that it lists.
    */
   certify?(hosts: readonly string[], chosen: ReadonlyMap<Instance, readonly string[]>): void;
   /** Creates the time control for real servers. Absent when the nodes run on the virtual clock of `pump`. */
@@ -68,7 +69,10 @@ export interface Backend extends Abilities {
    * directly.
    */
   captureBaseline?(host: BaselineHost): Promise<Baseline>;
-  /** Frees the ports and memory of all other instances, which are stopped and will not be used again. */
+  /**
+   * Frees the ports and memory of every node that is not in `instances`. The freed nodes are already stopped,
+   * and will not be used again.
+   */
   retainOnly?(instances: readonly Instance[]): Promise<void>;
   /** Stops the nodes that the backend started and releases all ports, processes and files. */
   close(): Promise<void>;
@@ -85,7 +89,10 @@ export interface BackendOptions {
   readonly tls: boolean;
   readonly version: RedisVersion;
   readonly modules?: readonly ModuleName[];
-  /** The modules came with an image tag, so a node of a release that cannot load them starts without them. */
+  /**
+   * Whether the user has not set the option `modules`, so that any modules come from a Docker image tag. A
+   * node whose release cannot load such modules starts without them.
+   */
   readonly areModulesImplied?: boolean;
   readonly config: Readonly<Record<string, ConfigValue>>;
   readonly files: Readonly<Record<string, Uint8Array>>;
@@ -129,7 +136,8 @@ export interface NodePlan {
   readonly sentinel?: NodeProcessOptions['sentinel'];
   readonly monitoring?: {
     /**
-     * The Sentinel's id. A real Sentinel is recognised by it, and is polled for the primary called `name`.
+     * The Sentinel's id, by which the connections of a real Sentinel are recognised. The next field, `name`,
+     * is the name of the primary that the Sentinel is asked about in each poll.
      */
     readonly id: string;
     readonly name: string;
@@ -141,7 +149,7 @@ export interface NodePlan {
   };
   /** Renders the node's nodes.conf. */
   readonly nodesConf?: () => string;
-  /** The content of `nodesConf` as state, which saves a built-in node the parsing. */
+  /** The node's nodes.conf in parsed form, so that a built-in node does not have to parse the file. */
   readonly preconfigured?: PreconfiguredState | undefined;
   /** An existing disk for the new node, taken over from another node of this backend. Default: a new disk. */
   readonly disk?: Disk | undefined;
@@ -198,7 +206,10 @@ export interface Instance extends ClientHost {
   /** Asks a server that this process did not start to exit. @returns null when kill() is enough. */
   shutDown(): Promise<void> | null;
   pause(): void;
-  /** The paused node counts as running from now on, but handles nothing until resume(). */
+  /**
+   * The first half of resuming a paused node. The node counts as running from now on, but handles nothing
+   * until resume() is called.
+   */
   beginResume?(): void;
   resume(): void;
   /**
@@ -240,7 +251,8 @@ export interface NodeView {
     /** The `replica-priority` of a real replica, which `config` lacks. */
     priority?(): number;
     /**
-     * The bytes of pings and Sentinel hellos that the relay of a real master still holds for that replica.
+     * How many bytes of pings and Sentinel hello messages a real master has sent to this replica that are
+     * still waiting in our proxy.
      */
     heartbeatBytesInFlightTo?(replica: string): number;
   };
@@ -317,7 +329,10 @@ export interface BackendTime {
   ): Promise<boolean>;
   /** Resolves when the sockets are quiet and the views of the nodes are current. */
   settle(): Promise<void>;
-  /** Makes `nowMs` the time of the real servers again, which advance() did not move. */
+  /**
+   * Sets `nowMs` back to the time of the real servers. The two differ after advance(), which moves `nowMs`
+   * but cannot move a real server's clock.
+   */
   forgetSkippedTime?(): void;
 }
 
@@ -335,10 +350,7 @@ export interface UnderWay {
   readonly words: string;
   /** Whether the activity soon ends by itself. */
   readonly isTransient: boolean;
-  /**
-   * The longest time that the failover or other activity can take. It is set only if that exceeds ten
-   * seconds.
-   */
+  /** The longest time that this activity, such as a failover, can take. Default: ten seconds. */
   readonly withinMs?: number;
 }
 

@@ -37,7 +37,10 @@ type Implementations = {
     params: Decoded<ParamsOf<(typeof METHODS)[Name]>> & Subject<Name>,
   ) => unknown;
 };
-/** Methods that the cluster object lacks, and that therefore must be implemented here. */
+/**
+ * The names of the methods that exist only in the control API. The cluster object has no method to forward
+ * them to, so CONTROL_METHODS must implement them.
+ */
 type OwnName = {
   [Name in MethodName]: (typeof METHODS)[Name] extends { only: 'control' | 'rpc' | 'http' } ? Name : never;
 }[MethodName];

@@ -23,7 +23,10 @@ export class Handles {
   readonly #ids = new WeakMap<object, number>();
   #lastId = 0;
 
-  /** Registers a handle and returns its fields; undefined for any other object. */
+  /**
+   * Gives a fault, migration or similar resource an id, and returns its fields for the remote caller. The
+   * resource is disposed of when that caller disconnects. Returns undefined if `value` is no such resource.
+   */
   describe(value: object): { readonly id: number; readonly type: HandleType } | undefined {
     const fields = fieldsOf(value);
     if (fields === undefined) return undefined;
@@ -42,7 +45,10 @@ export class Handles {
       : undefined;
   }
 
-  /** Gives a handle an id, without disposing of it when the caller disconnects. */
+  /**
+   * Returns an id by which the remote caller can refer to an object, such as a fault. Unlike describe(), this
+   * does not cause the object to be disposed of when the caller disconnects.
+   */
   show(object: object): number {
     const id = this.#idOf(object);
     this.#objects.set(id, object);

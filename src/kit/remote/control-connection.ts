@@ -78,15 +78,18 @@ export class ControlConnection {
     }
   }
 
-  /** Reports the state of the nodes now, and each change before the reply that carries it. */
+  /**
+   * Calls `onState` with the state of the nodes now, and again whenever a reply brings a new state. The
+   * callback runs before the request of that reply resolves.
+   */
   watch(onState: (state: ClusterStateMessage) => void): void {
     this.#onState = onState;
     onState(this.#state);
   }
 
   /**
-   * Sends a request. Parameters and result are in their JSON form. A cancelled request is answered after its
-   * last step.
+   * Sends a request to the cluster's process. Parameters and result are in their JSON form. If the call is
+   * cancelled, the promise settles only once that process has stopped working on the request.
    */
   call(method: string, params: object): Promise<unknown> {
     if (!this.#isOpen) return Promise.reject(this.#lost());

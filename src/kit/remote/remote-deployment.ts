@@ -35,7 +35,8 @@ export interface ClusterLease extends AsyncDisposable {
 }
 
 /**
- * The members that get no forwarded type: the class implements them itself, or they work only on local nodes.
+ * The members of Deployment whose remote types are not derived automatically. RemoteDeployment either
+ * declares them itself, or lacks them because they work only in the cluster's process.
  */
 type NotDerived =
   | (keyof ShownCluster | keyof AsyncDisposable | 'node' | 'advance' | 'waitFor' | 'runUntil' | 'when')

@@ -149,7 +149,7 @@ type Named<T, Converted> = [Required<Converted>] extends [Required<T>] ? T : Con
 
 type Outcome<T> = Named<Awaited<T>, Received<Awaited<T>>>;
 
-/** A method with at most two overloads, as another process uses it. */
+/** The type of a method when it is called from another process. At most two overloads are supported. */
 type ForwardedMethod<Member> = Member extends {
   (...args: infer First): infer FirstResult;
   (...args: infer Last): infer LastResult;
@@ -178,7 +178,10 @@ export type Forwarded<Handle, Except, Properties = never> = {
     : Promise<Outcome<Handle[Name]>>;
 };
 
-/** The members that get no forwarded type: they work only on a local node, or keep their local type. */
+/**
+ * The members of TestNode whose remote types are not derived automatically. They either work only in the
+ * cluster's process, or have the same type on a RemoteNode.
+ */
 type NotDerived =
   | keyof ShownNode
   | 'createConnection'

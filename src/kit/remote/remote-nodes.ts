@@ -114,8 +114,8 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
    */
   send<T>(call: string, method: string, params: object): Promise<T> {
     const exchange = async (): Promise<T> => {
-      // Cancel local calls too, because the cluster's process cannot cancel a wait that this process drives
-      // step by step.
+      // reset({ cancel: true }) must also cancel the pending calls of this process. A wait such as
+      // waitFor(callback) loops here, where the cluster's process cannot cancel it.
       if (method === 'reset' && Reflect.get(params, 'cancel') === true) this.calls.cancelAll(BY_RESET);
       const json = toJson(call, params, (value) => this.#encode(value)) as object;
       const release = methodOf(method)?.skipsTime ? this.holdTimeouts() : undefined;
@@ -167,8 +167,8 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
   }
 
   /**
-   * Encodes a node by its `key`. Those are not unique across clusters, so a node of another handle is sent by
-   * its address.
+   * Encodes a node for a request, normally by its `key`. Keys are not unique across clusters, so a node that
+   * did not come from this connection is encoded by its address.
    */
   #encode(value: object): unknown {
     if (!(value instanceof ShownNode)) return undefined;

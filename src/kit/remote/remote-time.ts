@@ -87,8 +87,8 @@ export class RemoteTime {
   async #stepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
     await this.refresh();
     if (this.#owner.welcome.hasCommonClock) {
-      // Suspend the test runner's timeouts for the whole wait, because time also skips while the condition
-      // waits for a client.
+      // Keep skipped time from counting towards the test runner's timeouts during the whole wait. Time is
+      // also skipped while the condition awaits a Redis client.
       const release = this.#owner.holdTimeouts();
       return await this.#sleepUntil(condition, limitMs).finally(release);
     }
@@ -99,7 +99,8 @@ export class RemoteTime {
     const isNeeded = async (): Promise<boolean> => (await call('problem', { condition: 'ok' })) !== null;
     const asked = new UserCondition(condition, limitMs, {
       elapsedMs,
-      // This process does not see the nodes' events, so assume that there was one whenever time has advanced.
+      // This process cannot count the nodes' events. Use the elapsed time as `eventCount`, so that every
+      // advance of the clock counts as a new event.
       fastForward: welcome.hasVirtualTime
         ? { eventCount: elapsedMs, isNeeded, nextTurn: nextLoopTurn }
         : null,
@@ -109,15 +110,17 @@ export class RemoteTime {
       if (await unlessCancelled(Promise.resolve(held))) return elapsedMs();
       const limit = limitMs - elapsedMs();
       if (limit <= 0) return (await asked.holdsAfterAll()) ? tookMs : null;
-      // An asynchronous condition may query more than the mirrored state, so it is checked at every instant.
+      // A synchronous condition is checked again when the nodes report a change ('news'). An asynchronous one
+      // may query anything, so it is checked after every step of the clock ('instant').
       const until = typeof held === 'boolean' ? 'news' : 'instant';
       tookMs += await call<number>('step', { until, limit });
     }
   }
 
   /**
-   * Waits for a condition when both processes share one virtual clock. It checks at every instant, because
-   * time also passes between steps, and this process can change while the nodes do not.
+   * Waits for a condition when this process and the cluster's process share one virtual clock. The condition
+   * is checked after every step of the clock, and not only when a node changes. Time also passes between our
+   * requests, and the condition may depend on state in this process.
    */
   async #sleepUntil(condition: () => boolean | Promise<boolean>, limitMs: number): Promise<number | null> {
     const startMs = await this.#owner.call<number>('now');
@@ -128,8 +131,9 @@ export class RemoteTime {
     });
     for (;;) {
       const answer = unlessCancelled(Promise.resolve(asked.holds()));
-      // Set an ordinary timer for the deadline. `redis-test-cluster run` skips time only towards a timer that
-      // keeps its process alive, which our own timers do not.
+      // Set an ordinary timer, so that the clock can reach the deadline. `redis-test-cluster run` skips time
+      // only towards a timer that keeps its process alive. This package's internal timers do not keep it
+      // alive.
       const timer = setTimeout(() => undefined, Math.min(limitMs, LONGEST_DELAY_MS));
       const isMet = await answer.finally(() => clearTimeout(timer));
       const tookMs = (await this.#owner.call<number>('now')) - startMs;

@@ -7,7 +7,8 @@ import type { Kit } from '../testkit/kit.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 
 /**
- * The members of a standalone server or Sentinel group that count for the condition `'ok'`.
+ * The nodes of a standalone server or Sentinel group that waitFor('ok') checks. It leaves out a former
+ * primary behind a partition, and the nodes that reach that node but not the new primary.
  * @param isCutOff whether a former primary cannot learn that it has been replaced.
  */
 export function withoutReplacedSide(

@@ -54,7 +54,10 @@ import type {
   WhenCommandOptions,
 } from '../testkit/types.js';
 
-/** @internal What a handle needs from the layers above it. */
+/**
+ * @internal The functions for HTML reports and the HTTP API. They are passed to a Deployment, because they
+ * belong to a higher layer than this file.
+ */
 export interface Services {
   /** Writes a report when the wait times out. */
   reported<Result>(handle: Deployment, wait: Promise<Result>): Promise<Result>;
@@ -630,8 +633,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Resets or flushes the nodes between tests, for hooks and fixtures. It is checked and named like the
-   * public call that it stands for.
+   * Resets or flushes the nodes between tests, for hooks and fixtures. It makes the same checks as reset() or
+   * flush(), and its errors name that method.
    * @internal
    */
   betweenTests(plan: BetweenTestsPlan): Promise<void> {

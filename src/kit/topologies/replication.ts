@@ -31,7 +31,8 @@ export function isOnline(master: TestNode, replica: TestNode): boolean {
   const sender = master.instance.builtIn?.node.replication;
   const receiver = replica.instance.builtIn?.node.replication;
   if (sender === undefined || receiver === undefined) {
-    // A real replica may be behind by just the heartbeat bytes in flight, which the master's relay counts.
+    // A real replica also counts as caught up if it lacks only the heartbeats that are still on their way.
+    // Our proxy in front of the master counts those bytes.
     const real = master.instance.node.replication;
     const behind = real.offset() - replica.instance.node.replication.offset();
     return behind === 0 || behind === real.heartbeatBytesInFlightTo?.(replica.name);

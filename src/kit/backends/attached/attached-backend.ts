@@ -127,8 +127,8 @@ export class AttachedBackend extends ServerBackend<AttachedServer> implements Ba
 
   /** Connects to a node. One that cannot be used counts as stopped. @returns why it cannot; null if it can. */
   async #connect(server: AttachedServer): Promise<string | null> {
-    // The server is unlisted while it reconnects, so that the test's waits are neither delayed nor failed by
-    // the attempt.
+    // Take the server out of `servers` while connecting to it. The test's waits poll every server in that
+    // set, so a slow or failed attempt would otherwise delay or fail them.
     this.servers.delete(server);
     try {
       await server.ports.reopen();

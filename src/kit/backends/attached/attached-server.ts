@@ -58,7 +58,10 @@ export class AttachedServer extends ServerProcess implements Instance {
     this.log('notice', 'disconnected');
   }
 
-  /** Does nothing, like the next three methods: the handle refuses these operations on an attached node. */
+  /**
+   * Does nothing, like resume(), saveData() and loseIdentity(). On a cluster from attachCluster(), these
+   * operations are refused before they get here.
+   */
   pause(): void {}
   resume(): void {}
   saveData(): void {}

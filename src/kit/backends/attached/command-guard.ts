@@ -107,7 +107,8 @@ export function refusalOf(
     .replace('|', ' ')
     .replace(/[^ -~]/g, '?')
     .toUpperCase();
-  // Clients that probe for a feature look for the words "unknown command".
+  // If the server lacks the command, the error says "unknown command". Clients that probe for a feature look
+  // for those words.
   const reason =
     (facts ?? listed) === undefined
       ? `unknown command '${shown}'`

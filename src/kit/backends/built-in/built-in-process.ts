@@ -53,7 +53,8 @@ export class BuiltInProcess extends NodeProcess implements Instance {
     }
     if (this.#hasStarted) return;
     this.#hasStarted = true;
-    // A node that started without nodes.conf has just drawn its id, and keeps it across reset().
+    // Add nodes.conf to the files that reset() restores. A node that started without that file has just
+    // generated its id, and must keep the id after a reset.
     const { directory, files } = this.#originalDisk;
     const name = this.node.config.values['cluster-config-file'];
     const identity = [...this.disk.snapshot().files].filter(([path]) => path.endsWith(name));

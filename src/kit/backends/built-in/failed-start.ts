@@ -48,11 +48,15 @@ function isUnsupported(error: unknown, logged: readonly string[]): boolean {
   );
 }
 
-/** A line with the nearest release and the fewest modules that load the files; empty if there are none. */
+/**
+ * Returns a hint for the error of a failed start, such as "The node starts with { version: '7.4' }". It names
+ * the nearest release and the fewest modules that can load the node's files. Empty if no release can.
+ */
 function remedyFor(failed: FailedProcess, isDataFile: boolean): string {
   const { version: own, modules: given = [], sentinel } = failed.options;
   for (const version of releasesNearestTo(own)) {
-    // Some built-in releases load newer data files than their real servers do, and are not recommended.
+    // Do not suggest a release whose built-in node loads newer data files than the real server of that
+    // release.
     if (isDataFile && version !== own && newestFilesOf(version) !== version) continue;
     if (modulesProblem(given, version) !== null) continue;
     const takesModules = sentinel === undefined && modulesProblem(MODULE_NAMES, version) === null;

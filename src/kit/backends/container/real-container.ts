@@ -1,6 +1,7 @@
 /**
- * Marks the container of an `engine`, so that `run` does not replace it with built-in nodes. The mark is read
- * by another copy of this file.
+ * Marks a testcontainers container as one that must really start, because the option `engine` names its
+ * image. Without the mark, `redis-test-cluster run` would replace the container with built-in nodes. The mark
+ * is a global symbol, because a second loaded copy of this module reads it.
  */
 const REAL = Symbol.for('redis-test-cluster.real-container');
 

@@ -6,8 +6,8 @@ import type { ServerCommands } from './server-commands.js';
 import type { ServerProcess } from './server-process.js';
 
 /**
- * The TTL for keys and fields whose time has run out, so that the server expires it itself, with the usual
- * events.
+ * The TTL that advance() gives to keys and hash fields whose time has run out. The server then expires them
+ * itself, and publishes the usual events.
  */
 const LAST_TTL_MS = 2;
 /** Keys per script call, which keeps each call short on a server that others use too. */
@@ -131,7 +131,10 @@ async function untilReplicated({ control, node }: ServerProcess): Promise<void> 
   if (replicas > 0) await control.run('WAIT', String(replicas), String(CATCH_UP_MS));
 }
 
-/** Why a test would notice that this server's data was aged without its clock moving; null if it would not. */
+/**
+ * advance() cannot move a real server's clock, and shortens its TTLs instead. Returns why a test would notice
+ * the difference, such as "a client is blocked in BLPOP"; null if it would not.
+ */
 export function agingObstacle({ node, config }: ServerProcess): string | null {
   const { relay, view } = node;
   const { blockingCommand, observers } = relay;

@@ -43,7 +43,10 @@ const ENGINE_VARIABLE = 'REDIS_TEST_CLUSTER_ENGINE';
 /** The prefix that marks an `engine` string as a container image. */
 const IN_CONTAINER = 'docker:';
 
-/** @param option checked by the schema of the start options. @returns null for built-in nodes. */
+/**
+ * Returns the real server to run, as a program or a container image; null for built-in nodes.
+ * @param option the start option `engine`, already validated. Default: REDIS_TEST_CLUSTER_ENGINE.
+ */
 export function engineOf(option: EngineOption | undefined): Engine | null {
   const given = option ?? variable(ENGINE_VARIABLE) ?? '';
   if (typeof given === 'string') {
@@ -62,10 +65,16 @@ function absolute(word: string, position = 0): string {
   return canBePath && existsSync(word) ? resolvePath(word) : word;
 }
 
-/** The release of each engine, cached because `--version` takes as long as a start. */
+/**
+ * The release of each server program, such as redis-server. It is cached, because running `--version` takes
+ * as long as starting the server.
+ */
 const releases = new Map<string, RedisVersion>();
 
-/** The built-in release that is nearest to the engine's. @throws RedisTestClusterError START_FAILED */
+/**
+ * Runs a server program, such as redis-server, with `--version`, and returns the nearest built-in release.
+ * @throws RedisTestClusterError START_FAILED
+ */
 export async function releaseOfEngine(engine: Program): Promise<RedisVersion> {
   const known = releases.get(JSON.stringify(engine));
   if (known !== undefined) return known;

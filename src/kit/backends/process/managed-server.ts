@@ -133,8 +133,8 @@ export class ManagedServer extends ServerProcess implements Instance {
   }
 
   /**
-   * Gives the node a new identity. A cluster node gets a fresh nodes.conf, because the handle reads that file
-   * before the server would have written one.
+   * Makes the node start with a new id. A Sentinel's configuration file is deleted. A cluster node gets a
+   * fresh nodes.conf instead, because we read that file before the server would have written one.
    */
   loseIdentity(): void {
     if (this.#isSentinel) this.disk.erase(CONFIG_FILE);

@@ -1,4 +1,7 @@
-/** The ACL user with which the handle controls the servers that it starts, whatever a test does to the other users. */
+/**
+ * An ACL user that this package adds to the real servers that it starts. The package logs in as that user, so
+ * it keeps control whatever a test does to `default` or to the test's own users.
+ */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';

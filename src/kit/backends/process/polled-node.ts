@@ -1,4 +1,4 @@
-/** What the handle knows about one run of a real server: the result of the last poll. */
+/** The state of a real server as of the last poll. Each start of the server gets a new PolledNode. */
 
 import { realNowMs } from '../../../runtime/natives.js';
 import { readNodesConf } from '../../../server/cluster/nodes-conf/nodes-conf.js';

@@ -64,7 +64,10 @@ export async function openProcessBackend(
   }
 }
 
-/** The ports of a node's relay and of its server, and the address that it announces to the other servers. */
+/**
+ * The addresses of one real server. Our proxy in front of the server listens on `ports`, and the server
+ * itself on `inner`. `announced` is the address that the server gives to its peers.
+ */
 interface Site {
   readonly ports: NodePorts;
   readonly inner: InnerPorts;
@@ -101,7 +104,8 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     // has more than one loopback address.
     const hasPeerSource = !inContainer && process.platform === 'linux' && options.host === LOOPBACK;
     this.peerSource = hasPeerSource ? '127.0.0.99' : null;
-    // Servers in a container cannot reach the relays, so they announce their own ports.
+    // Servers in a container cannot reach our proxies on the host, so they announce their own ports. Those
+    // ports must be hidden from clients, which would otherwise bypass the proxies.
     this.hidesAddresses = inContainer;
     this.#options = options;
     this.#machine = machine;
@@ -241,7 +245,9 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
           isSentinel,
           announced,
           inner,
-          // In a container, connections arrive through mapped ports, and the server starts in its folder under another path.
+          // In a container, bind to all interfaces, because connections arrive through mapped ports. The
+          // directory is `.` there, because the server starts in its folder, whose path differs from that on
+          // the host.
           bind: this.kind === 'container' ? '0.0.0.0' : ports.host,
           directory: this.kind === 'container' ? '.' : disk.path,
           master: plan.replicaOf?.() ?? plan.firstMaster ?? null,

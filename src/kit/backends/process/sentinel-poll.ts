@@ -40,8 +40,9 @@ export async function pollSentinel(control: ServerCommands, name: string): Promi
 }
 
 /**
- * Whether the Sentinel has received INFO from this node. A failover clears the run id of the primary, but not
- * the age of its INFO. That age is 0 both before INFO and just after it.
+ * Whether the Sentinel has received INFO from this node. Neither field tells that alone. A failover clears
+ * the primary's `runid`. `info-refresh`, the age of the last INFO, is 0 both before the first INFO and just
+ * after one.
  */
 function hasInfo(fields: ReadonlyMap<string, string>): boolean {
   return fields.get('runid') !== '' || fields.get('info-refresh') !== '0';

@@ -50,7 +50,7 @@ export abstract class ServerBackend<Server extends ServerProcess> implements Abi
   }
 
   /**
-   * Opens the ports of a relay.
+   * Opens the ports of the proxy in front of one real server.
    * @param port the client port; null for a free one.
    */
   protected async openPorts(bus: BusPorts | null, port: number | null): Promise<NodePorts> {

@@ -157,8 +157,8 @@ async function clear(initial: InitialState): Promise<void> {
 }
 
 /**
- * Restores a Sentinel's ACL users. Rejects if anything else has changed, because a Sentinel saves every
- * change of its state, and only a restart undoes one.
+ * Resets a real Sentinel by restoring its ACL users. Rejects if more than the users has changed. A Sentinel
+ * saves every change of its state, and only a restart can undo such a change.
  */
 async function clearSentinel({ server, files, users, sentinelState }: InitialState): Promise<void> {
   const current = await settingsOf(server);

@@ -1,4 +1,7 @@
-/** The handle's own connection to a real server. It logs in, and reconnects when it was closed, as by CLIENT KILL. */
+/**
+ * The connection on which this package sends its own commands, such as polls, to a real server. It logs in,
+ * and reconnects after it was closed, for example by CLIENT KILL.
+ */
 import RedisParser from 'redis-parser';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { holdProcessFor } from '../../../runtime/natives.js';

@@ -6,7 +6,7 @@ import type { BackendOptions, NodeAddress } from '../backend.js';
 import type { InnerPorts } from './machine.js';
 
 interface ConfigurationOptions extends BackendOptions {
-  /** The line that declares the handle's user. */
+  /** The configuration line that adds this package's own ACL user; empty if no user is added. */
   readonly users: string;
   /** The master of a replica without cluster mode. */
   readonly master: NodeAddress | null;
@@ -65,8 +65,8 @@ export function configurationOf(options: ConfigurationOptions): string {
     'cluster-announce-bus-port': announced.busPort,
     ...(peerSource === null ? {} : { 'bind-source-addr': peerSource }),
   });
-  // Sentinels pass these addresses on to clients, who must reach the relays. The lines come first, so that
-  // the user's directives override them.
+  // Announce the address of our proxy, because Sentinels pass announced addresses on to clients. These lines
+  // come first in the file, so that the user's directives override them.
   lines.unshift(...linesOf({ 'replica-announce-port': announced.port }));
   if (options.isSentinel)
     lines.unshift(

@@ -1,13 +1,17 @@
-/** Tells the server that we started from another one that has taken its port. Only commands without effects are sent. */
+/**
+ * Checks that the server on a port is the one that we started, and not an unrelated server that has taken the
+ * port. The check sends only read-only commands.
+ */
 import { join } from 'node:path';
 import { infoField, type ServerCommands } from './server-commands.js';
 import type { ServerDisk } from './server-disk.js';
 import { CONFIG_FILE, PID_FILE } from './server-runner.js';
 
 /**
- * Whether the server that replies is the one that we started. Any one proof is enough, because a wrapper can
- * move the configuration or pid file, and a server with `--aclfile` lacks the handle's user.
- * @param ownUser the handle's ACL user, whose password is random.
+ * Whether the server that replies is the one that we started. The path of its configuration file, its pid or
+ * our ACL user must match. One match is enough: a wrapper script can move the configuration or pid file, and
+ * a server with `--aclfile` lacks our user.
+ * @param ownUser the ACL user that this package has added, whose password is random.
  */
 export async function isOwnServer(
   control: ServerCommands,

@@ -1,4 +1,8 @@
-/** A node that is a real server: joins its relay with the handle's view of it. Subclasses start and stop it, or attach to it. */
+/**
+ * The base class of a node that is a real Redis or Valkey server. It holds the proxy through which clients
+ * reach the server, and the server's state as of the last poll. A subclass either starts and stops the
+ * server, or connects to one that is already running.
+ */
 
 import type { TopologyKind } from '../../../api/capabilities.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
@@ -25,7 +29,7 @@ import { keyCountsOf } from './server-view.js';
 export interface ServerOwner extends RelayBackend, Pick<Backend, 'version' | 'pump' | 'network' | 'random'> {
   readonly topology: TopologyKind;
   readonly observer: NodeObserver;
-  /** The arguments of AUTH for the handle; empty if it needs no login. */
+  /** The arguments of AUTH for this package's own connections; empty if they need no login. */
   readonly login: readonly ByteString[];
 }
 
@@ -57,7 +61,7 @@ export abstract class ServerProcess implements RelayHost {
   readonly version: RedisVersion;
   readonly network: Network;
   readonly login: readonly ByteString[];
-  /** The ports of the server's relay, to which clients connect. */
+  /** The ports to which clients connect. They belong to our proxy in front of the server. */
   readonly ports: NodePorts;
   /** Where the server itself listens. */
   place: Place;
@@ -127,7 +131,7 @@ export abstract class ServerProcess implements RelayHost {
     return this.#node ?? this.#notRunning();
   }
 
-  /** The handle's own connection, which bypasses the relay. */
+  /** This package's own connection to the server. It is direct, while clients go through our proxy. */
   get control(): ServerCommands {
     return this.#control ?? this.#notRunning();
   }
@@ -254,7 +258,10 @@ export abstract class ServerProcess implements RelayHost {
     this.backend.observer.onLog({ atMs: this.backend.time.nowMs, node: this.name, level, text });
   }
 
-  /** Closes the relay and stops polling. @param lastWork runs before the handle's own connection is closed too. */
+  /**
+   * Closes the proxy in front of the server, and stops polling the server.
+   * @param lastWork sends last commands on this package's own connection, which is closed afterwards.
+   */
   protected disconnect(lastWork?: (control: ServerCommands) => Promise<void>): void {
     const { node } = this;
     const myself = node.cluster?.state.myself;

@@ -15,7 +15,7 @@ interface Answer {
   readonly isOwn: boolean;
 }
 
-/** How to recognise a server that we started. */
+/** Checks that tell the server that we started from an unrelated server on the same port. */
 interface ServerProof {
   /** Whether the server that replies is the one that we started. */
   isOwn(): Promise<boolean>;
@@ -25,8 +25,8 @@ interface ServerProof {
 /**
  * Waits until the server accepts commands.
  * @param acceptsLoading whether a server that is still loading its data counts as started.
- * @param proof without it, any server that replies counts.
- * @returns why it did not start; null if it did.
+ * @param proof checks that the reply is from the server that we started. By default any server counts.
+ * @returns why the server did not start; null if it did.
  */
 export async function untilServing(
   runner: Pick<ServerRunner, 'startLimitMs' | 'problem'>,
@@ -49,8 +49,8 @@ export async function untilServing(
     if (problem !== null) return problem;
     if (answer !== undefined && 'message' in answer) reason = answer.message;
     else if (answer?.isOwn === false) {
-      // A server that refuses our login may still be the one that we started. Report the refusal once that
-      // one has had time to bind its port.
+      // A server that refuses our login cannot be identified, so it may still be ours. Report the refusal
+      // only after our server has had time to bind its port.
       const refusal = accessProblem(answer.reply, control);
       if (proof?.hasPidFile() === true) boundAtMs = Math.min(boundAtMs, realNowMs());
       if (refusal !== null && realNowMs() > boundAtMs + BIND_MS) return refusal;

@@ -122,7 +122,8 @@ export class ServerTime implements BackendTime {
       assertNotCancelled();
       if (await condition()) return true;
       if (realNowMs() >= endMs) return false;
-      // On a busy machine, polling must leave this process time to relay the heartbeats.
+      // Wait longer after a slow poll. The servers' heartbeats go through a proxy in this process, which
+      // needs time to forward them on a busy machine.
       const restMs = Math.min(3 * (realNowMs() - startMs), MAX_BACKOFF_MS);
       await holdProcessFor(pause(Math.max(pollMs, restMs)));
       await timers?.advance(Math.round(realNowMs() - startMs));

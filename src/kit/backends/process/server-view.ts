@@ -97,8 +97,9 @@ function stateOf([nodes, info, slots]: readonly ServerReply[], host: ClusterHost
       .map(([id]) => id),
   );
   for (const node of state.nodes.list) {
-    // An offset of 1 marks a node as listed in CLUSTER SLOTS. The replica of a master without slots is never
-    // listed, but is marked too, so that nothing waits for it.
+    // Record that CLUSTER SLOTS lists a node by giving the node the replication offset 1. CLUSTER SLOTS never
+    // lists the replica of a master without slots. Such a replica gets the offset too, so that nothing waits
+    // for it to appear.
     if (listed.has(node.id) || node.replicaOf?.slots.count === 0) node.replicationOffset = 1;
     if (!node.isMyself && connected.has(node.id)) node.link = linkTo(node);
   }

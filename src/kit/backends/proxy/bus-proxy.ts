@@ -82,8 +82,8 @@ export class BusProxy implements BusPorts {
 }
 
 /**
- * Proxies one bus link. Its first message shows which server opened it, so fault rules apply to the TCP
- * handshake only then.
+ * Proxies one cluster bus connection. Only the first message shows which server opened the connection. So the
+ * effect of faults on the TCP handshake is simulated when that message arrives.
  */
 class BusLinkProxy {
   readonly #receiver: Instance;

@@ -1,4 +1,7 @@
-/** A server sees the relay's sockets, not the clients'. This translates between the two in commands and replies. */
+/**
+ * Translates client addresses in commands and replies, such as CLIENT KILL and CLIENT LIST. Clients reach a
+ * real server through our proxy, so the server sees the proxy's addresses instead of theirs.
+ */
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import {
   decodeItem,
@@ -44,15 +47,15 @@ export class ClientAddresses {
   }
 
   /**
-   * Replaces the relay's addresses in a reply with the clients'.
+   * Replaces our proxy's socket addresses with those of the clients, in a reply such as that of CLIENT LIST.
    * @param command the command's name and subcommand in lower case.
    */
   inReply(command: string, frame: ReplyFrame, caller: SocketAddresses): ReplyFrame {
     if (!/^(?:client (?:info|list)|acl log|(?:slow|command)log get)$/.test(command)) return frame;
     const reply = decodeItem(frame);
     if (command === 'client info')
-      // Learn from CLIENT INFO which address the server sees for this client. Behind a NAT it is not the
-      // relay's.
+      // Learn from CLIENT INFO which address the server sees for this client. Behind a NAT, that differs from
+      // the address of our proxy's socket.
       for (const [, address = '', localAddress = ''] of reply.text?.matchAll(ADDRESS_FIELDS) ?? [])
         this.add(caller, { address, localAddress });
     if (command.endsWith('get')) for (const entry of reply.items ?? []) this.#inLogEntry(entry);

@@ -1,11 +1,14 @@
 /**
- * Makes a server see a client's disconnect ahead of later commands of other clients. The relay forwards both
- * within microseconds, and a server that reads them together still gives a job or a message to the closed
- * connection. So the commands wait until the server has closed it.
+ * Keeps the order when client A disconnects and client B then sends a command. Our proxy forwards both to the
+ * real server within microseconds. A server that reads them together may still give a job or a message to A.
+ * So B's command waits until the server has closed A's connection.
  */
 import { startRealTimer } from '../../../runtime/natives.js';
 
-/** Real time after which a server that is busy or unreachable no longer holds up the relay. */
+/**
+ * The longest real time for which commands wait for the server to close a client's connection. A busy or
+ * unreachable server would otherwise hold them up indefinitely.
+ */
 const LONGEST_WAIT_MS = 250;
 
 interface Step {

@@ -1,6 +1,7 @@
 /**
- * Applies partitions to MIGRATE between real servers. Its connection looks like a client's, so the target's
- * relay recognizes it by the MIGRATE that another server is running.
+ * Applies network partitions to MIGRATE between real servers. To our proxy in front of the target, the source
+ * server looks like any client. So a RESTORE counts as part of a migration if some server is running a
+ * MIGRATE to that target.
  */
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
 import type { CommandAction } from '../../../server/node/clients/command-interceptor.js';

@@ -1,4 +1,7 @@
-/** Hides the handle's polling connection and its ACL user from replies, because built-in nodes have neither. */
+/**
+ * Hides this package's polling connection from a real server's CLIENT LIST, and its ACL user from ACL USERS
+ * and ACL LIST. Built-in nodes have neither.
+ */
 import { decodeItem, encodeItem, type ReplyFrame } from '../../../server/resp/reply-decoder.js';
 import type { RelayHost } from './relay-host.js';
 

@@ -1,4 +1,4 @@
-/** What a relay needs from its server and from the backend. */
+/** The interfaces that a relay depends on. A relay is the proxy between clients and one real server. */
 import type { AdvertisedAddress } from '../../../server/cluster/describe/endpoint.js';
 import type { Config } from '../../../server/config/config.js';
 import type { NodeEvent } from '../../../server/node/ports.js';
@@ -7,27 +7,37 @@ import type { ErrorReply } from '../../../server/resp/reply.js';
 import type { Instance, NodePlan, NodeView } from '../backend.js';
 import type { ServerLink, ServerLinkHandlers } from '../process/server-link.js';
 
-/** The part of a backend that all of its relays share. */
+/**
+ * The state and lookups that all relays of a cluster share. A relay is the proxy in front of a real server.
+ */
 export interface RelayBackend {
-  /** `aheadMs` is how far advance() has moved the cluster's clock ahead of the servers'. */
+  /**
+   * The time that tests see. advance() cannot move the clocks of real servers, so `nowMs` is ahead of those
+   * clocks by `aheadMs`.
+   */
   readonly time: { readonly nowMs: number; readonly aheadMs: number };
-  /** The ACL user that the handle has added to the servers. */
+  /** The ACL user that this package has added to the servers for its own commands. */
   readonly ownUser?: string | undefined;
   /** The source address of connections between servers; null if they have none of their own. */
   readonly peerSource: string | null;
-  /** Whether the servers announce their own addresses, so that a client which learned one would bypass the relay. */
+  /**
+   * Whether node addresses in replies must be replaced with those of our proxies. That is needed when the
+   * servers announce their own addresses, with which a client would bypass the proxies.
+   */
   readonly hidesAddresses: boolean;
-  /** The address of the relay of the node with this id. */
+  /** The address of our proxy in front of the node with this id. */
   relayOf(id: string): AdvertisedAddress | undefined;
   /** The name of the server that announces this port. */
   nameOfPeer?(port: number): string | undefined;
   /** The name of the Sentinel that gives its connections this client name. */
   nameOfSentinel?(clientName: ByteString): string | undefined;
-  /** The address of the relay of the server that announces this port. */
+  /** The address of our proxy in front of the server that announces this port. */
   relayAt?(port: number): AdvertisedAddress | undefined;
-  /** The server that is running a MIGRATE to the server of this name. */
+  /**
+   * Finds a running MIGRATE to the server named `target`. `source` is the name of the server that runs it.
+   */
   migrationTo?(target: string): { readonly source: string; readonly command: object } | undefined;
-  /** Opens relays for nodes that have joined the cluster. */
+  /** Looks for nodes that have joined the cluster, and opens a proxy in front of each. */
   discoverNodes?(): Promise<void>;
   /** Why a command must not reach a server; null if it may. */
   refusalOf?(argv: readonly ByteString[]): ErrorReply | null;
@@ -62,7 +72,10 @@ export interface RelayHost
   isPeer(address: string): boolean;
   emit(event: NodeEvent): void;
   connect(handlers: ServerLinkHandlers): ServerLink;
-  /** Runs a callback as an input of the relay, and then writes the output that it produced for clients. */
+  /**
+   * Runs a callback that handles an event, such as data from the server. Then writes the output that the
+   * callback has produced for clients.
+   */
   input(run: () => void): void;
   onPolled(): void;
   /** Polls the server. */

@@ -43,7 +43,8 @@ export class Relay {
       barrier: new CloseBarrier(),
     };
     const { clock } = host.network;
-    // A stub for the relay's hooks for logins, output limits and statistics, which the real server handles.
+    // A no-op for the callbacks of client sessions that concern logins, output limits and statistics. The
+    // real server handles those itself.
     const nothing = (): null => null;
     this.#owner = {
       version: host.version,
@@ -113,7 +114,8 @@ export class Relay {
     const session = new ClientSession(this.#owner, ++this.#lastId, 'normal', connection);
     session.setRequestLimits(requestLimitsOf(this.#host));
     this.sessions.set(session.id, session);
-    // Connect to the server at once, because the server counts its clients and may have no room.
+    // Connect to the server before the client's first command. The server counts its connections, and may
+    // reject this one because of `maxclients`.
     if (!this.#isTestKit(session)) this.#connectionOf(session);
     return session;
   }

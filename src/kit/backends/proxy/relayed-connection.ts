@@ -1,4 +1,7 @@
-/** One client's connection through the relay. Commands go to the server as they arrive, without waiting for earlier replies. */
+/**
+ * One client's connection through our proxy to a real server. Commands go to the server as they arrive,
+ * without waiting for earlier replies.
+ */
 
 import { realNowMs, startRealTimer } from '../../../runtime/natives.js';
 import type { ClientSession } from '../../../server/node/clients/client-session.js';
@@ -15,8 +18,9 @@ import { ReplicationPipe } from './ruled-pipe.js';
 import { withServerTimestamps } from './timestamps.js';
 
 /**
- * An unknown command, sent to the server in place of one that the relay answers with an error. Like any
- * rejected command, it aborts a transaction and uses up ASKING.
+ * A command name that no server knows. When our proxy answers a command with an error itself, it sends this
+ * name to the server instead. The server rejects it, which aborts an open transaction and uses up ASKING, as
+ * a real error would.
  */
 const PLACEHOLDER = 'refused-by-redis-test-cluster';
 /** The errors that EXEC returns as they are, without EXECABORT. */
@@ -26,7 +30,7 @@ const CONNECTING = new Set(['migrate', 'replicaof', 'slaveof']);
 const SCRIPTING = new Set(['eval', 'evalsha', 'fcall', 'script', 'function']);
 /** Matches the name MIGRATE as a string in Lua, or as an argument that a script may pass on. */
 const MIGRATE = /(^|["'[])migrate($|["'\]])/i;
-/** The relay stops reading from the server while a client has this much unread output. */
+/** Our proxy stops reading from the server while a client has this much unread output. */
 const UNREAD_BYTES = 4 * 1024 * 1024;
 const UNREAD_POLL_MS = 5;
 
@@ -89,7 +93,10 @@ export class RelayedConnection {
     this.#sendOwn(['auth', ...login], () => undefined);
   }
 
-  /** Resolves when everything that the server has written to this connection so far has passed through. */
+  /**
+   * Resolves when everything that the server has written to this connection so far has been forwarded to the
+   * client.
+   */
   roundTrip(): Promise<void> {
     const canPing = this.isIdle && !this.#matcher.isInTransaction && this.#session.replyMode !== 'skip';
     return new Promise((resolve) => this.#sendOwn(canPing ? ['ping'] : [], resolve));
@@ -151,7 +158,10 @@ export class RelayedConnection {
     return refusal === null;
   }
 
-  /** The connection is a Sentinel's, so faults between nodes apply to it from this command on. */
+  /**
+   * Marks this connection as coming from a Sentinel. From the command `argv` on, faults between nodes, such
+   * as partitions, apply to the connection.
+   */
   becomeLinkOf(sentinel: string, argv: readonly ByteString[]): void {
     if (this.#isStream) this.#send(argv);
     else this.#afterReplies(() => this.#startStream(sentinel, argv));

@@ -34,7 +34,7 @@ export interface RelayedCommand extends SentCommand {
   readonly needsRefresh?: boolean;
 }
 
-/** What the connections of one relay share. */
+/** The state that all proxied client connections to one real server share. */
 export interface RelayContext {
   readonly host: RelayHost;
   readonly clientAddresses: ClientAddresses;
@@ -44,7 +44,10 @@ export interface RelayContext {
 
 type Part = ReplyPart<RelayedCommand>;
 
-/** How many bytes of a reply the interceptor gets, which is enough for the summary in a report. */
+/**
+ * How many leading bytes of a reply are passed to `interceptor.onReply()`. They are enough to summarize the
+ * reply in an HTML report.
+ */
 const OBSERVED_BYTES = 512;
 const REPORTS_ADDRESSES = new Set(['acl', 'client', 'cluster', 'commandlog', 'slowlog']);
 
@@ -63,8 +66,9 @@ export class RelayedOutput {
   }
 
   /**
-   * The offset for timestamps on this connection. It is 0 for other nodes, and for the handle's own work such
-   * as snapshot(), because DUMP payloads contain the server's timestamps.
+   * How far Unix timestamps on this connection are shifted, to account for the time that advance() has
+   * skipped. The shift is 0 on connections between servers, and for this package's own calls such as
+   * snapshot(), because DUMP payloads contain the server's unshifted timestamps.
    */
   get aheadMs(): number {
     const { host } = this.#context;
@@ -199,7 +203,10 @@ export class RelayedOutput {
   }
 }
 
-/** Copies the effect of a successful command to the relay's session, where faults and filters look for it. */
+/**
+ * Updates our record of a client after a successful CLIENT, HELLO or RESET, for example its name and RESP
+ * version. Faults and their filters read that record.
+ */
 function followCommand(session: ClientSession, { name, argv }: SentCommand): void {
   if (name === 'client') followClientCommand(session, argv);
   else if (name === 'hello' && argv.length > 1) {

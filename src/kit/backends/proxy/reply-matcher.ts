@@ -7,8 +7,8 @@ export interface SentCommand {
   /** The command's name in lower case. */
   readonly name: string;
   /**
-   * The command and its arguments. Empty if the server was sent nothing: the entry only keeps its place among
-   * the replies.
+   * The command and its arguments. Empty for a placeholder, which was not sent to the server and only marks a
+   * position in the order of replies.
    */
   readonly argv: readonly ByteString[];
 }

@@ -1,4 +1,7 @@
-/** Replaces the addresses in a real Sentinel's replies and events with those for clients: of the relays, or of mapAddresses(). */
+/**
+ * Rewrites the node addresses in a real Sentinel's replies and events. Clients get the addresses of our
+ * proxies instead, or those that the test has set with mapAddresses().
+ */
 import type { AdvertisedAddress } from '../../../server/cluster/describe/endpoint.js';
 import {
   decodeItem,

@@ -25,7 +25,10 @@ export class TimeObservers {
     return this.#scriptReadsClock ? 'a script reads the server clock with TIME' : null;
   }
 
-  /** Why the test would notice a rewritten TTL as a change of the key; null if it would not. */
+  /**
+   * Describes a client that would see a key as modified when advance() rewrites its TTL, because of WATCH or
+   * CLIENT TRACKING. Null if there is no such client.
+   */
   get ofKeyChanges(): string | null {
     if (this.#watching.size > 0) return 'a client has keys under WATCH';
     return this.#tracking.size > 0 ? 'a client uses CLIENT TRACKING' : null;

@@ -54,8 +54,8 @@ export class ApiSession {
   }
 
   /**
-   * Runs a node's commands one at a time. They queue here rather than on the node's connection, which is
-   * closed when a command is abandoned.
+   * Runs a node's commands one at a time. They wait in this queue instead of being pipelined, because the
+   * connection to the node is closed when a caller abandons its command.
    */
   #enqueue(node: object, run: () => unknown): Promise<unknown> {
     const result = Promise.resolve(this.#commands.get(node)).then(run);

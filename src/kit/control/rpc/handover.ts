@@ -8,11 +8,14 @@ const SETTLE_MS = 1000;
 
 export class Handover {
   readonly #cluster: Deployment;
-  /** Whether the previous test file reset the cluster before each test, so that its data can be discarded. */
+  /**
+   * Whether the cluster may hold leftover data that should be deleted before the next test file. That is so
+   * after a file that reset the cluster before each of its tests.
+   */
   #hasLeftovers = false;
   /**
-   * Whether the cluster was healthy when it was shared. If not, as with `formed: false`, a reset would only
-   * undo the work of the global setup.
+   * Whether the cluster was healthy when shareCluster() was called. If it was not, as with `formed: false`,
+   * bad health is no reason for a reset, which would only undo the work of the global setup.
    */
   readonly #wasHealthy: boolean;
   #ready: Promise<void> = Promise.resolve();

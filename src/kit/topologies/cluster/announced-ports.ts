@@ -6,10 +6,11 @@ import type { Kit } from '../../testkit/kit.js';
 import { STANDARD_PORTS } from '../../testkit/names/node-addresses.js';
 
 /**
- * Applies the announced ports in `config` to nodes that have IP addresses of their own. Real nodes learn the
- * announced ports of each other when they meet, so a formed cluster has them from its start.
- * @returns a function that turns the address of a node into the one that the others know.
- * @throws RedisTestClusterError INVALID_ARGUMENT if the nodes could not have met.
+ * Applies directives such as `cluster-announce-port` to nodes that have IP addresses of their own. Real nodes
+ * learn each other's announced ports during CLUSTER MEET. Nodes that start as a formed cluster must therefore
+ * know those ports already.
+ * @returns a function that maps a node's address to the address that its peers know.
+ * @throws RedisTestClusterError INVALID_ARGUMENT if real nodes could not reach each other with this `config`.
  */
 export function announcedBy(
   config: BackendOptions['config'],
@@ -40,8 +41,8 @@ export function hasMisledReplica({ hostnames, members }: Kit): boolean {
 }
 
 /**
- * Describes a master whose announced port does not lead its replica to it; null if there is none. The port
- * can be an earlier one, which CONFIG REWRITE has saved.
+ * Describes a master that its replica cannot reach, because the master announces a wrong port; null if there
+ * is none. One cause is an outdated port that CONFIG REWRITE has saved.
  */
 export function wronglyAnnouncedPort({
   members,

@@ -181,8 +181,9 @@ export async function rollingReplace(
   if (problem !== null)
     invalid(call, `the cluster must be ok: ${readinessProblem(kit, () => true) ?? problem}`);
   const steps: Replacement[] = [];
-  // Begin with masters that have lost their slots in a failover. Their successors may have no replica, and
-  // would otherwise take the new replicas of other masters by replica migration.
+  // First replace the masters that have lost their slots in a failover. The node that took over from such a
+  // master may have no replica. Replica migration would otherwise move a replica to it that we have just
+  // added to a different shard.
   const deposed = kit.nodes.masters.filter((master) => isReplaced(kit, master));
   for (const replaced of [...deposed, ...kit.nodes.replicas, ...actingMasters(kit)]) {
     const isEmpty = replaced.role === 'master' && lacksElection(replaced, kit.backend);

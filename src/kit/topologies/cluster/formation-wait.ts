@@ -7,16 +7,16 @@ import { TimeControl } from '../../testkit/time/time-control.js';
 import { FORMATION_LIMIT_MS } from '../../testkit/topology.js';
 
 /**
- * The largest cluster in which every replica announces itself to all others. Beyond it, that could be a
- * million messages.
+ * The most nodes for which each replica broadcasts its replication offset at the start. In a larger cluster a
+ * replica tells only its master, because the broadcasts could take a million messages.
  */
 const MAX_ANNOUNCED = 200;
 
 /**
- * Makes all nodes list the replicas without delay. Redis lists a replica in CLUSTER SLOTS once it has heard
- * of an offset other than 0 from it, which begins with the first ping in its master's stream. By heartbeats
- * alone that update takes seconds to spread in a small cluster and minutes in one of a hundred nodes; so each
- * replica broadcasts it at once, as it would after a promotion.
+ * Makes all nodes list the replicas in CLUSTER SLOTS without delay. Redis lists a replica once it has heard
+ * that the replica's offset is above 0. The offset rises with the master's first replication ping. Heartbeats
+ * take seconds to spread that in a small cluster, and minutes among a hundred nodes. So each replica
+ * broadcasts its offset at once, as it would after a promotion.
  */
 export async function announceReplicas(pump: RealTimePump, nodes: readonly TestNode[]): Promise<void> {
   const replicas = nodes.filter((node) => node.process.node.cluster?.state.myself.isReplica === true);

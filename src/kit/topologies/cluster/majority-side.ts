@@ -47,8 +47,8 @@ export class MajoritySide {
   get nodes(): readonly TestNode[] {
     const { members, links, backend } = this.#kit;
     if (!links.isCutting) return members;
-    // Real servers bypass the cache, because only built-in nodes have a counter that shows each change of
-    // view.
+    // Always recompute for real servers. Only built-in nodes count the changes to their cluster state, and
+    // the cache needs that count to know when it is outdated.
     if (backend.kind !== 'built-in' || this.#updateInputs()) {
       const cutOff = cutOffNodes(this.#kit);
       this.#nodes = members.filter((node) => !cutOff.has(node));

@@ -43,7 +43,7 @@ export async function migrateSlot(kit: ClusterKit, options: MigrateSlotOptions):
     if (pauseAt === undefined) await move.continue();
     else await move.continueTo(pauseAt);
   } catch (error) {
-    // Abort the failed migration here, because the caller gets no handle to it.
+    // Abort the failed migration here. The caller gets only the error, and has no object to call abort() on.
     if (move.state !== 'node-dst' && move.state !== 'node-src')
       await uninterrupted(() => move.abort()).catch(() => undefined);
     throw error;

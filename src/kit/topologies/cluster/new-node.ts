@@ -1,4 +1,7 @@
-/** Checks the release and the zone of a new node, finds its functions, and creates it. */
+/**
+ * Prepares a node for addNode(): validates its version and availability zone, finds the Redis function
+ * libraries to copy to it, and creates it.
+ */
 
 import { assertAble } from '../../../api/refusals.js';
 import { invalid } from '../../../base/arguments.js';
@@ -44,7 +47,7 @@ export function planNewNode(
 function checkRdbFormat(version: RedisVersion, master: TestNode): void {
   const reads = releaseOf(version).rdbVersion;
   const writes = releaseOf(master.version).rdbVersion;
-  // Valkey 9 sends the format of 7.2 to replicas of other releases.
+  // A Valkey 9 master sends the RDB format of Redis 7.2 to a replica that cannot read Valkey's own format.
   const sends = writes >= RDB_VERSION_VALKEY && reads < RDB_VERSION_VALKEY ? RDB_VERSION_72 : writes;
   if (isReadable(sends, reads, master.instance.node.config.values['rdb-version-check'] === 'relaxed')) return;
   invalid(
@@ -54,9 +57,9 @@ function checkRdbFormat(version: RedisVersion, master: TestNode): void {
 }
 
 /**
- * The function libraries to copy to a new master. redis-cli asks the node that its user names. Here it is the
- * first master that has functions, because one that was added without them has none.
- * @returns the source code, which unlike FUNCTION DUMP also suits a node of an older release.
+ * Returns the function libraries to copy to a new master. redis-cli takes them from the node on its command
+ * line. We take them from the first master that has any, because a master may have been added without them.
+ * @returns the source code of each library. Unlike FUNCTION DUMP, it also loads on an older release.
  */
 export async function librariesToCopy(
   { pump }: Kit,

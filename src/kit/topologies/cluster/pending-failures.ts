@@ -1,4 +1,7 @@
-/** What the nodes of a cluster have yet to do about stopped nodes. advance() on real servers cannot skip it. */
+/**
+ * Finds node failures that a cluster has yet to detect or recover from. Real servers need real time for that,
+ * so advance() cannot skip over it.
+ */
 
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import type { UnderWay } from '../../backends/backend.js';

@@ -1,6 +1,7 @@
 /**
- * A preconfigured cluster: it starts in the state that handshakes, heartbeats and the first sync would reach in about ten
- * seconds. Replicas really synchronize, without the delays. Anything else converges normally afterwards.
+ * Starts built-in nodes as a cluster that is already formed. They begin in the state that handshakes,
+ * heartbeats and the first sync would reach in about ten seconds. Replicas do synchronize, but without the
+ * usual delays. The remaining state spreads by normal gossip afterwards.
  */
 
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';

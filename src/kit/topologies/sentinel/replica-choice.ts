@@ -1,6 +1,6 @@
 /**
- * Waits that keep a Sentinel from promoting an unresponsive replica. It would choose one for a few more
- * seconds, and then wait for its promotion in vain.
+ * Delays a failover until the Sentinel would choose a responsive replica. For a few seconds after a replica
+ * stops answering, a Sentinel may still choose it, and would then wait in vain for the promotion.
  */
 import type { Kit } from '../../testkit/kit.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -23,8 +23,9 @@ const RECONNECT_MS = 25_000;
 const FIRST_OFFSET_MS = 12_000;
 
 /**
- * Waits until the Sentinels would not prefer a replica that is loading. A loading replica reports the offset
- * 1, which beats the other replicas of a new group until they have replicated a hello message.
+ * Waits until the Sentinels would not prefer a replica that is loading. Sentinels prefer the highest
+ * replication offset, and a loading replica reports 1. In a new group, the healthy replicas report less until
+ * they have replicated a Sentinel's hello message.
  */
 export async function untilAheadOfLoading({ topology, time }: Kit<SentinelTopology>): Promise<void> {
   const { primary } = topology;
@@ -33,7 +34,10 @@ export async function untilAheadOfLoading({ topology, time }: Kit<SentinelTopolo
   await time.runUntil(isLoaded, { timeout: FIRST_OFFSET_MS });
 }
 
-/** Waits until the leader would promote a replica that answers. @returns whether it had to wait. */
+/**
+ * Waits until the Sentinel that leads the failover would choose a responsive replica.
+ * @returns whether any waiting was needed.
+ */
 export async function untilPrefersLiveReplica(
   kit: Kit<SentinelTopology>,
   leader: TestNode,

@@ -123,8 +123,9 @@ export class Roster {
   }
 
   /**
-   * Keeps built-in Sentinels from trying a wrong announced host on the real network, where an unrelated
-   * server might obey them.
+   * Reserves the host that a node announces in the simulated network, if it is not the node's real host.
+   * Built-in Sentinels would otherwise connect to it on the real network, where an unrelated server might
+   * obey their commands.
    */
   containAddress(node: TestNode): void {
     const { hostnames, network } = this.#kit;

@@ -53,7 +53,7 @@ class SentinelConnector {
     this.#stream = stream;
     this.#role = target?.role;
     stream.once('connect', () => {
-      // With its option `tls`, ioredis waits for this event instead.
+      // With the option `tls`, ioredis waits for 'secureConnect' instead of 'connect'.
       stream.emit('secureConnect');
       if (failoverDetector === true) this.#detectFailovers();
     });

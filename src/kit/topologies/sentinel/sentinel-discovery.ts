@@ -42,8 +42,8 @@ export class SentinelDiscovery {
   /** The known Sentinels, in the order in which they are asked next. */
   #known: Place[];
   /**
-   * How many Sentinels have been asked in this round. The next discovery goes on from there, unless
-   * keepLastSentinel() is called.
+   * The position in the list of Sentinels: how many have been asked in the current pass. The next lookup
+   * continues from this position, unless keepLastSentinel() is called.
    */
   #asked = 0;
   #client: SentinelClient | null = null;

@@ -94,8 +94,9 @@ export async function failOver(
       'COMMAND_FAILED',
       `${CALL}: the Sentinels promoted ${promoted.name}, because their leader had no contact with ${to.name}. End its faults first.`,
     );
-  // Detect unresponsive nodes. The leading Sentinel waits for such a replica until it marks it as down, and
-  // by then a test could no longer write to the old primary.
+  // Detect unresponsive nodes. The Sentinel that leads the failover waits for an unresponsive replica until
+  // it has marked the replica as down. If failover() waited as long, the test could no longer write to the
+  // old primary.
   const isSilent = (node: TestNode): boolean =>
     node.state !== 'running' || isHeldBack(links, node) || links.silences('replication', node, promoted);
   const isConvertible =
@@ -205,8 +206,8 @@ async function request(
 }
 
 /**
- * Waits until the Sentinels have promoted a replica. After an abort the Sentinels try again only if they find
- * the primary down, so with a healthy primary the wait ends there.
+ * Waits until the Sentinels have promoted a replica. The wait ends early if they abort the failover while the
+ * primary is healthy, because they retry only when the primary is down.
  */
 async function untilPromoted(
   { topology, links, time, log, events }: GroupKit,

@@ -16,16 +16,19 @@ import type { Heartbeats } from '../../testkit/topology.js';
 
 const SECOND_MS = 1000;
 /**
- * The delay between attempts to skip. It does not divide a second, so that retries do not always meet the
- * same heartbeat in flight.
+ * The delay between attempts to skip idle time. An attempt fails while a heartbeat is in flight. Heartbeats
+ * repeat every second, so the delay is no divisor of 1000, or retries could keep meeting the same one.
  */
 const RETRY_MS = 130;
 /**
- * The longest virtual time for which the Sentinels are suspended in one go. Clients and the event loop wait
- * meanwhile.
+ * The most virtual time that passes in one go with the Sentinels' heartbeats turned off. That work is
+ * synchronous, so it blocks clients and the event loop.
  */
 const LONGEST_SUSPENSION_MS = 30_000;
-/** How often a wait's condition is checked during a skip, because it may depend on the time alone. */
+/**
+ * How often the condition of a wait is checked while idle time is skipped. The nodes do not change then, but
+ * the condition may read the clock.
+ */
 const ASK_MS = 100;
 
 type Answer = boolean | Promise<boolean>;
@@ -43,11 +46,11 @@ export class SentinelHeartbeats implements Heartbeats {
   readonly #lastChangeOrCommand = new LastChange();
   #events = 0;
   /**
-   * When a replica last reported an attempt to connect, on the steady clock. It reports one a second for half
-   * a minute.
+   * When a replica last logged an attempt to connect to its master, on the monotonic clock. A replica that
+   * cannot connect logs one attempt per second for half a minute.
    */
   #attemptAtMs = Number.NEGATIVE_INFINITY;
-  /** The earliest time of the next attempt to skip, on the steady clock. */
+  /** The earliest time of the next attempt to skip idle time, on the monotonic clock. */
   #retryAtMs = 0;
 
   constructor(kit: Core) {
@@ -60,8 +63,8 @@ export class SentinelHeartbeats implements Heartbeats {
 
   idleUntilMs(node: Node): number | null {
     let changes = this.#changes;
-    // Rejected connections count as changes, so the group is not idle while a node is at `maxclients`: a
-    // Sentinel gets in as soon as any client leaves.
+    // Count rejected connections as changes, so that the group is not idle while a node is at `maxclients`. A
+    // rejected Sentinel keeps retrying, and connects as soon as any client leaves.
     for (const { process } of this.#kit.members)
       if (process.isRunning) changes += process.node.config.changes + process.node.stats.rejectedConnections;
     return idleUntilOf(node, this.#lastChange.unchangedMs(this.#kit.pump.clock.steadyMs(), changes));
@@ -117,8 +120,8 @@ export class SentinelHeartbeats implements Heartbeats {
 
   /**
    * Plans how to skip the coming period in which only heartbeats happen; null if that period is too short.
-   * @param suspends whether only the Sentinels skip it, while the data nodes keep running. Otherwise all
-   * nodes skip whole seconds, so that their crons keep their phases.
+   * @param suspends if true, only the Sentinels skip the period, and the data nodes keep running. If false,
+   * all nodes skip it. It is then rounded down to whole seconds, so that periodic tasks keep their timing.
    */
   #planSkip(limitMs: number, suspends: boolean): Skip | null {
     const { pump, members } = this.#kit;
@@ -128,8 +131,8 @@ export class SentinelHeartbeats implements Heartbeats {
     if (unchangedMs < MARGIN_MS || steadyMs < this.#retryAtMs || limitMs <= clock.nowMs()) return null;
     this.#retryAtMs = steadyMs + RETRY_MS;
     const nodes = members.flatMap(({ process }) => (process.isRunning ? process.node : []));
-    // Time is not skipped for the Sentinels alone while a primary runs, because their hello messages would be
-    // missing from its replication stream.
+    // Do not suspend the Sentinels while a primary is running. Their hello messages would be missing from the
+    // primary's replication stream.
     if (suspends && nodes.some(({ sentinel, isReplica }) => sentinel === null && !isReplica)) return null;
     if (!haveBothEnds(nodes)) return null;
     const untilMs = idleUntilMs(nodes, clock.nowMs(), (node) =>
@@ -146,7 +149,10 @@ export class SentinelHeartbeats implements Heartbeats {
     return durationMs < MIN_SKIP_MS ? null : { nodes, sentinels, durationMs };
   }
 
-  /** Leaves out only the Sentinels' heartbeats while `run` moves the clock, at most to the end of the skip. */
+  /**
+   * Calls `run` with the Sentinels' heartbeats turned off, while the data nodes keep running. `run` may
+   * advance the clock by up to `durationMs`.
+   */
   #whileSuspended<Result>({ nodes, sentinels, durationMs }: Skip, run: (endMs: number) => Result): Result {
     const { clock } = this.#kit.pump;
     const startMs = clock.steadyMs();

@@ -34,8 +34,8 @@ export class SentinelTopology implements Topology {
   readonly sentinels: readonly SentinelNode[];
   readonly #kit: Kit;
   /**
-   * The newest configuration that any Sentinel has had. It outlasts that Sentinel. Null until the first
-   * failover.
+   * The primary with the highest config epoch that any Sentinel has reported. It is remembered even if that
+   * Sentinel stops. Null until the first failover.
    */
   #newest: { readonly primary: TestNode; readonly epoch: number } | null = null;
   /** The master with which each node last synchronized, if that has changed since the start. */
@@ -149,8 +149,9 @@ export class SentinelTopology implements Topology {
         (node) => !this.reaches(sentinel, node) && !unreachable.includes(node),
       );
       if (unseen !== undefined) return this.#noContact(sentinel, unseen);
-      // Detect a Sentinel that is still connected to a node's old address. With `ownAddresses`, the check
-      // above covers that, and this one would never pass, because a Sentinel retries old addresses forever.
+      // Detect a Sentinel that is still connected to a node's address from before reschedule(). Skip this
+      // with the option `ownAddresses`, where reaches() has already checked it. A Sentinel then retries old
+      // addresses forever, so it would always have a lost connection.
       if (!this.#kit.hostnames.addresses.areOwn && this.#kit.network.hasLostConnection(sentinel.name))
         return `the Sentinel ${sentinel.name} still uses the old address of a rescheduled node`;
     }
@@ -228,8 +229,8 @@ export class SentinelTopology implements Topology {
 
   async untilReady(): Promise<void> {
     const { time } = this.#kit;
-    // Members that announce a wrong address are not waited for. A real group starts with that mistake too,
-    // and it shows only in a failover.
+    // Do not wait for replicas or Sentinels that announce a wrong address. A real Sentinel group also starts
+    // despite that mistake, which shows only in a failover.
     const unreachable = this.#kit.members.filter(
       (node) => node !== this.primary && this.roster.announcementProblem(node) !== null,
     );

@@ -76,8 +76,9 @@ async function handOver(
 }
 
 /**
- * Returns a function that tells whether the replica has caught up with a real primary under CLIENT PAUSE. A
- * real server does not report the offset of its last write, but what it sends during the pause is only pings.
+ * Returns a function that tells whether the replica has every write of a real primary under CLIENT PAUSE. A
+ * real server does not report the offset of its last write. Its current offset is used instead, because only
+ * pings follow during the pause.
  */
 async function watchPausedOffset(time: Time, primary: TestNode, replica: TestNode): Promise<() => boolean> {
   if (primary.instance.builtIn !== null) return () => false;

@@ -199,8 +199,9 @@ export class StandaloneTopology implements Topology {
     const saved = builtIn === null ? null : savedMasterOf(builtIn.storage);
     if (saved === null) return null;
     const master = this.#kit.hostnames.nodeAt(saved.host, saved.port);
-    // The saved master is outdated if it is a former primary. After a failover, so is an unknown address,
-    // which a former primary may have had before reschedule().
+    // The master in the saved configuration is outdated if it is a former primary. After a failover, an
+    // address that belongs to no node counts as outdated too. A former primary may have had that address
+    // before reschedule().
     const isOutdated =
       master === undefined
         ? this.#formerPrimaries.size > 0
@@ -226,8 +227,8 @@ export class StandaloneTopology implements Topology {
   }
 
   /**
-   * The primary as this node knows it. A node that restarts behind a partition still knows nothing of the
-   * failover.
+   * The node that `node` believes to be the primary. If it has missed a failover and is still behind a
+   * partition, that is the old primary, even after a restart.
    */
   #primaryKnownTo(node: TestNode): TestNode {
     const known = this.#uninformed.get(node);

@@ -74,8 +74,8 @@ function sendHandover(kit: Kit, from: TestNode, to: TestNode, slots: readonly nu
   const others = members.filter((node) => node.isRunning && hearsOfMove(kit, node, from, to));
   for (const node of new Set([from, ...others])) {
     const hasSlowReplica = node.replicas.some((replica) => links.disturbs('replication', node, replica));
-    // The SETSLOT for a master's last slot must not wait for replicas: they switch to the slot's new owner,
-    // and never acknowledge it.
+    // Detect that the source is giving away its last slot. That SETSLOT must not wait for the source's
+    // replicas, because they switch to the slot's new owner and never acknowledge the command.
     const isEmptied =
       node === from && node.replicas.length > 0 && stateOf(node)?.myself.slots.count === taken.length;
     if (!hasSlowReplica) tell(node, isEmptied ? taken.slice(0, -1) : taken, 'pipeline');

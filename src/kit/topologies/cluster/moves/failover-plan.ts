@@ -89,8 +89,8 @@ function candidateOf(
   const reachable = running.filter((replica) =>
     mode === 'takeover' ? !replica.isDark : !links.isolates('bus', replica) && getsVotes(replica),
   );
-  // Prefer a replica that reaches most masters or is fully isolated. With any other, failover() would wait in
-  // vain for the masters to hear of its takeover.
+  // Prefer a replica that reaches a majority of the masters, or is fully isolated. If a replica reaches only
+  // a minority, failover() would wait in vain for the masters to hear of its takeover.
   const heard = reachable.filter((replica) => links.isolates('bus', replica) || getsVotes(replica));
   const eligible = [heard, reachable].find(({ length }) => length > 0) ?? running;
   return preferUndisturbed(links, eligible, mode).reduce((best, replica) =>

@@ -65,8 +65,8 @@ function cannotWinElection(target: TestNode): boolean {
 }
 
 /**
- * Waits until a replica has synchronized and so can be elected. The earlier waits end early if there is a
- * fault anywhere, even one that does not affect this shard.
+ * Waits until a replica of the shard has synchronized, and so can be elected. The preceding waits of
+ * failover() do not ensure that: they end early if there is any fault, even in a different shard.
  */
 async function untilReplicaCanWin({ links, time }: ClusterKit, target: TestNode): Promise<void> {
   const canWin = (node: TestNode): boolean => !cannotWinElection(node) && !links.isolates('bus', node);
@@ -114,8 +114,9 @@ class Failover {
       await this.#postponeElections();
       for (const node of shard) topology.resyncing.add(node);
       await this.#begin();
-      // Release the client commands that the option `after` has held. If a non-graceful failover turns the
-      // master into a replica, they stay held until the promotion.
+      // With the option `after`, client commands have been held since the master ran the given number.
+      // Release them now. The exception is a non-graceful failover that turns the master into a replica:
+      // there they stay held until the promotion.
       if (mode === 'graceful' || oldMaster !== 'replica') waiting?.dispose();
       const promoted = await this.#untilPromoted();
       topology.resyncing.delete(promoted);
@@ -155,8 +156,9 @@ class Failover {
   }
 
   /**
-   * Disables failover on replicas until the votes of their last election have expired. A crash can come right
-   * after another failover, and such a replica would count those votes again and win with an outdated epoch.
+   * Before a simulated crash, keeps each replica from starting an election until the votes of its previous
+   * election have expired. Right after an earlier failover, the replica would count the old votes again, and
+   * win with an outdated epoch.
    */
   async #postponeElections(): Promise<void> {
     if (this.#plan.mode !== 'crash') return;
@@ -253,8 +255,9 @@ class Failover {
   }
 
   /**
-   * Waits until the replica can win an election. An election too soon after the last one would be lost.
-   * During a partition, the replica of a graceful failover may never be ready.
+   * Waits until the replica can win an election, which it cannot too soon after the previous election. A
+   * graceful failover also waits for the replica's links to its master. During a partition they are not
+   * required, because they may never come up.
    */
   async #untilElectable(): Promise<void> {
     const { mode, master, candidate } = this.#plan;
@@ -279,7 +282,8 @@ class Failover {
     const state = candidate.instance.node.cluster?.state;
     if (state === undefined || state.myself.isMaster || state.manualFailover.endMs !== 0 || this.#isAsking)
       return;
-    // A real server does not report a manual failover in progress, and asking again restarts it.
+    // Leave time between two CLUSTER FAILOVER commands to a real server. The server does not report whether
+    // the first is still in progress, and a second would restart the failover.
     if (this.#askedAtMs > 0 && this.#kit.time.now() < this.#askedAtMs + REAL_RETRY_MS) return;
     this.#isAsking = true;
     const done = (): void => {
@@ -318,7 +322,7 @@ class Failover {
     );
   }
 
-  /** Whether a stale view or a partition keeps the viewer from learning of the promotion. */
+  /** Whether a staleView() fault or a partition keeps the node `viewer` from learning of the promotion. */
   #cannotHearOf(promoted: TestNode, viewer: TestNode): boolean {
     return viewer.instance.busFilter !== null || this.#kit.links.separates('bus', promoted, viewer);
   }

@@ -55,7 +55,7 @@ async function closeSlot({ members, pump, topology }: Kit, slot: number): Promis
     if (epochOf(node) < 0 && stateOf(node)?.slots.ownerOf(slot)?.id !== owner.id)
       await setSlots(pump, node, [slot], 'NODE', owner.id);
     let keys = keysOfSlot(node, slot, BATCH);
-    // MIGRATE runs only on the owner, or where the slot is open.
+    // A node that does not own the slot runs MIGRATE only while the slot is marked as importing.
     if (keys.length > 0 && epochOf(node) < 0) await setSlots(pump, node, [slot], 'IMPORTING', owner.id);
     for (; keys.length > 0; keys = keysOfSlot(node, slot, BATCH))
       await migrateKeys(pump, node, owner, keys, 'REPLACE');

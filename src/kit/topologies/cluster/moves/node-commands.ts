@@ -80,7 +80,8 @@ export async function tellNewOwner(
   try {
     await setSlots(pump, node, slots, 'NODE', owner.id);
   } catch (error) {
-    // The node has learnt from the bus meanwhile that its last slot is gone, and is a replica now.
+    // Ignore the error if the node has become a replica. That happens when it learns from the cluster bus
+    // that it has lost its last slot.
     if (node.role !== 'master') return;
     // Valkey answers NOREPLICAS if the node's replicas have left for the new owner of its last slot. Repeat
     // SETSLOT in a transaction then, where it does not wait for replicas.
@@ -128,8 +129,9 @@ export function checkMaster(call: string, option: string, node: TestNode): TestN
 let temporaryUsers = 0;
 
 /**
- * Calls `run` with the arguments by which MIGRATE logs in to a node. If the test's ACL rules keep the default user of a
- * built-in node from restoring keys, a temporary user does that, as the handle's own user does on an engine.
+ * Calls `run` with the AUTH arguments that MIGRATE needs to log in to `node`. The test's ACL rules may keep
+ * the default user of a built-in node from running RESTORE. A temporary user is then created for the call.
+ * Real servers that we start have a permanent user of ours instead.
  */
 async function withLogin(
   pump: RealTimePump,

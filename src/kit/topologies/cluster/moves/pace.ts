@@ -29,7 +29,10 @@ export class Pace {
     this.#commands = kit.clients.commandCount;
   }
 
-  /** Lets the clients run for the duration of one step. @returns false if no time had to pass for them. */
+  /**
+   * Pauses after one step of a slot migration, so that clients can send commands.
+   * @returns false if no pause was needed, for example because there are no clients.
+   */
   async afterStep(): Promise<boolean> {
     const { backend, clients, time } = this.#kit;
     // No pause is needed without clients, or on real servers, whose migration steps take real time anyway.
@@ -44,7 +47,10 @@ export class Pace {
     return hasPaused;
   }
 
-  /** Like afterStep(), but also delivers the pending messages between the nodes if no time had to pass. */
+  /**
+   * Pauses after one step of a slot migration, like afterStep(). If no pause was needed, it still delivers
+   * the pending messages between the nodes.
+   */
   async settleStep(): Promise<void> {
     if (!(await this.afterStep())) await this.#kit.time.advance(0);
   }

@@ -62,9 +62,10 @@ function isStaleAt({ network }: Kit, viewer: TestNode, node: TestNode): boolean 
 }
 
 /**
- * Waits until a replica has bus links with enough voters to win an election. Votes travel on the voters' own
- * links, which a replica lacks for a moment after a restart. It would lose its election, and repeat it only
- * after four node timeouts. A replica that can win does not wait, so its seeded runs stay as they are.
+ * Waits until a replica has bus links with enough masters to win an election. A master sends its vote on the
+ * link that it has opened itself, which is missing for a moment after the replica restarts. The replica would
+ * lose the election, and retry only after four node timeouts. If the links are already there, no time passes,
+ * so that existing seeds keep their timelines.
  */
 export async function untilVotersAreLinked(kit: Kit, replica: TestNode): Promise<void> {
   const canWin = (): boolean => hasLinkedVoters(kit, replica);
@@ -82,8 +83,9 @@ export async function untilLinkedToMaster(kit: Kit, replica: TestNode, master: T
 }
 
 /**
- * Waits until the Valkey replicas of these masters are in sync. Valkey ends a slot's migration state on
- * replicas through the replication stream. A replica that is still synchronizing would keep that state.
+ * Waits until the Valkey replicas of these masters are in sync. A Valkey replica learns from the replication
+ * stream that a slot's migration has ended. If it were still synchronizing, it would go on seeing the slot as
+ * migrating or importing.
  */
 export async function untilReplicasHearOfSlots(kit: Kit, masters: readonly TestNode[]): Promise<void> {
   const hears = (replica: TestNode): boolean =>
@@ -109,8 +111,8 @@ export function hasLinkedVoters(kit: Kit, replica: TestNode): boolean {
 }
 
 /**
- * Waits for the previous topology change to end, before a failover that may lose writes. It never waits for a
- * write in flight, and not at all if a fault keeps a replica of the shard behind.
+ * Waits for the previous topology change to end, before a failover that may lose writes. It does not wait for
+ * pending writes to be replicated. It returns at once if a fault makes a replica of the shard lag.
  * @param needsSync whether a replica has to complete its synchronization first.
  */
 export async function untilSettledForLoss(
@@ -224,9 +226,9 @@ function isInProgress(state: ClusterState | null): boolean {
 }
 
 /**
- * The earliest time at which the replica can win an election. It counts the votes of its last one again for
- * four node timeouts (clusterHandleSlaveFailover of cluster.c), and no node votes about one master twice
- * within two.
+ * The earliest time at which the replica can win an election. A replica starts no new election for four node
+ * timeouts after its last one (clusterHandleSlaveFailover of cluster.c). A voter also waits two node timeouts
+ * before it votes again to replace the same master.
  * @returns Unix ms.
  */
 export function electableAtMs(replica: TestNode, master: TestNode, nodes: readonly TestNode[]): number {
@@ -242,7 +244,11 @@ export function electableAtMs(replica: TestNode, master: TestNode, nodes: readon
   return atMs;
 }
 
-/** Until when the replica would count the votes of its last election again. @returns Unix ms. */
+/**
+ * The time at which the votes of the replica's last election expire. Until then, the replica would count them
+ * again in a new failover.
+ * @returns Unix ms; 0 if there was no election.
+ */
 export function votesExpireAtMs(replica: TestNode): number {
   const own = stateOf(replica);
   if (own === null || own.election.timeMs === 0) return 0;
