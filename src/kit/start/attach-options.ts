@@ -27,7 +27,7 @@ export type ClusterSeed =
     };
 
 export interface AttachOptions {
-  /** The ACL user for the handle's own commands. Clients log in separately. */
+  /** The ACL user for the commands that this library sends to the cluster. Your clients log in separately. */
   readonly username?: string;
   /** The password of `username`, or of the default user. */
   readonly password?: string;
@@ -47,12 +47,13 @@ export interface AttachOptions {
     | AddressMap
     | ((announced: string) => { readonly host: string; readonly port: number } | null);
   /**
-   * What the handle and its clients may do besides reading and writing keys. See {@link AttachPermission}. Default: nothing.
+   * What the object that attachCluster() returns, and the clients that connect through it, may do besides
+   * reading and writing keys. See {@link AttachPermission}. Default: nothing.
    * @example
    * await attachCluster('localhost:7000', { allow: ['flush', 'failover'] });
    */
   readonly allow?: readonly AttachPermission[];
-  /** The local address on which the handle listens for clients. Default 127.0.0.1. */
+  /** The local address on which this process accepts clients for the attached cluster. Default 127.0.0.1. */
   readonly host?: string;
   /** Receives a log line when a node disconnects or cannot be reached. */
   readonly onLog?: LogListener;

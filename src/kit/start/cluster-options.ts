@@ -131,13 +131,14 @@ export interface ClusterOptions {
    */
   readonly mapAddresses?: ClientAddresses;
   /**
-   * Gives each node and each Sentinel a made-up IP address of its own, like a pod. It announces that address, the other nodes
-   * connect to it, and `reschedule()` replaces it. Clients reach these addresses in virtual time; outside, those of a cluster
-   * or a Sentinel group need `natMap`. Not on an engine, and not with `bus: 'tcp'`. Default false.
+   * Gives each node and each Sentinel a made-up IP address of its own, like a pod. A node announces that
+   * address, its peers connect to it, and `reschedule()` replaces it. Clients reach these addresses in
+   * virtual time. Otherwise, the clients of a cluster or a Sentinel group need `natMap`. Not available on
+   * real servers (the option `engine`) or with `bus: 'tcp'`. Default false.
    *
-   * As in a pod, 127.0.0.1 leads a node only to itself. Nodes reach each other on their own ports and on 6379, 16379 and
-   * 26379; any other announced port is refused. `config` may set neither an address in `cluster-announce-ip` nor another bus
-   * port, so use CONFIG SET for those.
+   * As in a pod, 127.0.0.1 leads a node only to itself. Nodes reach each other on their own ports and on
+   * 6379, 16379 and 26379; any other announced port is refused. `config` may set neither an address in
+   * `cluster-announce-ip` nor another bus port, so use CONFIG SET for those.
    * @since 0.4.0
    * @example
    * await startCluster({ ownAddresses: true });

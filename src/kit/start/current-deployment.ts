@@ -1,4 +1,7 @@
-/** currentDeployment(): the handles of the setup entry. */
+/**
+ * Implements currentDeployment(), which returns the cluster, server or Sentinel group that
+ * `redis-test-cluster/setup` has started for the test file.
+ */
 import type { TopologyKind } from '../../api/capabilities.js';
 import { invalid, show } from '../../base/arguments.js';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -20,15 +23,16 @@ const KINDS = new Map<unknown, TopologyKind>([
 export const setUpDeployments: Deployment[] = [];
 
 /**
- * A temporary redirection of one deployment's addresses to the nodes that explore() starts for its runs.
+ * Temporarily sends the application's connections to the nodes that explore() starts, instead of to the nodes
+ * that `redis-test-cluster/setup` has started.
  * @internal
  */
 export interface Redirection {
   /** Aborts when the test has ended. */
   readonly signal: AbortSignal;
   /**
-   * The file's virtual clock, for the exploration to drive. Null if the file is not in virtual time, or keeps
-   * its clock.
+   * The test file's virtual clock, which explore() moves while the redirection lasts. Null if the file is not
+   * in virtual time, or does not hand its clock over.
    */
   readonly clock: ClockHandover | null;
   /** How many connections the application has to the nodes. */
@@ -46,14 +50,15 @@ export interface ExplorationHost {
   /** The options of explore() that fit the file's first deployment of this kind; null if it has none. */
   optionsOf(kind: TopologyKind): object | null;
   /**
-   * Hands the addresses of a deployment over to an exploration, after any earlier one has given them back.
+   * Lets an explore() call send the application's connections to its own nodes. If an earlier call is still
+   * doing so, this waits until that redirection has ended.
    */
   redirect(kind: TopologyKind, withClock: boolean): Promise<Redirection>;
 }
 
 /**
- * The callbacks that the setup entry registers for the current file. `startNodes()` adds a server to
- * `setUpDeployments` that has been waiting for its first use.
+ * The callbacks that `redis-test-cluster/setup` registers for the current test file. If the start of a server
+ * was put off until its first use, `startNodes()` starts it and adds it to `setUpDeployments`.
  * @internal
  */
 export const setUpFile: {
@@ -67,7 +72,11 @@ export const setUpFile: {
   startNodes: null,
 };
 
-/** The `setUpFile` of each installed copy of the package whose entry is running. @internal */
+/**
+ * Returns the `setUpFile` objects of all running `redis-test-cluster/setup` modules. There can be several if
+ * the package is installed more than once.
+ * @internal
+ */
 export function runningEntries(): Set<object> {
   return perRealm(globalThis, 'running entries', () => new Set());
 }

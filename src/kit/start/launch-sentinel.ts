@@ -50,18 +50,22 @@ export interface SentinelOptions extends Pick<ClusterOptions, (typeof SHARED_OPT
   readonly quorum?: number;
   /** The name under which the Sentinels monitor the primary. Default `'mymaster'`. */
   readonly name?: string;
-  /** down-after-milliseconds: milliseconds, or a string such as '5s'. Default '30s', as in Redis; '2s' on an engine. */
+  /**
+   * Sentinel's down-after-milliseconds: milliseconds, or a string such as '5s'. Default '30s', as in Redis;
+   * '2s' on real servers (the option `engine`).
+   */
   readonly downAfter?: Duration;
-  /** failover-timeout. Default '3m', as in Redis; '10s' on an engine. */
+  /** Sentinel's failover-timeout. Default '3m', as in Redis; '10s' on real servers (the option `engine`). */
   readonly failoverTimeout?: Duration;
   /** The port of the first primary. The replicas and then the Sentinels take the ports after it. Default: free ports. */
   readonly port?: number;
   /** The port of the first Sentinel, such as 26379. The others take the ports after it. Default: see `port`. */
   readonly sentinelPort?: number;
   /**
-   * Gives the members the hostnames `redis-0.<domain>`, `sentinel-0.<domain>` and so on, as in a Kubernetes StatefulSet. They
-   * announce them, and the Sentinels have `resolve-hostnames` and `announce-hostnames`. Clients resolve the names in virtual
-   * time, and need `group.natMap` outside. Not on an engine.
+   * Gives the members the hostnames `redis-0.<domain>`, `sentinel-0.<domain>` and so on, as in a Kubernetes
+   * StatefulSet. The members announce these names, and the Sentinels have `resolve-hostnames` and
+   * `announce-hostnames`. Clients can resolve the names in virtual time; otherwise they need `group.natMap`.
+   * Not available on real servers (the option `engine`).
    * @example
    * await startSentinel({ domain: 'redis.test' });
    */

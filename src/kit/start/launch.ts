@@ -27,11 +27,14 @@ interface Launch<Handle extends Deployment> {
   readonly hasSockets: boolean;
   /** The number of nodes besides masters and replicas, such as Sentinels. */
   readonly otherNodes?: number;
-  /** Creates the handle and its nodes, and waits until they are healthy. */
+  /** Creates the Cluster, Server or SentinelGroup with its nodes, and waits until the nodes are healthy. */
   form(foundation: Foundation, readyAtMs: number): Promise<Handle>;
 }
 
-/** What a handle needs from the layers above it. */
+/**
+ * The functions for failure reports and for the HTTP control server. They belong to higher layers, so they
+ * are passed to each Cluster, Server or SentinelGroup instead of being imported there.
+ */
 export const SERVICES: Services = {
   reported,
   openControl: async (handle, options) => {
@@ -128,7 +131,10 @@ export function foundationOf(
  */
 const LONG_RUN_MS = 60_000;
 
-/** Saves the code cache at the end, with what the deployment was used for. */
+/**
+ * Saves V8's code cache after the last use of the nodes, or when the process exits. It also notes which
+ * features were used, such as clients or a failover.
+ */
 export function keepCompiledCode({ life, log, pump }: Kit): void {
   const { traffic } = pump;
   life.onLastUse(() => {
@@ -184,8 +190,9 @@ function startTimeOf({ startTimeMs, clock }: ResolvedClusterOptions): number {
 }
 
 /**
- * How far before its start time a cluster is started. Forming takes virtual time: a replica gets its copy after
- * repl-diskless-sync-delay and an offset with the next ping of its master; it ends where the start time is.
+ * Returns the virtual time that a cluster needs to form. The nodes start this much before `startTime`, so
+ * that they are ready by then. A replica gets its data after repl-diskless-sync-delay, and a replication
+ * offset with its master's next ping.
  */
 function formationMs(config: ResolvedClusterOptions['config']): number {
   const seconds = (name: string, otherwise: number): number => {

@@ -1,4 +1,7 @@
-/** The state that all parts of a deployment share. kit.ts adds the parts. */
+/**
+ * The state that the components of a cluster, server or Sentinel group share. kit.ts creates those
+ * components: time, faults, clients and so on.
+ */
 
 import type { PendingCalls } from '../../api/calls/pending-calls.js';
 import type { NodeDirectory } from '../../api/node-directory.js';

@@ -105,7 +105,11 @@ export class Kit<Formed extends Topology = Topology> extends Core {
     this.#eventsBeforeRun = this.log.total;
   }
 
-  /** If nothing has happened yet, makes the run independent of the real time that a flowing clock has spent since its start. */
+  /**
+   * Reseeds the nodes and restarts their heartbeats, provided that no event was logged since beginRun() and
+   * no fault is active. The test then does not depend on how much real time has passed since the nodes
+   * started.
+   */
   restartUnusedRun(): void {
     if (this.log.total === this.#eventsBeforeRun && this.faults.active.length === 0)
       beginRun(this.pump, this.builtIn);

@@ -16,7 +16,10 @@ export type HealthCondition = 'ok' | 'converged' | 'in-sync';
 
 /** The periodic messages of a topology's own protocol, for skipping idle time. Replication pings are not among them. */
 export interface Heartbeats {
-  /** The next time, by its own clock, at which the node has more to do than heartbeats; null when it has now. */
+  /**
+   * Returns the next time, on the node's clock, at which the node has more to do than heartbeats. Null if it
+   * is busy now.
+   */
   idleUntilMs(node: Node): number | null;
   /**
    * Reseeds the times at which the nodes send their heartbeats, so that they do not depend on whether idle
@@ -25,8 +28,8 @@ export interface Heartbeats {
    */
   restart(nodes: readonly Node[], round: number): void;
   /**
-   * Skips idle time before `targetMs` by the topology's own method.
-   * @returns the time skipped; null if IdleTime has to use its general method with checkpoints.
+   * Skips idle time before `targetMs` in a way that is specific to this topology.
+   * @returns the time skipped; null to fall back on the general method in time/idle-time.ts.
    */
   skip?(targetMs: number): number | null;
   /** Runs the nodes without their heartbeats while they are idle and the condition is false. @returns its last answer. */

@@ -54,7 +54,8 @@ export class GlideRecovery {
     for (const node of restarted) this.#lost.delete(node);
     if (!restarted.some(({ role }) => role === 'master')) return;
     const endMs = realNowMs() + Math.min(skippedMs, LIMIT_MS);
-    // The client needs one more pause to read the replies to its handshake.
+    // The loop sleeps once more after valkey-glide has reconnected, so that the client can read the replies
+    // to its handshake.
     for (let isBack = false; !isBack && realNowMs() < endMs; ) {
       isBack = restarted.every((node) => !node.isRunning || isConnected(node));
       await holdProcessFor(unlessCancelled(new Promise<void>((resolve) => startRealTimer(POLL_MS, resolve))));

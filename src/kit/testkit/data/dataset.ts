@@ -38,7 +38,10 @@ export class Dataset {
   master: TestNode | null = null;
   /** The dataset's keys, captured just before a full resynchronization flushed them. */
   flushed: Contents | undefined;
-  /** The datasets that this master had before restarts that lost data. A deletion in one of them is lost only if a replica brings its key back. */
+  /**
+   * The data that this master had before each recent restart that lost data. It is kept to detect lost
+   * deletions: a DEL from before the restart is lost only if a replica later brings the key back.
+   */
   forgotten: readonly Dataset[] = [];
   /** Identifies the series of writes executed on this dataset, and holds the position of the latest one. */
   readonly line = { offset: 0, sequence: 0 };

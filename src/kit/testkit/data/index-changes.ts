@@ -22,7 +22,10 @@ export function isIndexChangeGone({ command, argv }: Step, before: Contents, aft
   return [before, after].some((contents) => differs(targetOf(contents, name) ?? name, before, after));
 }
 
-/** Whether `after` has a search index or alias that differs from `before`, as when a flush was lost. */
+/**
+ * Whether `after` has a search index or alias that `before` lacks or defines differently. This detects a lost
+ * FLUSHALL or FLUSHDB: an index that the flush had dropped is back after a failover or restart.
+ */
 export function isIndexBack(before: Contents, after: Contents): boolean {
   return after.definitions.some(([, name = '']) => differs(name, before, after));
 }

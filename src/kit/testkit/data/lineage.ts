@@ -1,8 +1,8 @@
 /** Which writes a dataset contains, wherever it came from: a replication stream, an RDB file or an AOF. */
 
 /**
- * Identifies the series of writes that one node executed on one dataset. A copy of that dataset always has a
- * prefix of them.
+ * An id for the series of writes that one node executed between two loads of its data. A copy of that data,
+ * such as a replica or an RDB file, always has the series from its beginning up to some write.
  */
 export type Line = object;
 
@@ -47,7 +47,7 @@ export function union(...lineages: readonly Lineage[]): Lineage {
   return all;
 }
 
-/** Returns the writes of `lineage` that a replica has received at the given replication offset. */
+/** Cuts a set of writes off at a replication offset. The result is what a replica at that offset has. */
 export function upTo(lineage: Lineage, offset: number): Lineage {
   return new Map(
     [...lineage].map(([line, last]) => [line, last.offset > offset ? { ...last, offset } : last]),

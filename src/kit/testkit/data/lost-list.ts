@@ -67,7 +67,10 @@ export class LostList {
     this.#retain((origin) => !contains(content, origin) || staysLost(origin.sequence));
   }
 
-  /** Forgets the writes that have come back by themselves, so that what happens to their nodes later does not list them again. */
+  /**
+   * Removes the writes that are no longer lost, according to their `isStillLost` callbacks. If they were
+   * kept, a later change on their nodes could make them appear as lost again.
+   */
   dropRecovered(): void {
     this.#retain(({ isStillLost }) => isStillLost?.() !== false);
   }

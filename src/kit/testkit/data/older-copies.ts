@@ -11,14 +11,18 @@ import type { Loss } from './served-slot.js';
 interface Trail {
   /** The latest write that is reported as lost for this key. */
   latest: Write;
-  /** The latest RESTORE with which a migration has stored the key since its newest value was lost. */
+  /** The latest RESTORE of this key on a migration's target. Only those after the key's loss are recorded. */
   arrival?: Write;
   /**
-   * Set once a migration has moved the key's outdated copy: the writes that this copy contains, and the
-   * RESTORE that has stored it on the target. Null once a different copy has been migrated or written to.
+   * Set once MIGRATE has moved the key's outdated value. `content` is the set of writes that the source node
+   * had, and `arrival` is the RESTORE on the target. It becomes null when a client modifies, or MIGRATE
+   * moves, a copy of the key that did not come from that RESTORE.
    */
   moved?: { readonly content: Lineage; readonly arrival: Write } | null;
-  /** The writes that a node's data contained when a client modified that node's outdated copy of the key. */
+  /**
+   * Set when a client modifies the key's outdated value on some node. It is the set of writes that this node
+   * had at that moment.
+   */
   builtOn?: Lineage;
 }
 
@@ -63,8 +67,9 @@ export class OlderCopies {
   }
 
   /**
-   * Records that a client has modified a key on this dataset after the key's newest value was lost. An older
-   * copy that was migrated to another node then no longer counts as preserving any writes.
+   * Records that a client has modified a key on `dataset` after the key's newest value was lost. If MIGRATE
+   * had moved an older value to a different node, the client did not build on that value. The writes in it
+   * then count as lost too.
    */
   onWritten(loss: Loss, dataset: Dataset): void {
     const trail = this.#trails.get(loss);

@@ -1,6 +1,6 @@
 /**
- * The latest writes of clients, kept as cheaply as can be: most are never looked at again, and an object for each, which
- * outlives several garbage collections, costs about as much as to run the command.
+ * Stores the latest writes of clients compactly, because most are never read again. One object per write
+ * would survive several garbage collections, which costs about as much as running the command.
  */
 
 import type { KnownCommand } from '../../../server/commands/known-command.js';

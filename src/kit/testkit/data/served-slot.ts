@@ -1,6 +1,7 @@
 /**
- * What clients read in a slot that has been in a migration, compared with what they have written. One rule finds every loss:
- * only a client's write may change what is read. A failover, a restart, CLUSTER SETSLOT and MIGRATE must leave it as it was.
+ * Finds lost keys in a slot that is or was being migrated, by comparing what clients would read with what
+ * they wrote. Only a client's write may change what clients read. If a failover, a restart, CLUSTER SETSLOT
+ * or MIGRATE changes it, the key counts as lost.
  */
 import type { TestNode } from '../nodes/test-node.js';
 import { Contents, type Entry, entryOn, type KeyId } from './contents.js';
@@ -29,8 +30,8 @@ export interface Route {
 }
 
 /**
- * A key's value on one master, or its absence there. The value is not cloned: only a write changes it, and
- * that makes a new Copy.
+ * A key's value on one master; `entry` is undefined if that master lacks the key. The value need not be
+ * cloned, because only a write changes it, and a new Copy is recorded after each write.
  */
 export interface Copy {
   readonly on: Master;
@@ -58,8 +59,8 @@ export class ServedSlot {
   /** The existing keys that are not lost. */
   readonly #intact = new Map<KeyId, Copy>();
   /**
-   * The datasets whose value of a key became unreadable to clients while their node still claimed the slot,
-   * as when two masters claim it.
+   * The data of each master that had a key's latest value and still claimed the slot, when clients stopped
+   * reading that value. This happens when two masters claim the slot, for example.
    */
   readonly #holders = new WeakSet<Dataset>();
   /**
@@ -76,8 +77,8 @@ export class ServedSlot {
   }
 
   /**
-   * Whether this dataset serves the slot to clients, or held a value that was lost while its node claimed the
-   * slot.
+   * Whether losing `dataset` can lose writes to this slot. That is so if clients read the slot from it. It is
+   * also so if clients stopped reading one of its values while its node still claimed the slot.
    */
   reliesOn(dataset: Dataset): boolean {
     return serves(this.#route, dataset) || this.#holders.has(dataset);

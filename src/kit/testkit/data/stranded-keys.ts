@@ -1,7 +1,7 @@
 /**
- * Reports the writes that interrupted slot migrations lose, for the keys that served-slot.ts finds. A slot is
- * watched from its first CLUSTER SETSLOT until a reset, because a replica or a file can bring back a copy of
- * a key long after the migration.
+ * Reports the writes that interrupted slot migrations lose. served-slot.ts finds the lost keys, and this file
+ * finds the writes to them. A slot is watched from its first CLUSTER SETSLOT until a reset, because a replica
+ * or a file can bring back a copy of a key long after the migration.
  */
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import { Contents, type KeyId, keyOf } from './contents.js';
@@ -91,8 +91,8 @@ export class StrandedKeys {
     if (!this.#slots.has(slot)) return;
     for (const [watched, route] of this.#routes([slot])) {
       const isServing = serves(route, dataset);
-      // Writes on a replaced master are left to WriteLedger, which reports them when that master learns of
-      // its successor.
+      // Skip a write on a master that a failover has already replaced. WriteLedger reports such writes as
+      // lost when that master learns of the failover.
       if (!isServing && !(imports(by, slot) && this.#isMaster(dataset))) {
         this.#staleLines.add(write.line);
         if (imports(by, slot))
@@ -145,7 +145,8 @@ export class StrandedKeys {
   }
 
   /**
-   * Whether a write stays lost although `dataset` has it, because another shard has replaced the key since.
+   * Whether a lost write stays lost although it has turned up in `dataset`. That is so if another shard now
+   * owns the slot, and a client has modified the key since the loss.
    */
   staysLost(sequence: number, dataset: Dataset): boolean {
     return [...(this.#blamed.get(sequence) ?? [])].some(
@@ -191,7 +192,8 @@ export class StrandedKeys {
 
   #suspects(watched: ServedSlot, route: Route, losses: readonly Loss[], history: History): Suspect[] {
     const { slot, servers } = watched;
-    // When two masters claim a slot, WriteLedger reports the loser's keys once the loser deletes them.
+    // Skip a key that is on the losing one of two masters that both claim the slot. WriteLedger reports it
+    // later, when that master deletes the slot's keys.
     const isDisputed = ({ on, entry }: Copy): boolean =>
       entry !== undefined &&
       on.dataset !== route.owner.dataset &&
@@ -239,7 +241,10 @@ export class StrandedKeys {
     );
   }
 
-  /** Whether the write is still lost. A loss that is not final also ends when the key expires. */
+  /**
+   * Whether the write is still lost. As long as no client has modified the key since the loss, the write also
+   * stops counting as lost when the key expires.
+   */
   #lasts(loss: Loss, write: Write): boolean {
     const { slot, id, written, state } = loss;
     if (state !== 'open') return state === 'final' && !this.#olderCopies.hasCarried(loss, write);
@@ -318,7 +323,9 @@ function blame(findings: readonly Finding[], writes: readonly Write[]): Map<Writ
 }
 
 /**
- * Whether the dataset got all writes of a key before its migration, and missed the migration itself.
+ * Whether a node's data still has a key as it was before MIGRATE moved it: with all earlier writes, and
+ * without the migration's own commands.
+ * @param content the writes that the node's data contains.
  * @param writes the writes to the key.
  */
 function hasOriginal(content: Lineage, restore: Write, writes: readonly Write[]): boolean {

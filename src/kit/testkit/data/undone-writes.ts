@@ -1,6 +1,7 @@
 /**
- * Decides which of the writes that a dataset has rolled back left a difference. A SET whose key was deleted, evicted or has
- * expired since is not lost, and neither is a DEL whose key is still absent. A value that was moved is followed to its last key.
+ * Decides which of the writes that a failover or restart has undone are really missing from the data. A SET
+ * is not lost if its key was deleted or evicted, or has expired since. Neither is a DEL whose key is still
+ * absent. A value that was moved, as by RENAME, is looked for under its last key.
  */
 
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
@@ -63,13 +64,16 @@ class Comparison {
   readonly #before: Contents;
   readonly #after: Contents;
   /**
-   * Tells for which slots the comparison checks for a migration to another shard. In a slot that has
-   * migrated, a key that exists only in the new data does not count as a difference.
+   * Selects the slots for which #hasMoved() checks whether another shard now owns them. If one does, a key of
+   * that slot that exists only in `#after` does not count as a difference.
    */
   readonly #followsSlot: (slot: number) => boolean;
   readonly #named: ReadonlySet<KeyId>;
   readonly #diverged: ReadonlySet<KeyId>;
-  /** Keys that MIGRATE has taken away for good, so that no flush has deleted them. */
+  /**
+   * The keys whose last write was a MIGRATE to another node. If such a key is back, that is no sign of a lost
+   * FLUSHALL or FLUSHDB, because the flush did not delete it.
+   */
   readonly #migrated = new Set<KeyId>();
   readonly #differences = new Map<KeyId, Difference | null>();
   /** For each key, the differences found in the other keys to which its values were moved or copied. */
@@ -80,7 +84,10 @@ class Comparison {
    */
   readonly #revived = new Map<number, boolean>();
   #hasUnnamedDifference: boolean | undefined;
-  /** Keys and databases whose earlier writes were deleted, have expired or were taken away by MIGRATE. */
+  /**
+   * The keys that were deleted, have expired or were moved away by MIGRATE, so that earlier writes to them do
+   * not count as lost. `#flushed` is the same for whole databases.
+   */
   readonly #ended = new Set<KeyId>();
   readonly #flushed = new Set<number>();
   /** Where SWAPDB has put the keys that were written to a database. */
@@ -259,7 +266,8 @@ class Comparison {
     const before = this.#before.get(id);
     const after = this.#after.get(id);
     if (before === undefined && (after === undefined || this.#hasMoved(id))) return null;
-    // Two masters that each ran one INCR have the same value, and yet one INCR is lost.
+    // A key that both masters have written counts as different even if its values are equal. For example, if
+    // each ran one INCR, the values match, and yet one INCR is lost.
     if (before !== undefined && this.#diverged.has(id)) return 'whole';
     const difference = differenceOf(
       { value: before?.value, node: this.#before.node },

@@ -1,10 +1,11 @@
 /**
- * Finds the acknowledged writes that got lost: when a node loads other data, when a replica is promoted, and when a master is
- * demoted or loses a slot. It follows what the nodes do, whoever made them do it, and knows no topology.
+ * Finds the acknowledged writes that got lost. It checks when a node replaces its data, when a replica is
+ * promoted, and when a master is demoted or loses a slot. It only observes the nodes, so it works in any
+ * topology, whatever caused the change.
  * https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#write-safety
  *
- * It trusts replication offsets, which costs little per write. The simulation's ledger (simulation/invariants/write-ledger.ts)
- * checks those offsets against the keys that the nodes really have.
+ * It trusts replication offsets, which costs little per write. The simulation's ledger
+ * (simulation/invariants/write-ledger.ts) checks those offsets against the keys that the nodes really have.
  */
 
 import type { LossReason } from '../../../api/types/clients.js';
@@ -52,7 +53,7 @@ interface Change {
   readonly to: Dataset;
   readonly atMs: number;
   readonly explain: Explain;
-  /** Writes that are safe on another master. */
+  /** Writes that do not count as lost even if `to` lacks them, such as those that a promoted replica has. */
   readonly elsewhere?: Lineage;
 }
 
@@ -116,7 +117,8 @@ export class WriteLedger {
     }
     const { replication, propagation } = dataset.run;
     dataset.watchAof();
-    // Inside a transaction the write is not in the stream yet. A replica that is past this offset has all of the transaction.
+    // Inside a transaction, the write is not in the replication stream yet, so it gets the current offset
+    // plus one. A replica that has reached that offset has the whole transaction.
     const isAhead = propagation.depth > 0 && replication.point !== null;
     const { line } = dataset;
     line.offset = Math.max(line.offset, replication.streamOffset + (isAhead ? 1 : 0));
@@ -225,8 +227,8 @@ export class WriteLedger {
   }
 
   /**
-   * Checks for lost writes when a replaced master stops: it will never pass on what it accepted after the
-   * failover.
+   * Checks for lost writes when a former master stops after a failover. The writes that it has accepted since
+   * the failover can no longer reach the new master.
    */
   #onStop(node: TestNode, from: Dataset, atMs: number): void {
     const successor = this.#replaced.has(node) ? this.#promotions.get(node)?.by : undefined;
@@ -268,8 +270,8 @@ export class WriteLedger {
     };
     const received = writes.filter((write) => contains(kept, write));
     const gone = withEffectGone(
-      // Writes that were already checked are skipped: a former master that returns may first hear of a
-      // successor that shares no replication history with it.
+      // Skip the writes that were already checked at the failover. A former master can get here when it
+      // returns, if it first hears of a new slot owner with an unrelated replication history.
       this.#lost.unlisted(writes.filter((write) => contains(had, write) && !contains(from.settled, write))),
       received,
       contentsOf(from),
@@ -322,9 +324,11 @@ export class WriteLedger {
   #onDemotion(node: TestNode, from: Dataset, master: TestNode | undefined, atMs: number): void {
     from.master = master ?? null;
     const to = master && this.#datasets.get(master);
-    // The data of a master outside of this deployment are unknown until the full resynchronization.
+    // If the node now replicates an external server, that server's data is unknown. The check for lost writes
+    // then has to wait for the full resynchronization.
     if (!from.leads || master === undefined || to === undefined) return;
-    // A master that has given away its last slot joins another shard, and its keys have gone with the slots.
+    // A master that has given away its last slot becomes a replica in another shard. That loses no writes,
+    // because its keys were migrated with the slots.
     const changesShard = from.run.cluster !== null && !this.#replaced.has(node) && !areOfOneShard(from, to);
     if (changesShard) from.settled = from.content;
     else this.#handOver(node, from, master, to, atMs);

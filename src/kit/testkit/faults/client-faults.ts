@@ -42,8 +42,8 @@ interface Effect {
   readonly words: string;
   readonly actionOf: Rule;
   /**
-   * Whether the effect applies to only some matching commands. Only those count for `times`, `after` and
-   * `probability`.
+   * Whether `actionOf` may leave alone a command that matches the fault's filter. Such a command does not
+   * count for the options `times`, `after` and `probability`.
    */
   readonly isSelective?: boolean;
   readonly held?: HeldCalls;

@@ -86,7 +86,10 @@ export class LinkFaults {
     return this.#links.size > this.#obsoletePartitions;
   }
 
-  /** The number of partitions with a side whose nodes have all left their addresses, as after changeAddress(). */
+  /**
+   * The number of partitions that no longer separate anything, because no node has any of the addresses on
+   * one side. That can happen after changeAddress().
+   */
   get #obsoletePartitions(): number {
     const isEmpty = (side: ReadonlySet<string>): boolean =>
       !side.has(CLIENTS) && !this.#kit.members.some(({ name }) => side.has(name));
@@ -215,8 +218,8 @@ export class LinkFaults {
     const hit = new HitRule(filter, faults.random);
     const remove = network.addRule((frame) => {
       if (!isSelected(frame)) return 'pass';
-      // A fault that affects only some messages prevents the skipping of idle time. One that delays every
-      // heartbeat alike does not.
+      // Counting the message as notable keeps idle time from being skipped. That is needed if the fault
+      // delays only some messages, but not if it delays every heartbeat alike.
       if (hit.isVarying) network.notable++;
       if (!hit.triggers()) return 'pass';
       fault.count(messageOf(frame, names));

@@ -9,7 +9,10 @@ import { exampleOf, MAX_EXAMPLES } from './hazard-tally.js';
 
 const READS = 'It sees the keys of one master only. Send it to every master and merge the replies.';
 const WRITES = 'It affects one master only. Send it to every master.';
-/** A node of a deployment, or a server that stands in for a program or a container. */
+/**
+ * A server whose commands are checked for cluster hazards. It is a TestNode, or a built-in server that the
+ * `run` command has started in place of a redis-server process or a container.
+ */
 export interface WatchedNode extends Pick<TestNode, 'process' | 'master' | 'slots'> {
   readonly instance: Pick<TestNode['instance'], 'node'>;
 }

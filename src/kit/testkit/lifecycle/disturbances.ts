@@ -1,6 +1,7 @@
 /**
- * The list of what a test can disturb besides data, roles and slots, with the way to undo each entry.
- * session/repair.ts and outage.ts both use it. It reads the nodes, because a cancelled call leaves no handle.
+ * Lists what a test can leave behind besides data, roles and slots, such as faults and paused nodes, and how
+ * to undo each. session/repair.ts and outage.ts both use the list. The leftovers are found by inspecting the
+ * nodes, because a cancelled call returns no object with which to undo it.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeProcess } from '../../../server/virtual-network/node-process.js';
@@ -67,7 +68,8 @@ const DISTURBANCES = {
       if (faults.length > 0) await Promise.all(members.map(({ ports }) => ports.settled()));
       const hadLosses = network.disturbedClients.size > 0;
       network.retransmitNow();
-      // A connection whose client has timed out would take a job of the next test.
+      // Close the connections that a client has given up on without the node noticing. One that is blocked,
+      // as in BLPOP, would otherwise take an element that the next test pushes.
       if (hadLosses) pump.input(() => network.endHalfOpenClients());
     },
   }),

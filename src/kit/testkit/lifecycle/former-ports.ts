@@ -1,6 +1,7 @@
 /**
- * The ports of nodes that reset() has removed. A cluster client that outlives the test still sends commands there, and node-redis
- * refreshes its slot map only after MOVED, or when its commands have timed out. So such a port leads to a master for a while.
+ * Forwards the ports of nodes that reset() has removed to a remaining master for a while. A cluster client
+ * that outlives the test still sends commands to those ports. node-redis needs an answer there, because it
+ * refreshes its slot map only after MOVED, or when its commands have timed out.
  */
 import { createServer, type Server } from 'node:net';
 import { outsideVirtualTime, realNowMs } from '../../../runtime/natives.js';

@@ -1,6 +1,7 @@
 /**
- * The connections that nodes have closed, and that no new one has replaced. This is all that is known about a native client or one
- * in another process. A connection does not identify its client, so each handshake stands for the oldest loss.
+ * Tracks the client connections that nodes have closed, until new connections replace them. For a native
+ * client or one in another process, this is the only way to tell whether it has reconnected. A connection
+ * does not identify its client, so each new one is taken to replace the oldest lost one.
  */
 import type { Session } from '../../../server/commands/session.js';
 
@@ -43,8 +44,8 @@ export class LostConnections {
 
   onHandshake(isAfterTest: boolean): void {
     const missing = this.#missing;
-    // Clients with visible retry timers are matched first, so that their reconnect does not end the wait for
-    // another client.
+    // It is unknown which client has reconnected, so prefer one whose retry timers we can see. Otherwise its
+    // reconnect could end the wait for a client that we cannot observe.
     const watched = missing.findIndex(({ isWatched, isOnDemand }) => isWatched && !isOnDemand);
     const index = watched >= 0 ? watched : missing.findIndex(({ isOnDemand }) => !isOnDemand);
     const replaced = missing.splice(Math.max(0, index), 1);

@@ -16,7 +16,7 @@ const MAX_RECOVERY = '40s';
  * @param realEndMs the real time at which it stops waiting for the nodes to serve again.
  */
 export async function endOutage(kit: DisturbedParts, realEndMs: number): Promise<void> {
-  // The next reset would end every disturbance, so none is kept.
+  // Undo all faults and pauses, even those from before the test, since the next reset would end them anyway.
   const disturbances = new Disturbances(kit, false);
   // Clients do not need the replicas to be in sync.
   const isOver = (): boolean => realNowMs() >= realEndMs || kit.topology.problem('ok', () => true) === null;

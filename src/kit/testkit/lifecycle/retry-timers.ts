@@ -1,6 +1,7 @@
 /**
- * The timers with which ioredis and node-redis in this thread wait to reconnect, or to send a command again. A client that has none is
- * ready or closed, which no server can tell. Firing them ends a backoff that could outlast the runner's timeout for a hook.
+ * Tracks the timers with which ioredis and node-redis in this thread wait to reconnect, or to send a command
+ * again. A client without such a timer is ready or closed, which cannot be seen from the server's side.
+ * Firing the timers early ends a backoff that could outlast the test runner's timeout for a hook.
  */
 import { type AsyncHook, createHook, type HookCallbacks } from 'node:async_hooks';
 import { captureCallSites, isOutsideNode } from '../../../runtime/call-sites.js';
@@ -28,8 +29,8 @@ export class RetryTimers {
    */
   areInUse = false;
   /**
-   * The retry timers with their async contexts. The context decides whether a client reconnects in memory, as
-   * it has to in virtual time.
+   * The retry timers, each with the async context in which it was set. In virtual time, a timer must fire in
+   * that context, so that the client reconnects in memory instead of over a real socket.
    */
   #timers: { readonly timeout: RunningTimeout; readonly context: SavedContext }[] = [];
   readonly #hook: AsyncHook;
@@ -76,7 +77,8 @@ export class RetryTimers {
     if (typeof callback !== 'function') return false;
     const source = Function.prototype.toString.call(callback);
     if (!source.endsWith('[native code] }')) return LIBRARIES.ioredis.retry.test(source);
-    // The function that resolves a promise has no name, unlike a bound one.
+    // Recognise a sleep of the form `setTimeout(resolve, ms)`. Both `resolve` and bound functions print as
+    // native code, but only `resolve` has an empty name.
     if (!this.includesSleeps || callback.name !== '') return false;
     const file = captureCallSites(hook, STACK_FRAMES).find(isOutsideNode)?.getFileName() ?? '';
     return RETRY_SLEEP_FILES.test(file) && isClientFile(file);

@@ -45,7 +45,8 @@ export class StreamIds implements GeneratedStreamIds {
   raise(key: ByteString, id: StreamId, nowMs: number): StreamId {
     const earlier = this.#ofEarlierTests.get(key);
     const raised = earlier === undefined || id > earlier ? id : earlier + 1n;
-    // An id that follows an explicit id from the future is not carried over, because the clock did not produce it.
+    // Remember the id for the next test only if it came from the clock. An id can also lie in the future
+    // because an earlier XADD gave an explicit id, and the next test need not exceed that.
     const latestMs = Math.max(nowMs, Number(millisecondsOf(earlier ?? 0n)));
     if (millisecondsOf(raised) <= latestMs) this.#ofThisTest?.set(key, raised);
     return raised;

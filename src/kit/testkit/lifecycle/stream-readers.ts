@@ -1,6 +1,7 @@
 /**
- * Tracks the position of each client that reads a stream with XREAD BLOCK. A reader counts as kept once it has
- * read or waited outside a test, because a single XREAD of a test also leaves its shared connection open.
+ * Tracks the position of each client that reads a stream with XREAD BLOCK. A reader is assumed to outlive
+ * tests only once it has read or waited outside a test. An open connection is not enough evidence, because a
+ * test may send a single XREAD on a connection that all tests share.
  */
 import { warn } from '../../../runtime/warning.js';
 import type { Session } from '../../../server/commands/session.js';
@@ -17,8 +18,8 @@ const MAX_READERS = 1000;
 interface Reader {
   readonly key: ByteString;
   /**
-   * Identifies the reader's connection; null after a node has closed it. The next new reader of the stream
-   * takes this one's place.
+   * Identifies the reader's connection; null after a node has closed it. The next new connection that reads
+   * the stream is then assumed to be this reader, reconnected.
    */
   connection: string | null;
   /** The reader gets only the entries after this id. */

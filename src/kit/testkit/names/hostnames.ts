@@ -299,8 +299,8 @@ export class Hostnames implements Resolver {
   }
 
   /**
-   * Whether an unknown name is under the option `domain`, so that its lookup fails. It is false with the
-   * setup entry, which may redirect the name.
+   * Whether the lookup of an unknown hostname must fail, because the name ends in the option `domain`. It is
+   * always false under `redis-test-cluster/setup`, which may redirect that name to a node.
    */
   #isMissingInDomain(name: string): boolean {
     if (this.#domain === null || this.#kit.network.surroundings !== null) return false;
@@ -319,8 +319,9 @@ export class Hostnames implements Resolver {
   }
 
   /**
-   * Returns the result of looking up a hostname. It is undefined for a redirected name whose first DNS change
-   * is still delayed, so that the redirect still applies.
+   * Returns the result of looking up a hostname.
+   * @returns undefined if the name is redirected to the nodes, as by `redis-test-cluster/setup`, and its
+   * first DNS record has not taken effect yet. The redirect then still applies.
    */
   #answer({ name, nodes, ips: [address, ...others] }: Entry, counts: boolean): Answer | undefined {
     const [fault, failure] =

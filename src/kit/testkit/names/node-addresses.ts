@@ -1,6 +1,7 @@
 /**
- * The made-up IP addresses of the nodes. A node has one at a time. With `ownAddresses` it has one from its creation and knows it.
- * Otherwise it gets one with its first hostname, only lookups show that address, and every port of it leads to the node.
+ * Assigns simulated IP addresses to the nodes, one per node at a time. With the option `ownAddresses`, a node
+ * has its address from its creation, and knows it. Without that option, a node gets an address with its first
+ * hostname. Only DNS lookups show such an address, and all of its ports lead to the node.
  */
 
 import type { Timer } from '../../../server/time/clock.js';
@@ -20,15 +21,18 @@ type Parts = Core & { readonly nameTable: NameTable };
  */
 const BLOCKS = 76;
 /**
- * Redis's default ports. A node's port numbers are arbitrary, so the ones that it would have in production
- * lead to it too.
+ * Redis's default ports. A node listens on arbitrary ports, but at its simulated IP address it can also be
+ * reached on these, as in production.
  */
 export const STANDARD_PORTS = { data: 6379, bus: 16_379, sentinel: 26_379 };
 
 export class NodeAddresses {
   /** The option `ownAddresses`. */
   readonly areOwn: boolean;
-  /** Whether the test has read `natMap`, with which a client gets around these addresses. */
+  /**
+   * Whether the test has read `natMap`. A client that uses it connects to the nodes' real addresses instead
+   * of the simulated ones.
+   */
   mayBeBypassed = false;
   readonly #kit: Parts;
   readonly #current = new Map<TestNode, string>();
@@ -105,7 +109,10 @@ export class NodeAddresses {
     return this.#current.get(node) === unmapped(ip) && !isRemoved ? node : 'swallowed';
   }
 
-  /** The ports of an address that lead clients to a node which announces them, instead of to the owner of the address. */
+  /**
+   * Maps ports of an IP address to the nodes that announce them, for nodes that share one hostname. A client
+   * that connects to such a port reaches that node, whichever node owns the IP address.
+   */
   forwardedPortsOf(ip: string): ReadonlyMap<number, TestNode> {
     return this.areOwn ? new Map() : nodesByPort(this.#kit, (name) => this.#addressesOf(name).includes(ip));
   }
@@ -138,8 +145,9 @@ export class NodeAddresses {
   }
 
   /**
-   * Decides where a client's connection to a simulated IP address goes. An application may be configured with
-   * any port, so the only wrong one for a client is one that the node announces wrongly.
+   * Decides where a client's connection to a simulated IP address goes. Any port is accepted, because the
+   * application may be configured with any. The exception is a port that the node announces but does not
+   * listen on.
    */
   #routeOfClient(ip: string, port: number): Route {
     const node = this.routeOf(ip) ?? 'refused';

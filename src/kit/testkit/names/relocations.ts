@@ -40,7 +40,10 @@ export class Relocations {
       this.#delays.push(this.#clock.scheduleAfter(delayMs, this.#onPublished));
   }
 
-  /** The sequence number of the latest reschedule() of a node in this node's role; 0 if there was none. */
+  /**
+   * Returns the sequence number of the latest reschedule() for the role that this node has now, such as the
+   * primary or the first replica; 0 if there was none.
+   */
   latestOf(node: TestNode): number {
     return this.#lastOf(node, Number.POSITIVE_INFINITY);
   }

@@ -3,7 +3,10 @@ import { clientPort, preferredEndpoint } from '../../../server/cluster/describe/
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { Instance } from '../../backends/backend.js';
 
-/** The address by which clients know a node, after mapAddresses() and announce(). Any other place is returned as it is. */
+/**
+ * Returns the address by which clients know a node, after mapAddresses() and announce(). A plain
+ * `{ host, port }` that is not a node is returned unchanged.
+ */
 export function clientAddressOf(
   place: Place & { readonly id?: string; readonly instance?: Instance },
 ): Place {

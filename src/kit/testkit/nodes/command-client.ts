@@ -135,7 +135,7 @@ export class CommandClient {
       end: () => this.#onClosed(),
       destroy: () => this.#onClosed(),
     });
-    // The owner of the handle needs no password and no permissions.
+    // Commands from node.command() and from this library bypass passwords and ACL rules.
     session.authenticated = true;
     session.user = null;
     session.usesOriginalNames = this.#isOperator;

@@ -6,8 +6,8 @@
 import type { CommandArgument } from '../../../api/types/nodes.js';
 
 /**
- * A command can repeat this often without yielding to the event loop, so that a test which does not poll
- * keeps its order of events.
+ * How often node.command() can repeat a command before that counts as polling, and yields to the event loop.
+ * Yielding sooner could change the order of events in a test that does not poll.
  */
 const FREE_REPEATS = 1000;
 /**

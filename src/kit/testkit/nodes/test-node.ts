@@ -1,4 +1,4 @@
-/** The handle of one node. */
+/** Defines TestNode, the object with which a test inspects and controls one node. */
 
 import type { Duplex } from 'node:stream';
 import { unlessCancelled } from '../../../api/calls/cancellation.js';

@@ -39,8 +39,8 @@ export function defaultSeed(file = callingFile()): number {
 }
 
 /**
- * The root seed from which the running file derives this seed. It differs from rootSeed() if an earlier file
- * has started the nodes.
+ * Returns the value of REDIS_TEST_CLUSTER_SEED with which the running test file would get `seed`. It differs
+ * from rootSeed() if an earlier test file has started the nodes.
  */
 export function rootOf(seed: number): number {
   const origin = origins.get(seed);

@@ -61,8 +61,8 @@ function forgetStopped(): void {
 
 function onTestEnded(printed: string | null): string {
   for (const [kit, file] of recent) if (file !== vitestWorker()?.filepath) recent.delete(kit);
-  // Select the deployments that no hook or fixture of ours manages, since those add the hint on how to repeat
-  // the test themselves.
+  // Our hooks and fixtures print their own hint on how to repeat a test, so select only the deployments that
+  // are used without them.
   const bare = [...recent.keys()].filter(({ calls }) => calls.endedTests + calls.owners.size === 0);
   forgetStopped();
   const hint = printed === null || printed.includes(OPENING) ? '' : hintForRuns(bare.map(runOf));

@@ -9,7 +9,10 @@ type Predicate = () => boolean | Promise<boolean>;
 
 export type Condition = HealthCondition | NamedMoment | Predicate;
 
-/** Runs a wait with the condition as a function. Events count from this call on. */
+/**
+ * Converts a condition to a predicate, and calls `wait` with it. A condition of the form `{ event }` counts
+ * only the events that are logged after this call.
+ */
 export async function withPredicate<Result>(
   kit: Core,
   condition: Condition,
@@ -34,7 +37,7 @@ function predicateOf(kit: Core, condition: Exclude<Condition, { event: unknown }
   if ('state' in condition) return () => condition.node.state === condition.state;
   const { slot, node, not } = condition;
   return () => {
-    // The primary of a standalone server has every key without claiming slots.
+    // Only in a cluster must some node claim the slot. Without cluster mode, the primary serves all keys.
     if (
       TOPOLOGIES[topology.kind].hasClusterMode &&
       members.every((one) => topology.epochOfClaim(one, slot) === null)

@@ -1,9 +1,10 @@
 /**
- * Decides whether the nodes are idle, and until when. Idle nodes only exchange heartbeats, and nothing will
- * follow from those.
+ * Decides whether the nodes are idle, and until when. Idle nodes only exchange heartbeats that change
+ * nothing.
  *
- * Without network faults their state proves it. With a partition, a paused node or a cluster that is down it
- * does not, and the nodes count as idle once nothing has happened for several node timeouts.
+ * Without network faults, this can be read from the nodes' state. With a partition, a paused node or a
+ * cluster that is down, it cannot. The nodes are then assumed to be idle once nothing has happened for
+ * several node timeouts.
  */
 
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
@@ -27,14 +28,14 @@ export const MARGIN_MS = 2000;
 export const MIN_SKIP_MS = 200;
 
 /**
- * The time without a change after which nodes are assumed to be idle: at least this long, and this many node
- * timeouts or replication ping periods.
+ * The least time without a change after which nodes are assumed to be idle. UNCHANGED_PERIODS times the node
+ * timeout or the replication ping period applies instead, if that is longer.
  */
 const MIN_UNCHANGED_MS = 30_000;
 const UNCHANGED_PERIODS = 4;
 /**
- * The wait for a missing failure report, as a multiple of the time after which nodes are assumed to be idle.
- * It is limited because a fault may drop the report forever.
+ * While a cluster node awaits a peer's failure report, the nodes must be unchanged for this many times longer
+ * than usual to count as idle. The wait has a limit because a fault may drop the report forever.
  */
 const REPORT_TIMEOUT_FACTOR = 10;
 
@@ -112,8 +113,8 @@ function neededUnchangedMs(nodes: readonly Node[]): number {
 }
 
 /**
- * Whether a replica may still be connecting to its master's former address. It looks its master's name up
- * again only after its attempt has timed out, and the name may have moved with the last change.
+ * Whether a replica may still be connecting to its master's former IP address. The master's hostname may have
+ * got a new address, but the replica resolves it again only after `repl-timeout`.
  */
 function mayDialFormerAddress({ replication, config }: Node, unchangedMs: number): boolean {
   const master = replication.isMasterLinkUp() ? null : replication.masterAddress();

@@ -1,9 +1,11 @@
 /**
- * Moves the clock, and skips time in which the nodes only exchange heartbeats. src/DESIGN.md has a table of the cases.
+ * Moves the clock, and skips time in which the nodes only exchange heartbeats. src/DESIGN.md has a table of
+ * the cases.
  *
- * Which node pinged which one last decides when a later failure is detected. So that skipping cannot change that, the run has a
- * checkpoint every few seconds. At the last checkpoint of an idle time the heartbeat state is drawn again from the seed, whether the time
- * before it was skipped or not. That erases the difference, and also that between one long advance and several short ones.
+ * The timing of the last pings decides when a later failure is detected, and skipping must not change that.
+ * So there is a checkpoint every few seconds. At the last checkpoint of an idle period, the heartbeat timing
+ * is drawn again from the seed, whether or not time was skipped. For the same reason, one long advance gives
+ * the same result as several short ones.
  */
 import { completeGossip } from '../../../server/cluster/index.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
@@ -24,8 +26,9 @@ const CHECKPOINT_MS = 5000;
 const RETRY_MS = 250;
 const ACK_PERIOD_MS = 1000;
 /**
- * The virtual time that runs in full after a skip under faults, so that delayed pings are in flight and
- * broken links are being retried again. It also applies after many keys expired at once.
+ * The time at the end of an idle period that is simulated instead of skipped while faults are active. It lets
+ * the nodes send the pings that a fault delays, and retry broken links. It also applies after many keys have
+ * expired at once.
  */
 const LONG_MARGIN_MS = 20_000;
 /** The most keys that can expire at once without growing the output buffers of replicas. */
@@ -47,8 +50,8 @@ export class IdleTime {
    */
   readonly #lastActivity = new LastChange(0);
   /**
-   * Like #lastActivity, but it ignores client traffic, and includes changes of the configuration and writes
-   * to an AOF.
+   * The time of the last change in the nodes or the network. Unlike #lastActivity, it ignores client traffic,
+   * and includes changes of the configuration and writes to an AOF.
    */
   readonly #lastChange = new LastChange(0);
   #skippedMs = 0;
@@ -109,7 +112,10 @@ export class IdleTime {
     this.step(targetMs, true);
   }
 
-  /** Skips to the target or to the nodes' next deadline, and runs what is due then. @returns false if nothing happened. */
+  /**
+   * Skips idle time up to `targetMs` or the nodes' next deadline, and runs the timers that are due then.
+   * @returns false if no time could be skipped, so that the caller has to take a normal step.
+   */
   #skipBetweenCommands(targetMs: number): boolean {
     const clock = this.#clock;
     const limitMs = Math.min(targetMs, clock.nextEventMs) - clock.nowMs();
@@ -124,7 +130,7 @@ export class IdleTime {
     const states = idle.nodes.flatMap(({ cluster }) => cluster?.state ?? []);
     if (states.length > 0) completeGossip(states);
     this.#retryAtMs = 0;
-    // Unless the limit ended the skip, the deadline is one millisecond ahead, so advance to it.
+    // A skip shorter than `limitMs` has stopped 1 ms before a node's deadline. Run that millisecond too.
     clock.advanceTo(clock.nowMs() + Number(skipMs < limitMs));
     return true;
   }
@@ -211,8 +217,9 @@ export class IdleTime {
       ({ keyspace, cron }) => keyspace.totalKeys > FEW_KEYS && cron.nextExpiryMs < checkpointMs,
     );
     let marginMs = idle.isProven && !expiresMany ? MARGIN_MS : LONG_MARGIN_MS;
-    // A skip adds the Sentinels' hello messages to the replication offsets, ahead of those still in flight.
-    // Until these arrive, a replica's offset would point to the wrong place in the stream.
+    // Leave enough unskipped time for the Sentinels' hello messages in flight to arrive. A skip adds the
+    // skipped hellos to the replication offsets at once, so a replica's offset is wrong until the earlier
+    // hellos have reached it.
     for (const lane of this.#network.waitingLanes)
       marginMs = Math.max(
         marginMs,

@@ -22,7 +22,7 @@ export function whatIsInProgress(kit: Parts): UnderWay | null {
 function whatLasts({ members, faults, clients, network }: Parts): string | null {
   const paused = members.find(({ state }) => state === 'paused');
   if (paused !== undefined) return `${paused.name} is paused`;
-  // A fault on clients takes no time, unless it is delaying something.
+  // Faults on clients depend on time only while they delay a command or a reply, which is checked below.
   const fault = faults.active.find((one) => !(one instanceof ClientFault));
   if (fault !== undefined) return `a fault is active (${fault.description})`;
   const [client] = clients.blockedClients;

@@ -7,7 +7,7 @@ import type { NodeProcess } from '../../../server/virtual-network/node-process.j
 // Sequence 0 has given the first nodes their ids.
 const FORMATION_STREAM = 1;
 const RUN_STREAM = 2;
-/** How long the nodes count as having known each other when a run begins. */
+/** The age that the links between nodes are given after the start or a reset, whatever their real age. */
 const AGE_MS = 11_000;
 
 /** Reseeds the random generator, and resets the ephemeral ports, before all nodes start together. */

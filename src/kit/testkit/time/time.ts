@@ -96,8 +96,8 @@ export class Time {
     const durationMs = toMilliseconds(duration, 'advance(duration)');
     const flushing = durationMs === 0 ? this.completion?.flush() : null;
     if (flushing != null) await flushing;
-    // Under `strict: 'latest'`, advance(0) is done after the flush. Also waiting for quiet sockets would move
-    // the clock if a client never stops sending.
+    // Under `strict: 'latest'`, advance(0) ends once the clients' pending commands have completed. It does
+    // not wait for quiet sockets too, because that would move the clock if a client never stops sending.
     if (flushing != null && this.completion?.isExact) this.#kit.assertRunning();
     else {
       await this.#advanceBy(durationMs, options);
@@ -110,8 +110,8 @@ export class Time {
     const call = 'advanceTo()';
     assertCanSuspend(call, options);
     const nowMs = this.now();
-    // Only a past time is checked for being in seconds by mistake: a small number is valid if the clock began
-    // in 1970.
+    // toUnixMs() rejects a number that looks like seconds instead of milliseconds. Use it only for a past
+    // time, because a small number is valid if the clock began in 1970.
     const targetMs = Number(time) >= nowMs ? Number(time) : toUnixMs(call, 'its argument', time);
     if (!(targetMs >= nowMs)) {
       const skips = RunDates.of(this.#kit).noteOnSkips(nowMs - targetMs);
@@ -172,8 +172,8 @@ export class Time {
   }
 
   /**
-   * Wraps a user's condition, so that time can pass while its promise is pending. For our own conditions, the
-   * clock waits.
+   * Wraps a user's async condition, so that time can pass while its promise is pending. The library's own
+   * conditions are not wrapped, so a fast-forward waits for their result before it goes on.
    */
   userCondition(
     call: string,
@@ -230,7 +230,10 @@ export class Time {
     else if (mode !== this.#kit.pump.mode) this.#kit.pump.setMode(mode);
   }
 
-  /** Leaves all movement of the clock to `owner`. @returns a function that takes it back, in `mode`. */
+  /**
+   * Lets only `owner` move the clock from now on.
+   * @returns a function that ends this, and switches the clock to `mode`.
+   */
   handOver(owner: ClockOwner, mode: ClockMode = this.#kit.pump.mode): () => void {
     const { pump } = this.#kit;
     this.#setMode('manual');

@@ -54,8 +54,9 @@ export class TwoClocks {
   }
 
   /**
-   * Runs a fast-forward, and warns if it skipped an outage while a request was waiting.
-   * @param isPolled whether the wait's own condition may have sent the requests that were refused.
+   * Runs a fast-forward, and warns if it skipped an outage while a client's request was waiting.
+   * @param isPolled whether the condition of a waitFor() or runUntil() may itself have sent commands.
+   * Commands that the nodes refused then cause no warning.
    */
   async during<Result>(fastForward: () => Promise<Result>, isPolled?: () => boolean): Promise<Result> {
     // Without a pending call of the user, this is the hooks' own fast-forward between tests, which needs no
@@ -64,7 +65,8 @@ export class TwoClocks {
       this.endOutage();
       return await fastForward();
     }
-    // node-redis creates a command some ticks after the call. Every fast-forward takes longer than this turn.
+    // Collect clients' commands for one more turn of the event loop, because node-redis creates a command
+    // some ticks after the user's call. No fast-forward ends before that turn.
     nextTurn(() => this.#requests.stopCollecting());
     const wasDown = this.#isDown;
     const leadMs = this.#leadMs;

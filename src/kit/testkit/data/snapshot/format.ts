@@ -10,7 +10,10 @@ const FORMAT_1 = 'redis-test-cluster snapshot 1';
 const FORMAT_2 = 'redis-test-cluster snapshot 2';
 const FORMAT_3 = 'redis-test-cluster snapshot 3';
 
-/** Labels the content with the oldest format that holds all of it. A reader of format 1 would ignore the rest. */
+/**
+ * Labels a snapshot with the oldest format version that can hold all of its content. Newer fields need a
+ * newer label, because a release that knows only format 1 would silently ignore them.
+ */
 export function withFormat(content: Omit<ClusterSnapshot, 'format'>): ClusterSnapshot {
   if (content.definitions !== undefined) return { format: FORMAT_3, ...content };
   const needsSecond = content.masterFunctions !== undefined || content.keys.some(({ length }) => length > 3);

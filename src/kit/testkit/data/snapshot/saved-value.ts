@@ -1,4 +1,7 @@
-/** A value of a snapshot that has been checked and measured once, so that later tests get it undecoded. */
+/**
+ * A snapshot's value that stays a DUMP payload until it is used. The first restore decodes the payload to
+ * validate it and measure its size. Restores for later tests skip that work.
+ */
 import { measuresOf, PackedValue, type ValueMeasures } from '../../../../server/keyspace/packed-value.js';
 import type { StoredValue } from '../../../../server/keyspace/values/stored-value.js';
 import { createDumpPayload, versionOfPayload } from '../../../../server/rdb/dump-payload.js';

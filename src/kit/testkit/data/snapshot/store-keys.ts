@@ -70,7 +70,10 @@ function batchesOf(keys: readonly PlannedKey[]): PlannedKey[][] {
   return batches;
 }
 
-/** Whether the commands would do nothing on the replicas but store the values that the master has. */
+/**
+ * Whether restored keys can be stored on the replicas directly, instead of being sent as commands in the
+ * replication stream. That requires the commands to have no side effects there, such as MONITOR output.
+ */
 function canBypassStream({ node: master, decoderId }: Plan): boolean {
   const { replicas } = master;
   if (replicas.length === 0) return !master.process.node.config.values.appendonly;
