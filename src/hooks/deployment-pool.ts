@@ -36,8 +36,8 @@ interface PoolEntry<Handle> {
   /** Resolves when the last of the queued tests has returned the deployment to the pool. */
   free: Promise<unknown>;
   /**
-   * The deployment's rollback state with `'rollback'`, and the number of the worker's test file that it is
-   * for.
+   * With `betweenTests: 'rollback'`, the Rollback that restores this deployment's data. `file` is the
+   * sequence number of the test file that the Rollback was made for.
    */
   start?: { readonly rollback: Rollback; readonly file: number } | undefined;
 }

@@ -73,8 +73,9 @@ export function useDeployment<Handle extends Resettable>(
   const { around, beforeEach } = hooksOf(call, example, hooks, betweenTests);
   let current: Handle | null = null;
   let lifecycle: SuiteLifecycle | null = null;
-  // A suite that ends before its first test gets a note about a failed hook. Virtual time reports hook
-  // timeouts itself, and with 'nothing' there may be no beforeEach hook to show that a test began.
+  // Whether to omit the warning about a failed `beforeAll`, which a suite gets if it ends before any test
+  // began. Virtual time reports hook timeouts itself. With `betweenTests: 'nothing'`, there may be no
+  // beforeEach hook to show that a test began.
   let isExplained = time !== null || betweenTests === 'nothing';
   let beginning: Promise<Handle> | null = null;
   let endWatch: (() => void) | undefined;
@@ -100,7 +101,8 @@ export function useDeployment<Handle extends Resettable>(
       prepare: betweenTests === 'nothing' ? undefined : prepare,
       endsOutages: resetsBetweenTests(betweenTests),
     });
-    // Shared nodes may need a reset now, because another suite of this process may hold the same lease.
+    // Reset the nodes now if earlier tests have used them. That happens with a shared cluster, which all
+    // suites of this process use under one lease.
     if (resetsBetweenTests(betweenTests)) await lifecycle.resetGuard.cleanUpAfterEarlier(cleanUp);
   };
   const stop = async (): Promise<void> => {

@@ -1,7 +1,8 @@
 /**
- * The types that let scoped fixtures depend on the nodes. vitest's types read from fields such as `$__file`
- * which fixtures a scoped one may use. Only the builder form adds them here, because they would hide the
- * fixtures of the object form from `test.beforeAll()`.
+ * The types that let file- and worker-scoped fixtures depend on the nodes. vitest's types use marker fields
+ * such as `$__file` to list what such a fixture may depend on. We add the markers only for
+ * `extend(name, fixture)`, the builder form. With `extend({ ... })`, they would hide the fixtures from
+ * `test.beforeAll()`.
  */
 import type { TestAPI, TestContext } from 'vitest';
 

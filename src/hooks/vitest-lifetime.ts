@@ -113,8 +113,8 @@ async function stopWithFile(file: RunnerTestFile, started: Started): Promise<voi
 }
 
 function stopWithSuite(deployment: Deployment): void {
-  // The stop must follow the user's afterAll hooks, which may still use the nodes. It can be moved there only
-  // once the tests run.
+  // The nodes must stop after the user's afterAll hooks, which may still use them. That order can be arranged
+  // only once tests run, so the first beforeEach does it and sets this flag.
   let isMoved = false;
   vitest.afterAll(() => (isMoved ? undefined : stopAfterCalls(deployment)));
   const { suite } = internals.currentCollector();

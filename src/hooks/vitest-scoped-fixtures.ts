@@ -63,8 +63,8 @@ export function allowScopedDependents(
     });
     if (!hasDependent) return extend(...definitions);
     provider.isSingle = true;
-    // The reset is an automatic fixture ahead of the user's, so that a test which names only those gets it
-    // too.
+    // Reset the nodes in an automatic fixture that is defined before the user's fixtures. A test that uses
+    // the nodes only through the user's fixtures then gets the reset too.
     const resetting = extend({ [`${name}Reset`]: [reset, { auto: true }] });
     return Reflect.apply(resetting.extend, resetting, definitions) as TestAPI;
   });

@@ -53,13 +53,13 @@ export interface RunnerAdapter {
    */
   readonly checksDuration?: RegExp;
   /**
-   * Matches the runner's functions that wait for a time which the test has chosen. Their timers count as the
-   * test's, since the clock would jump far beyond the end of a real wait.
+   * Matches the runner's functions that sleep on behalf of the test, as for a retry delay. Their timers are
+   * virtual like the test's own. During a real sleep, the clock would jump far beyond the delay.
    */
   readonly startsWait?: RegExp;
   /**
-   * Matches the runner's files with helpers such as vi.waitFor(), whose timers are the test's unless
-   * `isOwnCall()` holds.
+   * `files` matches the runner's source files with helpers such as vi.waitFor(). A timer that is set there
+   * counts as the test's timer, unless `isOwnCall()` finds that the runner has set it for itself.
    */
   readonly waits?: { readonly files: RegExp; isOwnCall(near: CallSites): boolean };
   /**

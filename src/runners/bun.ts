@@ -39,7 +39,8 @@ export function countedTests(
     if (test === undefined) return;
     test.release();
     ended.push(test);
-    // It is not known which concurrent test has ended, so their calls last until all have.
+    // Bun does not tell which of the concurrent tests has ended. So wait for the last one before ending any
+    // test's pending calls, such as waitFor().
     if (running.length > 0) return;
     const all = ended;
     ended = [];
@@ -47,8 +48,8 @@ export function countedTests(
   };
   defineLast(() => afterEach(endOne));
   return () => {
-    // The number of other running tests serves as the identity, since it is the same in every hook of one
-    // test.
+    // Bun gives a hook no test id. The number of tests that are already running serves as one, since it is
+    // the same in every hook of one test.
     const test = new RunningTest(running.length);
     running.push(test);
     return test;

@@ -84,8 +84,8 @@ export function timeRunnablesOfMocha({ test: hook }: MochaContext): void {
       const transitMs = stopwatch.transitMs - earlierTransitMs;
       const isLate = !error && !runnable.isPending() && timeoutMs > 0 && tookMs > timeoutMs;
       const hookTitle = runnable.type === 'hook' ? runnable.title : undefined;
-      // Drop the overrun warning that Mocha's timer has caused, which would blame the test for a slow hook.
-      // Such a hook either has failed, or is reported below.
+      // Drop the warning that was recorded when virtual time passed Mocha's timeout. For a slow hook, it
+      // would wrongly name the test. That hook has either failed, or gets its own warning below.
       if (tookMs > timeoutMs) stopwatch.forgetOverrun(timeoutMs);
       done(
         isLate && stopwatch.onOverrun({ timeoutMs, tookMs, transitMs }, hookTitle)
@@ -189,9 +189,9 @@ function endAfterAllHooks(suite: MochaSuite): void {
 }
 
 /**
- * Postpones the work of an after hook until the suite's later ones have run. One that fails ends the list, so
- * a new hook at its end would not do.
- * @returns false if there are none.
+ * Postpones `work` until the suite's remaining after() hooks have run. Appending a new hook would not do,
+ * because Mocha skips all hooks that follow a failed one.
+ * @returns false if no after() hook follows the current one.
  */
 export function runLastInMocha({ test: own }: MochaContext, work: () => Promise<void>): boolean {
   const hooks = own.parent.getHooks('afterAll');

@@ -106,8 +106,8 @@ export const RUNNER_FRAMES: RunnerFrames = {
 };
 
 /**
- * Throws unless a known runner has called the current hook. A runner starts its timeouts in the file that
- * calls the hooks, so they are recognised if that file is.
+ * Throws unless a known runner has called the current hook. A runner calls hooks and starts timeouts from the
+ * same source file. So if the caller is unknown, the runner's timeouts would not be recognised either.
  * @throws RedisTestClusterError UNSUPPORTED
  */
 export function assertCalledByRunner(): void {

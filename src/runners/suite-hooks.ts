@@ -5,11 +5,14 @@ export type SuiteHook = 'beforeAll' | 'afterAll';
 
 class DueWork {
   /**
-   * Listeners that are called before each suite hook, by owner. The work that they return runs after the work
-   * of set().
+   * Listeners that are called before each `beforeAll` or `afterAll` hook, keyed by whoever added them. A
+   * listener may return a function, which runs after the functions passed to set().
    */
   readonly watchers = new Map<object, (hook: SuiteHook) => (() => Promise<void>) | undefined>();
-  /** The work by owner, so that each test replaces the work of the one before it. */
+  /**
+   * The function to run before the next suite hook, for each owner, such as a deployment. A later set() with
+   * the same owner replaces it.
+   */
   readonly #due = new Map<object, () => Promise<void>>();
   #running: Promise<void> | undefined;
 

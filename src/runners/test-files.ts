@@ -66,8 +66,9 @@ export class TestFiles<Guarded> {
     const setupFiles = setupFilesOf(globals);
     if (setupFiles !== undefined) return this.#setupFiles !== undefined && setupFiles !== this.#setupFiles;
     if (!isInJest(globals)) return false;
-    // Count the call as a later file's only once Jest is loading or running that file. Before that, the setup
-    // entry may still run for it, and the call may come from the previous file's leftover code.
+    // Attribute the call to a later test file only once Jest is loading or running that file. Until then, the
+    // file may still load the setup entry, and the call may come from code that the previous file has left
+    // running.
     if (isCalledInSandbox || stateOfJest(globals)?.rootDescribeBlock.children.length) return true;
     const path = jestTestPath(globals);
     return captureCallSites(this.ofCaller, IMPORT_FRAMES).some((site) => site.getFileName() === path);

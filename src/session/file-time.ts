@@ -101,7 +101,8 @@ export class FileTime {
     const scope = this.#scope;
     scope?.beginTests();
     if (scope === null || this.#entry === undefined) return;
-    // node:test runs the entry's hook before it imports the file, so the imports end at the next hook or test.
+    // Add the real duration of the test file's imports to the date. node:test gets here before it imports the
+    // file, so there this is postponed until the next hook or test.
     if (watchNodeTestHooks()) beforeSuiteHook.watchers.set(this, () => void scope.catchUpDate());
     else scope.catchUpDate();
   }

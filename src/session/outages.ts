@@ -14,8 +14,8 @@ export function endOutageAfter(test: RunningTest, handle: WithCalls): void {
   const { parts } = handle as Deployment | RemoteCluster;
   beforeSuiteHook.cancel(handle);
   test.afterEnd(async () => {
-    // Shared nodes are always asked to end their outage, because only their own process knows whether they
-    // have one.
+    // Do nothing if another test is using the nodes, or if they have no outage. Shared nodes run in another
+    // process, which alone knows whether they have one, so they are always asked to end it.
     if (parts.calls.owners.size > 0 || ('life' in parts && !parts.life.hasOutage)) return;
     const waitMs = clientWaitMs();
     beforeSuiteHook.set(handle, async () => {

@@ -13,8 +13,8 @@ const MAX_RECOVERY = '5m';
 /** The recovery timeout for nodes that were not healthy before the test either, and so may never be. */
 const MAX_UNCERTAIN_RECOVERY = '30s';
 /**
- * How long to wait first for nodes that were already unhealthy before the test. Their old problem can hide a
- * restarted master, which rejoins its cluster after at most 5 s.
+ * The first wait for nodes that were already unhealthy before the test. Their health check fails anyway, so
+ * it cannot show whether a restarted master has rejoined its cluster. Rejoining takes at most 5 s.
  */
 const REJOIN = '5s';
 /**
@@ -40,7 +40,8 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
   const disturbances = parts.life.watchDisturbances();
   const hadFaults = parts.faults.active.length > 0;
   const members = new Set(parts.members);
-  // A replica that a fault from before the test holds back may take any time to catch up.
+  // Do not wait for a replica whose replication is blocked, if faults were already active before the test. It
+  // may never catch up.
   const mayLag = (node: TestNode): boolean => hadFaults && isHeldBack(parts.links, node);
   const formerProblem = parts.isStopped ? 'stopped' : problemAtStart(parts, mayLag);
   const currentProblem = (): string | null => parts.topology.problem('ok', mayLag);
@@ -81,7 +82,8 @@ export function repairerOf(handle: Deployment, onUnhealthy?: (problem: string) =
     await disturbances.undo(['delayedNames']);
   };
   const repair = async (): Promise<void> => {
-    // No reset follows that would correct the date, so a paused clock makes up for the time that it has lost.
+    // If the test has left the clock paused, resume it and add the time that it has lost. No reset follows
+    // that would correct the date.
     if (offsetMs !== null && parts.pump.mode === 'manual' && !parts.pump.hasOwner) {
       parts.time.resume();
       parts.pump.shift(Math.max(0, offsetMs - (clockOffsetOf(parts) ?? offsetMs)));

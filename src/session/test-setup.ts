@@ -1,6 +1,6 @@
 /**
- * Connects the vitest fixtures to virtual time. It lets their separately built entry points load that code on
- * first use.
+ * Connects the vitest fixtures to virtual time. The vitest entry points are built separately, and load the
+ * code for virtual time through this file on first use.
  */
 import { resolveStrict, type Strict } from '../base/strict.js';
 import type { Deployment, VirtualTimeOptions } from '../index.js';
@@ -49,7 +49,10 @@ function endWatches(): void {
   watches.clear();
 }
 
-/** Runs a reset or another step of ours that waits for the kept clients of a fixture. */
+/**
+ * Runs `work`, such as a reset, between two tests. If the fixture's hooks run in virtual time, so does
+ * `work`, because it may wait for their clients to reconnect.
+ */
 export function betweenFixtureTests<Result>(
   handle: Deployment,
   work: () => Promise<Result>,
@@ -64,7 +67,10 @@ export function beginFixtureTest(handle: Deployment, test: RunningTest): void {
   test.onEnd(() => time?.endTest());
 }
 
-/** Runs a hook or a fixture, so that the next inVirtualTime() of the handle takes over its clients and timers. */
+/**
+ * Runs a hook or a fixture, so that the clients and timers it creates join the deployment's next
+ * inVirtualTime() call.
+ */
 export async function setUpForVirtualTime(handle: Deployment, setUp: SetUp): Promise<unknown> {
   return await (times.get(handle)?.setUp(setUp) ?? setUp(async () => undefined));
 }

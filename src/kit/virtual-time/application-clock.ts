@@ -1,4 +1,7 @@
-/** The time that code in virtual time sees. It is the nodes' time, except while it is frozen. */
+/**
+ * The clock that the user's code sees in virtual time. It shows the nodes' time, except during freeze(), when
+ * only the nodes' clock moves.
+ */
 import { Offset } from '../../runtime/clocks/offset.js';
 import { realMonotonicMs, realNowMs } from '../../runtime/natives.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
@@ -9,9 +12,9 @@ const READS_PER_MS = 10_000;
 const WAITING_READS_PER_MS = 100;
 
 /**
- * A fallback for a busy-wait that works between its reads, for which READS_PER_MS would be too slow. After
- * this many reads in one turn of the event loop, and LOOP_TIMEOUT_MS of real time, the clock follows real time
- * until the turn ends. Such a run does not repeat exactly, so both are generous.
+ * The limits for a busy-wait loop that reads the clock too rarely for READS_PER_MS to end it soon. After
+ * MIN_READS reads and LOOP_TIMEOUT_MS of real time in one turn of the event loop, the clock follows real time
+ * until the turn ends. Such a run does not repeat exactly, so both limits are generous.
  */
 const MIN_READS = 32;
 const LOOP_TIMEOUT_MS = 400;
@@ -40,8 +43,8 @@ const FIXED_START_MS = 86_400_000;
 const MAX_CAUGHT_UP_MS = 1000;
 
 /**
- * At real speed, a step of this size means that the thread was busy. Smaller ones are the ordinary time
- * between two reads of real time.
+ * If this much real time passes between two updates of a clock at real speed, the thread counts as having
+ * been busy. Shorter gaps are normal.
  */
 const MIN_GAP_MS = 10;
 
@@ -74,13 +77,13 @@ export class ApplicationClock {
    */
   readonly blocksMs: number[] = [];
   /**
-   * Called before the clock moves on from `sinceMs` within a turn of the event loop, for a synchronous wait
-   * or a busy loop.
+   * Called before a blocking call, such as execSync(), or a busy loop advances the clock. `sinceMs` is the
+   * monotonic time before that advance.
    */
   onBlocked: ((sinceMs: number) => void) | undefined;
   /**
-   * Called before the clock makes up for real time that has passed unseen since `sinceMs`, as in a
-   * computation.
+   * Called before a clock at real speed catches up by MIN_GAP_MS or more, as after a long computation.
+   * `sinceMs` is the monotonic time before it catches up.
    */
   onGap: ((sinceMs: number) => void) | undefined;
   /** Called after each jump. */
@@ -108,7 +111,10 @@ export class ApplicationClock {
   #carriedAtMs = 0;
   /** The monotonic time from which this turn of the event loop has been blocked. */
   #blockedSinceMs: number | null = null;
-  /** The monotonic time that a busy loop or real time has reached. The nodes have yet to follow. */
+  /**
+   * The monotonic time to which a busy loop or the passing of real time has moved this clock. The nodes'
+   * clock may still be behind it.
+   */
   #reachedMs = 0;
   /** The monotonic time at which the latest synchronous wait ended. */
   #waitedUntilMs = 0;
@@ -202,7 +208,9 @@ export class ApplicationClock {
       : realMonotonicMs() - this.#loopStartMs;
   }
 
-  /** Whether most of `busyWaitMs` went into work between the reads. */
+  /**
+   * Whether the current busy loop reads the clock so rarely that it counts as computing instead of waiting.
+   */
   get isComputing(): boolean {
     return this.#reads < this.busyWaitMs * WAITING_READS_PER_MS;
   }
@@ -214,7 +222,9 @@ export class ApplicationClock {
     return wasRead;
   }
 
-  /** The event loop has turned, so no loop is waiting for the clock. */
+  /**
+   * Called after each turn of the event loop. Any busy-wait loop has ended by then, so its state is reset.
+   */
   onTurn(): void {
     const blockedMs = this.#reachedMs - (this.#blockedSinceMs ?? this.#reachedMs);
     if (blockedMs > 0) this.blocksMs.push(blockedMs);

@@ -25,8 +25,8 @@ export class Completion implements CommandCompletion {
    */
   #round = 0;
   /**
-   * When a timer last fired or advance(0) was last called, and the loop iteration (#round) up to which the
-   * resulting commands may finish without taking virtual time.
+   * The latest timer or advance(0) call. `atMs` is its time. The commands that it has caused take no virtual
+   * time until #round reaches `lastRound`.
    */
   #event: { readonly atMs: number; readonly lastRound: number } | null = null;
   /**
@@ -35,8 +35,8 @@ export class Completion implements CommandCompletion {
    */
   #lastRound: number | null = null;
   /**
-   * The number of calls such as waitFor() that are letting commands in flight finish, other than after a
-   * timer or advance(0).
+   * How many calls such as waitFor() are delaying their return until the commands in flight have finished.
+   * The delay after a timer or advance(0) is tracked separately, in #event.
    */
   #otherWaits = 0;
 

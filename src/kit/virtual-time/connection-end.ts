@@ -26,7 +26,10 @@ const READ_BYTES = 64 * 1024;
 export interface Scheduler {
   /** Runs a callback in a later turn of the event loop, in the application's async context. */
   later(context: SavedContext, run: () => void): void;
-  /** Like later(), but after the immediates of the present turn's timers and replies. */
+  /**
+   * Like later(), but the callback also waits for the setImmediate() callbacks that timers and reply handlers
+   * have scheduled in this turn of the event loop.
+   */
   last(context: SavedContext, run: () => void): void;
   /** Called when one end of a connection has something to receive. */
   onReady(end: End): void;
@@ -99,8 +102,8 @@ export class End implements SocketDriver, ClientSocket {
   }
 
   /**
-   * Whether this is the client's end. One without a peer is, because the node's end has a peer from its
-   * start.
+   * Whether this is the client's end of the connection. An end without a peer must be a client's, because the
+   * node's end has a peer from its start.
    */
   get #isClient(): boolean {
     return this.#buffers !== null || this.#peer === null;
@@ -204,9 +207,9 @@ export class End implements SocketDriver, ClientSocket {
   #send(all: Buffer, done: (error?: Error) => void): void {
     const peer = this.#peer;
     if (peer === null) {
-      // Fail this pending write if the socket closes before it connects, unless the socket has been reused
-      // for a new connection since. As in Node.js, a late 'close' event of its previous connection also fails
-      // the write.
+      // Fail this pending write if the socket closes before it connects. Skip that if this connection has
+      // closed and the socket is already being reused for a new one. A late 'close' event from the socket's
+      // previous connection does fail the write, as in Node.js.
       const fail = (): void => void ((this.socket.destroyed || !this.#isClosed) && done(unsentError()));
       this.socket.once('close', fail);
       this.#early = () => {
@@ -242,7 +245,8 @@ export class End implements SocketDriver, ClientSocket {
   #writeRest(rest: Buffer, done: (error?: Error) => void): void {
     this.#wake();
     this.#scheduler.later(this.#context, () => {
-      // A node that has closed the connection acknowledges nothing, so the rest never fits.
+      // If the node has closed the connection, the send buffer never drains, so the remaining bytes cannot be
+      // sent.
       const isRefused = this.#hasEnded;
       if (!this.#isClosed && isRefused) readerOf(this.socket).destroy(systemError('read', 'ECONNRESET'));
       if (this.#isClosed || isRefused) process.nextTick(done, cancelledWriteError());
@@ -356,8 +360,8 @@ export class End implements SocketDriver, ClientSocket {
   }
 
   /**
-   * Takes the bytes that the socket can read now. A paused client reads once more, and leaves the rest where
-   * a fault can still keep it back.
+   * Dequeues the bytes that the socket can read now. A paused client gets at most READ_BYTES. The rest stays
+   * queued, so that a later fault can still block it.
    */
   #takeReadable(): Buffer {
     if (this.#buffers === null) return this.#take();
@@ -385,7 +389,8 @@ export class End implements SocketDriver, ClientSocket {
   #onEnding(ending: 'end' | 'reset'): void {
     if (this.#isClosed || (ending === 'end' && this.#hasEnded)) return;
     this.#hasEnded = true;
-    // A write that crosses the peer's close is answered by a reset, but the reader sees the close first.
+    // Keep the first ending. Writing to a peer that has just closed causes a reset, but the socket must see
+    // the peer's normal close first.
     this.#ending ??= ending;
     this.#scheduler.onReady(this);
   }

@@ -55,7 +55,10 @@ export class Connections {
   writes = 0;
   /** The clients that keep the process alive. */
   readonly referenced = new Set<Socket>();
-  /** What clients had sent when the thread was blocked, oldest first. */
+  /**
+   * The undelivered bytes that clients had sent before the thread was blocked, oldest first. `receive`
+   * delivers them to the node.
+   */
   readonly #setAside: { readonly sentMs: number; readonly receive: () => void }[] = [];
   readonly #inside: (run: () => void) => void;
   readonly #onReady: () => void;
@@ -170,8 +173,8 @@ export class Connections {
   }
 
   /**
-   * Separates the bytes sent so far from later ones, because a real server would run them while the client's
-   * thread is blocked.
+   * Sets aside the commands that clients have sent before the thread was blocked, so that the nodes can run
+   * them at `sentMs`. A real server would not have waited for the client's thread.
    */
   setAsideSent(sentMs: number): void {
     for (const end of this.#ready.keys()) {
@@ -204,8 +207,10 @@ export class Connections {
   }
 
   /**
-   * Delivers, in the next turn, everything that has arrived.
-   * @param shuffled which writes are ordered by connection instead of by arrival, so that the run repeats.
+   * Delivers all bytes whose network delay has passed. The sockets get them in the next turn of the event
+   * loop.
+   * @param shuffled which writes may be in an order that depends on the speed of I/O. They are sorted by
+   *   connection, so that every run has the same order.
    */
   exchange(shuffled: Shuffled): void {
     this.deliverSetAside();

@@ -1,6 +1,6 @@
 /**
- * Tells whether the running code is inside virtual time. Its async hooks are enabled only while some
- * application is in a scope of virtual time, or between two.
+ * Tells whether the running code is in virtual time, by means of async hooks. The hooks are enabled only
+ * during a period of virtual time, such as an inVirtualTime() call, and between two such periods.
  */
 import { AsyncLocalStorage, AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
 import type { Socket } from 'node:net';
@@ -58,7 +58,10 @@ const storage = new AsyncLocalStorage<ApplicationParts | null>();
 export const fileApplications: ApplicationParts[] = [];
 /** The applications that are on a virtual clock now. */
 export const active = new Set<ApplicationParts>();
-/** The applications that are on a virtual clock now, or between two scopes of virtual time. */
+/**
+ * The applications that are on a virtual clock now, or are kept for a later period of virtual time, such as
+ * the next inVirtualTime() call.
+ */
 export const present = new Set<ApplicationParts>();
 /**
  * The MessagePorts that were created in virtual time. A listener ref()s its port, which says nothing about
@@ -78,7 +81,10 @@ export function current(): ApplicationParts | undefined {
   return application?.isActive === true ? application : fileApplications.at(-1);
 }
 
-/** The application that started the running code, if it is between two scopes of virtual time. */
+/**
+ * Returns the application that started the running code, if that application is between two periods of
+ * virtual time, such as two inVirtualTime() calls.
+ */
 export function lingering(): ApplicationParts | undefined {
   const application = storage.getStore();
   return application?.isLingering === true ? application : undefined;
@@ -94,7 +100,10 @@ export function enterCallback(application: ApplicationParts): void {
   storage.enterWith(application);
 }
 
-/** Runs work that has a clock of its own outside the scope of a whole file, whose clock runs at real speed meanwhile. */
+/**
+ * Calls `run` outside the test file's virtual time, for code that brings its own clock. The file's clock runs
+ * at real speed until `run` has finished.
+ */
 export function leaveFileScope<Result>(run: () => Promise<Result>): Promise<Result> {
   const file = current();
   return file?.policy.ownsThread === true
@@ -119,8 +128,9 @@ function outside<Result>(run: () => Result): Result {
 function onInit(id: number, type: string, _trigger: number, resource: object): void {
   if (type === 'PROMISE' || type === 'TickObject') return;
   const application = type === 'Timeout' ? (caller ?? current()) : current();
-  // Report resources that are created outside an inVirtualTime() call, since a consumer that the call has
-  // woken may have started them. That includes code that runs on the test file's own virtual clock.
+  // A command from inVirtualTime() can wake a subscriber or blocked client that runs outside that call, in
+  // real time or on the test file's virtual clock. Such a client may have started this timer or I/O, so tell
+  // each running call about it.
   if (application === undefined ? hasNoContext() : application.policy.ownsThread && active.size > 1)
     for (const { wokenClients } of active) {
       if (type === 'Timeout') wokenClients.onOutsideTimer(resource, onInit, application?.timers);

@@ -25,8 +25,8 @@ export interface DriverState {
 export interface Obstacles {
   readonly work: readonly Work<SlowKind>[];
   /**
-   * The part of the work that stops the clock, until `maxHold` is used up. Other work makes it run at real
-   * speed.
+   * The entries of `work` that stop the clock for up to `maxHold`. The remaining entries make the clock run
+   * at real speed.
    */
   readonly holding: readonly Work<SlowKind>[];
   /** The peers that can act at any time, and so make the clock run at real speed. */

@@ -1,7 +1,8 @@
 /**
- * Real timers and replies run before the check phase of the event loop, so their setImmediate() runs before any further timer. Virtual
- * ones run in the check phase itself, after which overdue timers would come first. This tells those timers when to wait.
- * A socket's 'close' event waits too, because real handles close after the check phase.
+ * Keeps the callback order of Node.js for virtual timers and replies. If a real timer or reply handler calls
+ * setImmediate(), that callback runs before any further timer. Virtual timers and replies run in the check
+ * phase of the event loop, so overdue timers would come first. This class tells the overdue timers when to
+ * wait. A socket's 'close' event waits too, because real sockets close after the check phase.
  */
 
 export class EarlyPhases {
@@ -27,8 +28,8 @@ export class EarlyPhases {
       isTaken = true;
       use();
     };
-    // Schedule the callback in any case, because end(), which postpones it, is not called while the clock
-    // driver sleeps or after it has stopped.
+    // Schedule the callback now, although end() may postpone it. Leaving the scheduling to end() could lose
+    // the callback: end() is not called while the clock driver sleeps, or after it has stopped.
     schedule(take(run));
     if (this.#state !== 'none') this.#postponements.push(take(() => schedule(run)));
   }
@@ -41,7 +42,10 @@ export class EarlyPhases {
     this.#postponements.length = 0;
   }
 
-  /** Whether the timers and replies of the latest turn have left callbacks waiting. */
+  /**
+   * Returns and clears the flag that a timer or reply handler has called setImmediate() in the latest turn of
+   * the event loop.
+   */
   takeHasImmediates(): boolean {
     const hasImmediates = this.#hasImmediates;
     this.#hasImmediates = false;

@@ -271,8 +271,8 @@ export class FileScope implements FileClockPolicy {
   async finishImports(): Promise<void> {
     if (!this.run.isExact || this.#kits.length === 0) return;
     await this.#scope?.run(() => this.#settle(), undefined, { roundTrip: 0 });
-    // Reseed the nodes that nothing has used yet. After a sleep in the file's imports, their heartbeats have
-    // run in real time, which would not repeat.
+    // Restart the seeded run of nodes that are still unused. If an import has slept, their heartbeats have
+    // run in real time meanwhile, and so differ from run to run.
     for (const kit of this.#kits) if (!kit.isStopped) kit.restartUnusedRun();
   }
 
@@ -292,8 +292,8 @@ export class FileScope implements FileClockPolicy {
   }
 
   /**
-   * Sets the test's date and random values, just before its own hooks run.
-   * @param isPrepared a reset or a flush has let the clients settle since beginTest().
+   * Sets the test's date and random values, just before the user's beforeEach hooks run.
+   * @param isPrepared whether a reset or a flush since beginTest() has already waited for traffic in flight.
    */
   async handOver(name: string, isPrepared: boolean): Promise<void> {
     if (this.run.isExact && !isPrepared && this.#runningTests === 1) await this.#settle();
@@ -354,8 +354,9 @@ export class FileScope implements FileClockPolicy {
   }
 
   /**
-   * Hands the file's virtual time over to explore(), whose nodes take the place of `replaced`.
-   * @returns null inside inVirtualTime(), which needs the clock itself.
+   * Lets explore() take over the test file's virtual time.
+   * @param replaced the file's deployment for which explore() substitutes its own nodes.
+   * @returns null during an inVirtualTime() call, because that call is using the clock.
    */
   handOverClock(replaced: Kit): ClockHandover | null {
     const scope = this.#scope;
@@ -442,8 +443,8 @@ export class FileScope implements FileClockPolicy {
   }
 
   /**
-   * Warns if a key would have expired in the time that a nested suite has skipped. These nodes run at real
-   * speed while that suite has a clock of its own.
+   * Called when a nested suite with its own virtual clock has skipped time. The file's nodes run at real
+   * speed meanwhile, so this warns if one of their keys would have expired in the skipped time.
    */
   #onMissed(durationMs: number): void {
     if (this.#missedMs === null) return;
@@ -520,8 +521,8 @@ export class FileScope implements FileClockPolicy {
     timeout.beforeFiring(() => {
       if (this.#timeouts.isObsolete(timeout)) return;
       const waiting = this.#scope?.describePending() ?? '';
-      // Add the list of pending work to the timeout's note only if no nodes have started. Otherwise their
-      // handle adds it.
+      // Add the list of pending work to the timeout's note only if no nodes have started. A running cluster
+      // or server adds that list to the error itself.
       if (this.#kits.length === 0) this.#hang ??= `${this.#explain()}\n${waiting}`;
       const blamesStart = this.#kits.length > earlierKits && timeout.delayMs <= SHORT_TIMEOUT_MS;
       this.#hang ??= blamesStart ? `${this.#explain()}\n${LATE_START}` : this.#explain();

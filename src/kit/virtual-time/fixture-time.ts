@@ -1,7 +1,8 @@
 /**
- * The time around the tests of a fixture with `virtualTime`. With `strict: 'latest'`, the reset, each hook and each
- * fixture is a step in virtual time, and the clock and the application's timers stand still between the steps.
- * Otherwise the set-up runs in real time.
+ * Controls the clock before and after each test of a vitest fixture with the option `virtualTime`. With
+ * `strict: 'latest'`, the reset, each hook and each fixture run in virtual time, and are called steps here.
+ * Between two steps, the clock and the application's timers stand still. Without that option, hooks and
+ * fixtures run in real time.
  */
 import type { VirtualTimeOptions } from '../../api/types/time.js';
 import { isCancellation } from '../../base/error.js';
@@ -15,7 +16,10 @@ import { isErrorReply } from './error-replies.js';
 import { applicationOf, beforeVirtualTime, Scope } from './scope.js';
 import { Standstill } from './standstill.js';
 
-/** A hook or a fixture. One that goes on until the teardown calls `finish` at the end of its set-up. */
+/**
+ * The function of a hook or a fixture. A fixture that does not return until its teardown must call `finish`
+ * when its set-up is done.
+ */
 export type SetUp = (finish: () => Promise<void>) => unknown;
 
 export class FixtureTime {
@@ -43,7 +47,7 @@ export class FixtureTime {
     kit.life.onStop(async () => this.#standstill?.end());
   }
 
-  /** Runs our own work between two tests, in which kept clients reconnect. */
+  /** Runs `work`, such as a reset, between two tests. Clients that outlive a test can reconnect meanwhile. */
   async betweenTests<Result>(work: () => Promise<Result>): Promise<Result> {
     return await (this.#canRunSteps ? this.#inScope(work, this.#options) : work());
   }
@@ -76,8 +80,8 @@ export class FixtureTime {
     const untilFinished = (): Promise<void> =>
       new Promise((resolve) => {
         const end = (): void => {
-          // Bring the nodes up to the application's time, which is ahead at real speed, because the next hook
-          // or test starts at the nodes' date.
+          // Advance the nodes' clock to the application's, which can be ahead at real speed. The next hook or
+          // test starts at the nodes' date.
           if (this.#setUps.delete(end)) this.#kit.pump.reachOwner();
           resolve();
         };

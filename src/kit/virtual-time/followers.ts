@@ -27,8 +27,8 @@ export class Followers {
     for (const kit of this.#kits) {
       const { pump, calls } = kit;
       if (kit.isStopped) this.#kits.delete(kit);
-      // A deployment with a pending call is not moved: the file's clock also jumps while the test awaits that
-      // call, which is not a sleep.
+      // Do not move a deployment during one of its own calls, such as waitFor(). The file's clock also jumps
+      // while the test awaits that call, although the test has not asked for time to pass.
       if (kit.isStopped || pump.mode !== 'flowing' || calls.count > 0) continue;
       const { leadMs, clock } = pump;
       const targetMs = clock.nowMs() + durationMs;

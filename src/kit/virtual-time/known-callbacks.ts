@@ -1,6 +1,8 @@
 /**
- * Capturing a stack is most of what a timer costs, so timers that repeat share one. A loop that sleeps at one place keeps its whole
- * stack. A callback with many callers, such as a client's timeout for each command, names only the place that sets it.
+ * Caches the stack traces of timers that are set repeatedly, because capturing a stack is most of what a
+ * timer costs. For a loop that always sleeps at the same line, the whole stack is cached. For a timer with
+ * many callers, such as a client's timeout for each command, the cached stack shows only where the timer is
+ * set.
  */
 import { type CallSites, detached, isOutsideNode } from '../../runtime/call-sites.js';
 

@@ -28,9 +28,9 @@ export class LoopbackWait {
    */
   #hasSent: boolean;
   /**
-   * Whether a real socket has opened or closed since the loopback was last flushed with a marker packet.
-   * Until the other end knows of that, the driver would see only one end, take it for a connection to another
-   * program, and run at real speed.
+   * Whether a real socket has opened or closed since we last waited for loopback packets to arrive. Until
+   * they arrive, only one end of the connection is visible. It would be mistaken for a connection to another
+   * program, and the clock would run at real speed.
    */
   #hasOpenedOrClosed = false;
   #markersInRow = 0;
@@ -69,9 +69,10 @@ export class LoopbackWait {
   }
 
   /**
-   * Postpones a turn of the driver while packets that it has to see may be on their way.
-   * @param needsAllBytes the turn may make the clock jump, or end a wait of the test.
-   * @returns true if the turn is postponed. `retry` is then called after the packets have arrived.
+   * Postpones the next iteration of the clock driver's loop while loopback packets may be in flight.
+   * @param needsAllBytes whether to wait for data too, besides handshakes and closes. That is needed if the
+   *   iteration may make the clock jump, or end a call such as advance().
+   * @returns true if the iteration is postponed. `retry` is then called after the packets have arrived.
    */
   postpones(needsAllBytes: boolean, retry: () => void): boolean {
     const hasPackets = this.#hasOpenedOrClosed || (needsAllBytes && this.#hasSent);

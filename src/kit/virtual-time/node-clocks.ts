@@ -1,4 +1,7 @@
-/** The clocks of the deployments in one scope, which move together, and the waits of their handles. */
+/**
+ * Moves the clocks of all clusters and servers that share one virtual time, and tracks their pending
+ * advance() and waitFor() calls.
+ */
 import { socketOrderOf } from '../../server/io/socket-order.js';
 import type { Node } from '../../server/node/node.js';
 import type { VirtualClock } from '../../server/time/virtual-clock.js';
@@ -71,8 +74,9 @@ export class NodeClocks {
   }
 
   /**
-   * The pending advance() and waitFor() calls of each deployment, in the order of `kits`. A caller that does
-   * not use takeOver() must pass each to its deployment's handOver() itself.
+   * The pending advance() and waitFor() calls of each deployment, in the order of `kits`. takeOver()
+   * registers each Waits object with its deployment. Without takeOver(), the caller must do that with
+   * handOver().
    */
   get waits(): Waits[] {
     return this.#parts.map(({ waits }) => waits);
@@ -97,7 +101,10 @@ export class NodeClocks {
     return this.#parts.some(({ kit }) => kit.pump.isHandling);
   }
 
-  /** Runs the commands that the nodes have read, and would keep for a later turn. */
+  /**
+   * Makes the nodes run the commands that they have received now, instead of in a later turn of the event
+   * loop.
+   */
   runReceived(): void {
     for (const { kit } of this.#parts) socketOrderOf(kit.pump).flush();
   }
@@ -117,7 +124,7 @@ export class NodeClocks {
   }
 
   /**
-   * The time until the next advance(), waitFor() or other wait of a handle ends; infinite if none is running.
+   * The time until the first pending call such as advance() or waitFor() is due; infinite if there is none.
    */
   get msToNextWait(): number {
     let ms = Number.POSITIVE_INFINITY;

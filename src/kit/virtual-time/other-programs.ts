@@ -18,8 +18,9 @@ export class OtherPrograms {
   }
 
   /**
-   * The application's real work and external peers, except those unused since a fixture's set-up, and those
-   * for which advance() has waited `maxHold`.
+   * Lists the pending I/O and the external connections that keep the clock from jumping. It leaves out
+   * connections that are unused since a fixture's set-up. It also leaves out child processes and idle
+   * connections once advance() has waited `maxHold` for them.
    */
   inspect({ maxHoldMs, hasChosenPeers, isExploration }: DriverOptions): SocketWork {
     const sockets = this.#application.sockets.inspect();

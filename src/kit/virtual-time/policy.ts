@@ -11,8 +11,8 @@ export interface Policy {
    */
   readonly adoptsConnections: boolean;
   /**
-   * Whether it is an error to use a client that connected outside virtual time. Otherwise the nodes count as
-   * an external peer for that client.
+   * Whether it is an error to use a client that connected outside virtual time. If false, its socket is
+   * treated like a connection to an external program.
    */
   readonly refusesEarlierClients: boolean;
 }

@@ -12,8 +12,8 @@ const MAX_CONTACTS = 100;
 
 interface Connection {
   /**
-   * Whether the peer has turned out to be a server in virtual time, which may accept a moment after the
-   * connection looked external.
+   * Whether the peer has turned out to be a server in virtual time. Until that server accepts the connection,
+   * it looks like an external service.
    */
   readonly isPaired: boolean;
 }

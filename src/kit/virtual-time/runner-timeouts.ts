@@ -7,8 +7,8 @@ import { nextTurn } from '../../runtime/natives.js';
 /** A test or a hook has taken at least as much virtual time as its timeout. */
 export interface Overrun extends Timing {
   /**
-   * Names what has exceeded its timeout, such as "The test file", for the warning. It returns null if that
-   * has failed anyway. Default: the hook or test that has just ended.
+   * Returns the name for the warning, such as "The test file", or null if the test or hook has failed anyway.
+   * By default, the warning names the hook or test that has just ended.
    */
   readonly subject?: (() => string | null) | undefined;
 }

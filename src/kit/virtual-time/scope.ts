@@ -35,8 +35,8 @@ const GLIDE =
 export const SPARE_MS = 3_600_000;
 
 /**
- * Decides about the clock of a whole file while no inVirtualTime(), advance() or other wait of a handle is
- * running.
+ * The rules for moving the clock when a whole test file is in virtual time. They apply while no call such as
+ * inVirtualTime(), advance() or waitFor() is running.
  */
 export interface FileClockPolicy {
   readonly demandForRealSpeed: SlowCause | null;
@@ -45,7 +45,7 @@ export interface FileClockPolicy {
   beforeTransit(durationMs: number): void;
   /**
    * Called when the application is idle.
-   * @returns true if it has ended a test.
+   * @returns true if this check has ended a test.
    */
   check(): boolean;
   /** Fires a timeout of the runner that virtual time has reached. @returns false if there is none. */
@@ -55,7 +55,8 @@ export interface FileClockPolicy {
 
 export interface ScopeOptions extends Omit<VirtualTimeOptions, 'timeout'> {
   /**
-   * The application to run. Default: the deployment's own, so that its clients can be used in its next scope.
+   * The Application that holds the user's timers and connections. By default each deployment reuses one, so
+   * that clients keep working in its next inVirtualTime() call.
    */
   readonly application?: Application;
   /** Further deployments on the same clock. */
@@ -112,8 +113,8 @@ export async function inVirtualTime<Result>(
       if (hint !== null) console.error(`${CALL} failed. ${hint}`);
       throw error;
     } finally {
-      // Return to the outer random sequence, or the code after two calls with one seed would draw the same
-      // UUIDs.
+      // Restore the random generator from before this inVirtualTime() call. Otherwise, if two calls have the
+      // same seed, the code after each of them would draw the same UUIDs.
       if (outerRandom !== undefined && random !== undefined) random.successor = outerRandom;
       const { application } = scope;
       while (application.random.successor !== null) application.random = application.random.successor;
@@ -138,7 +139,7 @@ export function beforeVirtualTime<Result>(kit: Kit, setUp: () => Result): Result
 export class Scope implements DriverHost {
   readonly application: Application;
   options: DriverOptions;
-  /** While this returns true, only advance() and the other waits of the handle move the clock. */
+  /** While this returns true, the clock moves only during calls such as advance() and waitFor(). */
   isBusy: () => boolean = () => false;
   isOverdue = false;
   /**
@@ -175,8 +176,8 @@ export class Scope implements DriverHost {
         `${CALL}: the nodes of a simulation have no ports to connect to. Use sim.newClient(), or startCluster().`,
       );
     assertRealTimers();
-    // A client that is still connecting in real time finishes first, so that its use in virtual time is
-    // noticed.
+    // Let clients that are still connecting in real time finish. Only then can we detect that such a client
+    // is later used in virtual time.
     for (const one of kits) if (!scopes.has(one)) await one.time.settle();
     for (const one of kits) one.assertRunning();
     if (hasGlideClient(kit)) throw new RedisTestClusterError('UNSUPPORTED', `${CALL}: ${GLIDE}`);
@@ -356,7 +357,7 @@ export class Scope implements DriverHost {
     return describePending(this.#kits, this.application);
   }
 
-  /** Whether no other call and no whole file shares the scope. */
+  /** Whether this virtual time has only one user: a single inVirtualTime() call, or the test file itself. */
   get isOutermostCall(): boolean {
     return this.#users === 1;
   }
@@ -440,7 +441,8 @@ export class Scope implements DriverHost {
 
   onAdvanced(durationMs: number, caughtUpMs: number): void {
     // Time that passes in advance() or inVirtualTime() does not count towards the runner's timeouts.
-    // `caughtUpMs` always counts, because the application's clock had passed it before.
+    // `caughtUpMs` always counts: the application had already spent that time, as in a blocking call, and the
+    // nodes have only caught up.
     this.#background?.onAdvanced(this.#activeFilePolicy === undefined ? caughtUpMs : durationMs);
   }
 
@@ -510,7 +512,10 @@ export class Scope implements DriverHost {
     for (const action of this.#actions) action.fail(error);
   }
 
-  /** Stops rejecting the refused clients, once their commands in flight have arrived. */
+  /**
+   * Lets the nodes serve the clients again that were refused for having connected in real time. It first
+   * waits for their commands in flight to arrive.
+   */
   async #endRejections(): Promise<void> {
     await this.#kit.time.settle();
     for (const rejection of this.#rejections) rejection.dispose();

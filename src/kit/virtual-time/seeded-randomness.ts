@@ -7,8 +7,9 @@ import { hintForRuns, runOf } from '../testkit/repeat/repeat-hint.js';
 const drawn = new WeakMap<Kit, Map<number, number>>();
 
 /**
- * The seed for the next inVirtualTime(). reset() restarts the nodes' random sequence, so a repeated seed is
- * varied: without the option `seed`, the next test must not get the same ids.
+ * Draws the seed for the next inVirtualTime(). reset() restarts the nodes' random sequence, so each test
+ * would draw the same seed and get the same random ids. A repeated seed is therefore changed, unless the user
+ * has set the option `seed`.
  */
 export function nextSeedOf(kit: Kit): number {
   const seed = kit.faults.random.nextUint32();
@@ -26,7 +27,8 @@ export function nextSeedOf(kit: Kit): number {
 export function repeatHint(kit: Kit, { hasDrawn, seed }: SeededRandomness): string | null {
   const { foundation, calls } = kit;
   if (!hasDrawn || foundation.isSeedGiven === true) return null;
-  // With hooks and fixtures, the test's error already has the hint for the whole file.
+  // Omit the hint on repeating the whole file if our hooks or fixtures manage the test, because they already
+  // add it to the test's error.
   const ofFile = calls.owners.size > 0 ? '' : `\n${hintForRuns([runOf(kit)])}`;
   return `To repeat its random values, start the nodes with { seed: ${foundation.seed} }, and give inVirtualTime() or virtualTime the option { seed: ${seed} }.${ofFile}`;
 }

@@ -22,8 +22,9 @@ export function hasSubscribed(socket: Socket): boolean {
 }
 
 /**
- * Notes a subscription in a write.
- * @returns whether the write uses a database's clock, or lets it send unasked, as a session timeout does.
+ * Marks the socket as subscribed if the written bytes contain a command such as SUBSCRIBE or LISTEN.
+ * @returns whether they use a database's clock, or let the database send unrequested messages, as setting a
+ *   session timeout does.
  */
 export function noteWrite(socket: Socket, write: readonly unknown[]): boolean {
   const texts = bytesOfWrite(write).map((bytes) => bytes.toString('latin1', 0, SEARCHED_BYTES));

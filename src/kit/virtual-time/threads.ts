@@ -90,7 +90,8 @@ function countReplies(patches: Patches): void {
     const result = real.apply(self, args);
     const [application, worker] = [current(), self as { readonly threadId: number }];
     if (application === undefined || isLoaderThread(worker)) return result;
-    // A pool such as piscina sends a port to its worker, and ref()s the other one for the duration of each task.
+    // When one port of a MessageChannel is sent to a worker thread, the port that stays here now leads to
+    // that thread. Pools such as piscina ref() it for the duration of each task.
     for (const port of Array.isArray(args[1]) ? args[1] : []) ownPorts.delete(siblingPorts.get(port) ?? port);
     const replies = awaited.get(worker) ?? { count: 0 };
     replies.count++;

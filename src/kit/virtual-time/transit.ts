@@ -19,7 +19,10 @@ export class Transit {
     return this.#arrivedUs > wholeUs && this.#arrivedUs < wholeUs + 1000 ? this.#arrivedUs : wholeUs;
   }
 
-  /** Whether the test has asked for real time, in which the option roundTrip does not apply. */
+  /**
+   * Whether `outsidePeers: 'always-real-time'` is set. Bytes then arrive without the delay of `roundTrip`, as
+   * on a loopback interface.
+   */
   get isLikeLoopback(): boolean {
     return this.#clock.keepsRealTime;
   }
@@ -33,8 +36,8 @@ export class Transit {
   }
 
   /**
-   * Updates a clock that runs at real speed, so that bytes sent after a computation do not get the time from
-   * before it.
+   * Updates the clock if it runs at real speed, so that bytes sent after a long computation get the current
+   * time as their send time.
    */
   beforeSend(): void {
     this.#clock.syncWithRealTime();

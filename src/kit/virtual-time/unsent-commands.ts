@@ -1,7 +1,7 @@
 /**
- * A client from before inVirtualTime() that has lost its connection keeps a command in its offline queue, and
- * reconnects on a real timer. Neither touches a socket or a timer in virtual time, so the command is
- * recognised by its promise. The clock waits for the reply.
+ * Makes the clock wait for a command in the offline queue of a client that was created before inVirtualTime()
+ * and has lost its connection. Such a client reconnects on a real timer, so no socket or timer in virtual
+ * time reveals the command. It is recognised by its promise instead.
  */
 import { promiseHooks } from 'node:v8';
 import { isCreatingCommand } from '../../runtime/command-promises.js';
@@ -14,8 +14,8 @@ export class UnsentCommands {
   readonly #kit: Kit;
   readonly #application: Application;
   /**
-   * The commands that have no reply yet. Those that check() has yet to examine map to the value of #moves at
-   * their creation.
+   * The promises of the commands that have no reply yet. Each maps to the value of #moves at its creation, or
+   * to null once check() has examined it.
    */
   readonly #pending = new Map<object, number | null>();
   #stopWatching: (() => void) | null = null;
@@ -62,8 +62,8 @@ export class UnsentCommands {
   }
 
   /**
-   * The count of in-memory writes and connection attempts. If it changes after a command was created, that
-   * command is not taken to be in an offline queue.
+   * The number of in-memory writes and connection attempts so far. If it has grown since a command was
+   * created, the command is assumed not to be stuck in a client's offline queue.
    */
   get #moves(): number {
     return this.#application.connections.attempts + this.#application.connections.writes;

@@ -1,4 +1,7 @@
-/** advance(), waitFor() and the other waits of the handle while a driver moves the clock: they only say when to wake them. */
+/**
+ * Tracks the pending calls of advance(), waitFor() and the like in virtual time. There these calls do not
+ * move the clock themselves. Each records when it is due, and the clock driver resolves it then.
+ */
 import { AWAKE_MS } from '../../api/advance-options.js';
 import { unlessCancelled } from '../../api/calls/cancellation.js';
 import type { RealTimePump } from '../../server/io/real-time-pump.js';
@@ -12,7 +15,7 @@ type Pace = 'skipping' | 'heartbeat' | 'instant';
 
 interface Wait {
   readonly durationMs: number;
-  /** When the wait ends, on the steady clock. */
+  /** When the wait ends, in the nodes' monotonic time. */
   dueAtMs: number;
   /** The start of a wait of 0 ms, which only lets the sockets settle. Null for any other wait. */
   readonly settlesSinceMs: number | null;
@@ -87,7 +90,11 @@ export class Waits implements ClockOwner {
     }
   }
 
-  /** Makes the waits for settled sockets last until bytes arrive in `durationMs`, but no longer than `limitMs` in all. */
+  /**
+   * Extends each wait of 0 ms, whose purpose is to let bytes in flight arrive.
+   * @param durationMs the time until the next bytes arrive.
+   * @param limitMs the longest total duration of such a wait.
+   */
   prolongSettling(durationMs: number, limitMs: number): void {
     for (const wait of this.#waits)
       if (wait.settlesSinceMs !== null)

@@ -1,7 +1,8 @@
 /**
- * A consumer that was blocked or subscribed before inVirtualTime() handles its messages with real timers,
- * even those sent in virtual time. The clock waits for the timers and the real work that it starts meanwhile.
- * Nothing ties those to a client, so all that start outside virtual time count.
+ * Makes the clock wait for a client that subscribed or blocked before inVirtualTime(), and is woken by a
+ * command from inside that call. Such a client handles the message in real time, so the clock waits for the
+ * timers and I/O that it starts. They cannot be traced to a client, so all that start outside virtual time
+ * shortly after the message count.
  */
 import { runnerTimerOf } from '../../runners/runners.js';
 import { captureCallSites } from '../../runtime/call-sites.js';

@@ -1,7 +1,7 @@
 /**
- * Delivers Redis traffic between the steps of a series of HTTP requests or file operations, where nothing
- * else is running. Traffic normally waits while such work stops the clock, so that the work's speed cannot
- * change a run, but a series would hold it up until its end.
+ * Delivers Redis traffic between consecutive HTTP requests or file operations, when nothing else is running.
+ * Redis traffic normally waits until such I/O has ended, so that the speed of the I/O cannot change a run.
+ * Without this file, a long loop of requests would delay the traffic until the loop ends.
  */
 import type { Shuffled } from '../waiting/real-work.js';
 import type { Application } from './application.js';
@@ -37,8 +37,8 @@ export class WorkSeries {
   }
 
   /**
-   * Restarts the count of I/O requests. Called when the clock driver delivers Redis traffic itself, in a gap
-   * between them.
+   * Called when the clock driver delivers Redis traffic in the normal way. It restarts the count of file
+   * system requests after which this class would make an extra delivery.
    */
   onGap(): void {
     this.#steps = 0;
@@ -46,8 +46,8 @@ export class WorkSeries {
   }
 
   /**
-   * Completes one Redis round trip before the next HTTP request, because a local Redis answers sooner than
-   * that takes.
+   * Completes one Redis round trip before the next HTTP request is sent, because a local Redis would answer
+   * before that request has finished.
    */
   #roundTrip(): void {
     const { connections, work } = this.#application;

@@ -33,7 +33,8 @@ export function patchDatagrams(
   });
   patches.intercept('dgram.Socket.prototype.emit', (real, self, args) => {
     if (args[0] !== 'message' && args[0] !== 'close') return real.apply(self, args);
-    // A client that has got its reply may ask again at once.
+    // What a listener sends counts as an answer, unless this datagram is itself an awaited reply. In that
+    // case the socket is a client, and may be sending its next request.
     answering = awaiting.delete(self as Socket) ? undefined : self;
     try {
       return real.apply(self, args);

@@ -16,8 +16,8 @@ import type { Cause, WorkKind } from './cause.js';
 
 export interface Work<Kind extends string = WorkKind> extends Cause<Kind> {
   /**
-   * Whether the work ends without help from the nodes, so their replies can wait for it. Then its speed
-   * cannot change the order of events.
+   * Whether the work can finish without the Redis nodes, as a file read can. Redis replies are held back
+   * until such work ends, so that its speed cannot change the order of events.
    */
   readonly isSelfContained: boolean;
   /** Whether the work is a process or a thread, with timers of its own. */
@@ -82,8 +82,9 @@ const CHUNK_READ_MS = 250;
 const IMPORT: Work = { kind: 'work', what: 'an import()', isSelfContained: false };
 
 /**
- * Which writes may be in an order that depends on the speed of real work. Operations that run one after the other cannot reorder
- * the commands of the application, but do race with the nodes' replies.
+ * Which Redis writes may be in an order that depends on the speed of I/O, such as file reads. Sequential I/O
+ * cannot reorder the application's commands, but races with the nodes' replies ('replies'). Concurrent I/O
+ * can reorder both ('all').
  */
 export type Shuffled = 'nothing' | 'replies' | 'all';
 
@@ -251,8 +252,8 @@ export class RealWork {
   }
 
   /**
-   * Runs a garbage collection to find requests that Node.js has dropped. It must come before any deref() of
-   * this turn, which keeps its target alive.
+   * Runs a garbage collection to find I/O requests that Node.js has dropped. Call it before any
+   * WeakRef.deref() in this turn of the event loop, because deref() keeps the request alive.
    */
   #collectDropped(): void {
     if (this.#requests.size === 0) return;

@@ -1,4 +1,4 @@
-/** The state of one end of a connection, and what it means for a clock. */
+/** Describes one end of a connection, and decides whether it keeps the virtual clock from jumping. */
 import type { Socket } from 'node:net';
 import type { OutsidePeers } from '../../api/types/time.js';
 import { readerOf, type WireState } from '../../runtime/internals/sockets.js';
@@ -79,8 +79,8 @@ export function hasUnread(reader: SocketEnd, writer: SocketEnd): boolean {
 }
 
 /**
- * Why a connection to a peer outside virtual time prevents a jump; null if it does not. An unref()ed socket
- * that is owed nothing is idle in a pool, as those of fetch() are.
+ * Returns why a connection to a peer outside virtual time prevents a clock jump; null if it does not. An
+ * unref()ed socket that awaits no reply counts as idle, like those in the pool of fetch().
  */
 export function causeOutside(
   { peer, name: what, hasRef, isOwed }: SocketEnd,

@@ -1,7 +1,13 @@
-/** Recognises a loop that sends commands without sleeping until a key expires. Its round trips are all that moves the clock. */
+/**
+ * Detects a loop that polls for a key to expire without sleeping, such as `while (await redis.exists(key));`.
+ * Such a loop is slow, because virtual time advances only by one round trip per command.
+ */
 import { realMonotonicMs } from '../../../runtime/natives.js';
 
-/** The nodes are checked once in this many exchanges of bytes, which are ten commands in a row. */
+/**
+ * The key count and the next expiry are checked once per this many deliveries of bytes. A command and its
+ * reply are two deliveries, so that is every tenth command.
+ */
 const EXCHANGES_PER_CHECK = 20;
 /**
  * How many unchanged checks make a polling loop. A test that sends fewer commands between long computations
@@ -27,9 +33,9 @@ export class ExpiryPolls {
   #stretch: Stretch | null = null;
 
   /**
-   * Measures how long a loop has polled for an expiry. A test that fills a server changes the number of keys,
-   * and one that renews a TTL moves the deadline.
-   * @returns for how many real milliseconds neither has changed; 0 if that is not known yet.
+   * Measures how long a loop has polled for a key to expire. The measurement restarts when the key count or
+   * the next expiry time changes, since the test is then filling the server or renewing a TTL.
+   * @returns the real milliseconds of polling; 0 if this call has not detected any.
    */
   onExchange(nodes: Keys): number {
     if (++this.#exchanges % EXCHANGES_PER_CHECK !== 0) return 0;

@@ -1,4 +1,7 @@
-/** Watches the driver, and warns of what makes the clock slow. It returns nothing to the driver, so no warning can change a run. */
+/**
+ * Warns when virtual time passes slowly, and names the cause. It only observes the loop that moves the clock,
+ * so a warning cannot change a run.
+ */
 import { debug } from '../../../runtime/debug.js';
 import { realNowMs } from '../../../runtime/natives.js';
 import { warn } from '../../../runtime/warning.js';
@@ -241,8 +244,8 @@ export class SpeedObserver {
       (connections.hasPending || this.#driver.msToNextWakeUp < maxHoldMs)
     )
       this.#report(WORK_LOOP, this.#stalls.onDelay(holding, isHeld));
-    // Short stops of the clock with Redis commands or sleeps between them never reach `maxHold`, so they only
-    // get a warning.
+    // Warn if many short stops of the clock for I/O add up. `maxHold` does not limit them, because it starts
+    // anew after each Redis command or sleep in between.
     if (isHeld && holding.some(({ kind, isIntended }) => isIntended !== true && kind !== 'earlier-timer'))
       this.#report(WORK_LOOP, heldTime.lagMs - maxHoldMs);
     heldTime.count(isHeld);

@@ -18,7 +18,10 @@ export class HeldTime {
     return this.#totalMs;
   }
 
-  /** The part of the time with a stopped clock that later jumps have not made up for. */
+  /**
+   * How far the clock has fallen behind real time by being stopped. Later advances reduce this value, down to
+   * 0.
+   */
   get lagMs(): number {
     return this.#lagMs;
   }
@@ -182,7 +185,10 @@ export class BusyPeriod {
     if (hasExchanged) this.#exchanges++;
   }
 
-  /** The real duration of the period; 0 if the application is a busy Redis client instead of a busy loop. */
+  /**
+   * The real time for which the application has been busy without a pause; 0 if it has sent Redis commands
+   * often enough to count as a busy client.
+   */
   get realMs(): number {
     return this.#exchanges * ROUNDS_PER_EXCHANGE < this.#rounds ? realMonotonicMs() - this.#startMs : 0;
   }

@@ -58,8 +58,9 @@ export class Databases {
   readonly #application: DatabaseUser;
   readonly #connections = new WeakMap<Socket, Connection>();
   /**
-   * By database product, a statement after which the server may send unasked on other connections too: those
-   * whose sequence number is at most `upTo`. The key is not an address, since one server can have several.
+   * The statements that let a database send unrequested messages on more connections than the one that ran
+   * the statement. `upTo` is the sequence number of the last affected connection. The key is the product,
+   * such as "PostgreSQL", because one server can have several addresses.
    */
   readonly #pushTriggers = new Map<string | null, PushTrigger & { readonly upTo: number }>();
   /** The number of open connections, by product. */

@@ -55,7 +55,10 @@ export class Postgres implements Protocol {
     (message) => this.#onReply(typeOf(message)),
   );
   readonly #onStatement: OnStatement;
-  /** The types of the requests, of which the first `#ended` have ended. The startup ends like a query. */
+  /**
+   * The message types of the client's requests, in order. The first `#ended` of them have been answered. The
+   * initial 'Q' stands for the startup message, whose reply ends like that of a query.
+   */
   #sent = ['Q'];
   #ended = 0;
   #hasStarted = false;

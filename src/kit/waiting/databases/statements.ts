@@ -14,7 +14,10 @@ const NAMES_CLOCK = /now|time(?:stamp|ofday)|(?:current_|local|cur|utc_)time|sys
 const CLOCKS = new RegExp(CLOCK, 'gi');
 const ENDS_WITH_OPERATOR = new RegExp(`(?:${BEFORE_CLOCK})$`, 'i');
 const STARTS_WITH_OPERATOR = new RegExp(`^${AFTER_CLOCK}`, 'i');
-/** A CTE or a subquery that has the clock among its columns. Other parts of the statement then use it under another name. */
+/**
+ * Matches a CTE or a subquery that selects the current time, as in `(SELECT now() AS t)`. The rest of the
+ * statement can then use the time under an alias.
+ */
 const SELECTS_CLOCK = new RegExp(
   String.raw`(?:\(\s{0,80}select|\b(?:as|from|join|materialized)\s{0,80}\(\s{0,80}values)\b(?:(?!\bfrom\b)[^;]){0,200}?${CLOCK}`,
   'i',
@@ -161,7 +164,11 @@ function callAround(text: string, start: number, end: number): [start: number, e
   return KEYWORD.test(name) ? null : [open - call.length, close + 1];
 }
 
-/** @returns the position of the first parenthesis in that direction whose partner lies behind `from`; -1 if there is none. */
+/**
+ * Searches from `from` for the first unmatched parenthesis: forwards for `)` if `step` is 1, otherwise
+ * backwards for `(`.
+ * @returns its position; -1 if there is none.
+ */
 function unmatched(text: string, from: number, step: 1 | -1): number {
   let depth = 0;
   for (let at = from; at >= 0 && at < text.length; at += step) {
