@@ -90,7 +90,8 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
   const failure = run.failure as RunFailure;
   const isOld = faults === undefined;
   if (id !== undefined) {
-    // A replay runs no experiments, so any proposed cause may be the one that the search reported.
+    // A replay does not rerun the scenario to test suspected causes. So it cannot tell which of them the
+    // original search reported, and the `accept` entry may match any of them.
     const current = run.baseline === null ? [...proposalsOf(evidenceOf(run))].flat() : causes;
     const released = isOld && releasedFailureIdsOf(run).includes(id) ? guessesOfRelease3(run) : [];
     return [...(id === failureIdOf(failure) ? current : []), ...released];
@@ -101,8 +102,9 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
     const [cause, subject] = releasedCauseOf(asReleased(run));
     released.push({ cause, subject });
   }
-  // An `accept` entry without a failure id matches any failure. So drop the guessed causes at a command that
-  // an experiment has proved harmless, or the entry could hide another bug in the same run.
+  // An `accept` entry without a failure id matches any failure, so it could hide a second bug in the run. To
+  // prevent that, ignore a cause that an earlier release reported if its command is harmless: the scenario
+  // still failed in a rerun that skipped the command.
   const isAt = (one: Blame, { subject }: Blame): boolean =>
     commandGroupOf(one.subject) === commandGroupOf(subject);
   const isHarmless = (guess: Blame): boolean =>
@@ -112,8 +114,9 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
 }
 
 /**
- * The run as releases before 0.4 recorded it. They counted a reply as delivered even if its node died before
- * the end of the pipeline, and a connection as open until its end was noticed.
+ * Converts a run to the form in which releases before 0.4 recorded it. Those releases counted a reply as
+ * delivered even if the node died before the end of the pipeline. They also counted a connection as open
+ * until its close was noticed.
  */
 function asReleased(run: Run): Run {
   return {
@@ -126,7 +129,10 @@ function asReleased(run: Run): Run {
   };
 }
 
-/** The causes that release 0.3 reported for a run. It treated every error as one from a Redis client. */
+/**
+ * Returns the causes that release 0.3 of this package would report for a failed run. That release treated
+ * every error as if a Redis client had thrown it.
+ */
 function guessesOfRelease3(recorded: Run): Difference[] {
   const run = asReleased(recorded);
   const { error } = run.failure as RunFailure;

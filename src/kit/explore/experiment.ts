@@ -5,7 +5,10 @@
 import type { ReplyFrame } from '../../server/resp/reply-decoder.js';
 import type { CommandId, PlannedFault, Schedule } from './schedule.js';
 
-/** One effect of a fault that an experiment undoes. A string in `at` is the `place` of a command. */
+/**
+ * One effect of a fault that is undone in a rerun, to test whether that effect caused the failure. A string
+ * in `at` identifies a command, and is the value of its `Exchange.place`.
+ */
 export type Removal =
   /**
    * Skips a command, so the node never sees it. The client gets the reply of the failed run, unless the fault
@@ -51,7 +54,10 @@ export type Removal =
   | { readonly kind: 'lost-message'; readonly at: string; readonly channel?: string | undefined }
   /** Delivers a command's reply, and those to the rest of its pipeline, before the connection closes. */
   | { readonly kind: 'lost-reply'; readonly at: string }
-  /** A new connection that sends this command without a SELECT gets the database of the connection that has closed. */
+  /**
+   * Inserts the SELECT that a client left out after a reconnect, so that the new connection uses the database
+   * of the closed one. `signature` is a hash of the command before which the SELECT is inserted.
+   */
   | { readonly kind: 'lost-select'; readonly signature: string }
   /** A milder fault replaces the fault at this command. If `milder` is null, the fault is left out. */
   | { readonly kind: 'fault'; readonly at: CommandId; readonly milder: PlannedFault | null };
@@ -61,13 +67,15 @@ export interface Experiment {
   /** The text that completes the sentence "The scenario passes if ..." in a finding. */
   readonly condition: string;
   /**
-   * Replaces `removals` in a control run that restores the order of commands, but keeps the fault's whole
-   * delay. If that run fails, the cause was the delay and not the order.
+   * The changes for an extra rerun that tells a race from a mere delay, used instead of `removals`. That
+   * rerun keeps the fault's whole delay, but restores the order of commands. If it fails, the delay was the
+   * cause.
    */
   readonly control?: readonly Removal[];
   /**
-   * The changes for a second run that confirms the experiment. It is needed where `removals` also delays when
-   * other clients see a write. If this run fails, the suspected cause is wrong.
+   * The changes for a second rerun that tests the same suspected cause in a different way. If the second
+   * rerun fails, the cause is ruled out. This is needed where `removals` has a side effect: concurrent
+   * clients see a write later.
    */
   readonly crossCheck?: readonly Removal[] | undefined;
 }

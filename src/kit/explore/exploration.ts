@@ -181,14 +181,16 @@ class Exploration {
       },
     });
     // `race` is a run that failed without any fault, just from the order in which commands arrived. Report it
-    // only if the search has no finding, which would explain the race better.
+    // only if the search found nothing, because a finding of the search would explain the race better.
     if (race !== undefined && this.#failures.size + this.#accepted.size === 0) await this.#onFailure(race);
     return await this.#confirm(baseline.schedule);
   }
 
   /**
-   * Records runs without faults in which commands execute in arrival order, as in a search without `reorder`
-   * and `stall`. The last run may have failed.
+   * Runs the scenario without faults, and executes commands as they arrive instead of one client after the
+   * other. A search without `reorder` and `stall` uses that order too. If the order depends on chance, the
+   * run is repeated.
+   * @returns the runs, of which only the last can have failed.
    */
   async #recordArrivalOrder(serial: Run, hasSpareRuns: () => boolean): Promise<Run[]> {
     let run = await this.#runner.run({ ...serial.schedule, isSerial: false, order: [] });
@@ -299,8 +301,8 @@ class Exploration {
   }
 
   /**
-   * Diagnoses a failed run. A failure that an earlier one masks is included only if the earlier one is
-   * accepted. Otherwise it will show up once the user has fixed the earlier one.
+   * Finds the causes of a failed run. The run's first failure can hide further failures. Those are returned
+   * only if the option `accept` matches the first. Otherwise the user sees them after fixing the first.
    */
   async #diagnose(run: Run): Promise<Diagnosis[]> {
     const all = await this.#diagnoser.diagnose(run);
@@ -310,7 +312,8 @@ class Exploration {
 
   async #onFailure(run: Run): Promise<void> {
     if (run.triggered.length > 0) {
-      // The empty `removals` make these reruns count as experiments. A replay skips them.
+      // Pass empty `removals`, so that these reruns count as diagnosis and not towards `maxRuns`. A replay
+      // makes no such reruns.
       const rerun = (schedule: Schedule): Promise<Run> =>
         this.#runner.runUntil(schedule, hasFailed, { removals: [] });
       const simplest = this.#plan.replay === null ? await withFewestLost(run, rerun, this.#fewestLost) : run;

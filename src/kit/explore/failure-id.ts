@@ -100,8 +100,8 @@ function partsOf({ source, error }: RunFailure, text: string, depth = ASSERTION_
   if (source === 'hang') return [source, message.replace(/ did not finish.*/s, '')];
   const { name, stack } = Object(error) as Partial<Error>;
   const frames = callersIn(stack);
-  // An error thrown by a library gets no call site: which command a client rejects does not identify the
-  // failure.
+  // If a library threw the error, leave the source line out of the failure id. The failure is the same
+  // whichever command a Redis client happened to reject.
   const sites = isAssertion(error)
     ? frames.filter(({ library }) => library === null)
     : frames.slice(0, 1).filter(({ library }) => library === null);

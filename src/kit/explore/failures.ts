@@ -43,8 +43,8 @@ export class Failures {
   }
 
   /**
-   * One group per finding, simplest first. A run with several causes joins the group of a run that fails the
-   * same assertion with fewer causes, if they have one in common.
+   * The failed runs, in one group per finding, simplest first. A run with several causes can join a run with
+   * fewer. For example, a run with causes A and B joins one that fails the same assertion with only A.
    */
   get groups(): Group[] {
     if (this.#groups !== undefined) return this.#groups;
@@ -87,8 +87,8 @@ export class Failures {
       const key = keys[index] as string;
       const isUnchanged = from !== undefined && keysOf(from)[0] === key;
       const own = patternOf(run, found, this.#secrets);
-      // Keep the group's earlier `accept` patterns. Shrinking can move the blame to another command, but the
-      // group's other runs still blame the original one.
+      // Keep the `accept` patterns that the group already has. After unneeded faults were removed from this
+      // run, it may blame a different command, but the rest of the group still blames the original one.
       const before = from?.patterns.filter((one) => one.cause === own.cause && one.failure === own.failure);
       const patterns = isUnchanged ? from.patterns : [own, ...(before ?? [])];
       bucket.patterns.set(key, merged([...(bucket.patterns.get(key) ?? []), ...patterns], MAX_PATTERNS));
@@ -105,7 +105,10 @@ function keysOf({ run, causes }: Diagnosis): string[] {
   return causes.map(({ key }) => `${failure} ${key}`);
 }
 
-/** Sorts diagnoses that an experiment has proved first, then simpler runs. A finding shows the first. */
+/**
+ * Compares diagnoses to choose the one that a finding shows. A diagnosis whose cause was confirmed by a rerun
+ * comes first. In a tie, the simpler run comes first.
+ */
 function byClarity(one: Diagnosis, other: Diagnosis): number {
   const lacksProof = ({ causes: [{ proof }] }: Diagnosis): number => Number(proof === null);
   return lacksProof(one) - lacksProof(other) || bySimplicity(one.run, other.run);

@@ -17,7 +17,7 @@ export type Requirement =
   | 'own timers';
 
 interface FaultFacts {
-  /** The smallest set that contains the fault. */
+  /** The smallest preset of the option `faults` that includes this fault, or `by name` if none does. */
   readonly set: (typeof SETS)[number];
   readonly needs?: readonly Requirement[];
   /**

@@ -18,8 +18,8 @@ import { LOOKAHEAD, Traffic } from './traffic.js';
 /** A delayed command waits as long as the competing command took to arrive, plus twice this margin. */
 const WAIT_MARGIN_MS = 50;
 /**
- * When a command is delayed for longer than this to let another client overtake, the excess is extended by
- * 5%, because the real delays of that client add up.
+ * The longest delay of a command that gets only the fixed margin. The part of a delay beyond this is extended
+ * by 5%. The command waits for a competing client, whose small real-time lags add up.
  */
 const SHORT_WAIT_MS = 1000;
 /**
@@ -47,7 +47,10 @@ export interface FaultChoice {
   readonly silencesWaits: boolean;
   /** Whether a `lost-request` also hits each command of a transaction that is sent step by step. */
   readonly splitsTransactions: boolean;
-  /** Whether a `stale-read` also hits a single replica, and outlasts a WAIT. */
+  /**
+   * Whether the search also tries `stale-read` faults in which only one replica lags. Such a lag continues
+   * after the first WAIT.
+   */
   readonly lagsOneReplica: boolean;
   /**
    * Whether a `stall` is also tried with other lengths: ending before and after each command that overtakes
@@ -55,8 +58,9 @@ export interface FaultChoice {
    */
   readonly variesStalls: boolean;
   /**
-   * A search that runs clients serially, for `reorder` or `stall`, also tries its other faults with commands
-   * in arrival order, as a search of only those faults does.
+   * Whether the search also tries faults with commands running as they arrive. This matters if `reorder` or
+   * `stall` is selected, which makes clients run one after the other. The remaining faults are then tried in
+   * both orders, so selecting those two loses no coverage.
    */
   readonly triesArrivalOrder: boolean;
   readonly topology: Pick<ExploredTopology, 'failoverStages' | 'restartStages'>;
@@ -128,7 +132,10 @@ export function extensionsOf(run: Run, choice: FaultChoice, sites: CallSites): E
   return { extensions, equivalent, dropped };
 }
 
-/** How many commands were queued after a MULTI whose reply the client has awaited. They have no ids of their own. */
+/**
+ * Counts the commands queued after a MULTI, or returns 0 if the MULTI was pipelined. Queued commands have no
+ * ids, so a fault targets them by their position after the MULTI.
+ */
 function stepsAfter(multi: Exchange, { entries }: Run): number {
   if (multi.name !== 'MULTI' || multi.isPipelined) return 0;
   const later = entries
@@ -193,8 +200,9 @@ export function withMovingDate({ schedule, triggered, entries }: Run): Schedule 
 }
 
 /**
- * Variants of the run's last `slow-task` or `stall` that let fewer commands overtake. The first run waits for
- * all commands that can overtake, and each smaller number gives another order.
+ * Returns shorter variants of the run's last fault, if that is a `slow-task` or a `stall`. The search first
+ * tries the longest delay, during which as many commands as possible run. Each variant ends the delay after
+ * fewer commands, and so gives a new order.
  */
 export function shorterWaitsOf(run: Run, { variesStalls }: FaultChoice, sites: CallSites): Extensions {
   const last = run.triggered.at(-1);
@@ -232,8 +240,9 @@ export function longerWaitOf(run: Run): Extensions {
   const wait = last?.fault.wait;
   if (run.failure !== null || !wait?.isLongest || last?.overtakers.length !== wait.commands) return none;
   const { fault, exchange: target, overtakers } = last;
-  // Find the next command that could overtake by its position in the run. `Exchange.follows` would not show
-  // whether it really waited for the delayed command, which runs as soon as it is released.
+  // Find the next command that could overtake the delayed one. Use positions in the run, and not
+  // `Exchange.follows`: the delayed command runs as soon as it is released, so a command can come right after
+  // its reply without having waited for it.
   const targets: Exchange[] = targetsOf(run);
   const sentBefore = (rival: Exchange): Exchange[] =>
     overtakers.filter(({ connection }) => connection === rival.connection);
@@ -401,7 +410,10 @@ function stagesFor({ slot, keys, isOnReplica, isPassive }: Exchange, addsMasters
   return addsMasters ? [...stages, 'moved-new', 'ask-new'] : stages;
 }
 
-/** One `reorder` variant for each number of conflicting commands that can run before the target. */
+/**
+ * Returns variants of a `reorder` fault in which `target` is delayed until 1, 2, 3 ... of the conflicting
+ * commands (`rivals`) have run.
+ */
 function waitsFor(
   target: Exchange,
   rivals: readonly Exchange[],
@@ -441,7 +453,10 @@ function multiClientWaits(
     );
 }
 
-/** One `reorder` variant for each conflicting command, in which the target waits for it by its signature. */
+/**
+ * Returns one variant of a `reorder` fault for each conflicting command in `rivals`. The variant delays
+ * `target` until that command has run, and recognizes it by a hash of its name and key (its signature).
+ */
 function waitsBySignature(
   target: Exchange,
   rivals: readonly Exchange[],

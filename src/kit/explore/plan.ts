@@ -38,7 +38,10 @@ export interface Plan extends SearchLimits {
   readonly topology: ExploredTopology;
   /** Every run has the same address, so clients can live across runs. */
   readonly sharesClients: boolean;
-  /** The test file's addresses and clock, which the runs borrow under the setup entry. Otherwise null. */
+  /**
+   * The node addresses and the clock of the test file, which every run reuses. Null unless the file's nodes
+   * come from this package's test setup and their addresses can be reused.
+   */
   readonly redirection: Redirection | null;
   readonly accept: readonly AcceptedFinding[];
   readonly requireComplete: boolean | undefined;

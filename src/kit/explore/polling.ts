@@ -56,7 +56,10 @@ function repeatedIn(tasks: readonly Exchange[], senderOf: (one: Exchange) => str
   );
 }
 
-/** For each command, the kind of the closest earlier one on its connection that is not equal to it. */
+/**
+ * Maps each command to a hash of the preceding command on its connection, skipping identical commands. In the
+ * sequence A, B, B, both Bs map to the hash of A.
+ */
 function neighboursIn(tasks: readonly Exchange[]): Map<Exchange, string | undefined> {
   const neighbours = new Map<Exchange, string | undefined>();
   const latest = new Map<number, Exchange>();

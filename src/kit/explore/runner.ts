@@ -15,12 +15,15 @@ const SLOWDOWN = 5;
  * How often a schedule is tried if clients send identical commands, so that a fault may hit the wrong one.
  */
 export const MAX_ATTEMPTS = 12;
-/** How often an experiment has to pass if the order of its clients depends on chance. */
+/**
+ * How many times a rerun without a suspected cause must pass to confirm that cause. It applies only if the
+ * order of the clients' commands depends on chance.
+ */
 const PROVING_PASSES = 3;
 
 export class Runner {
   runs = 0;
-  /** How many of the runs were experiments. */
+  /** How many of the runs were reruns to find the cause of a failure. */
   experiments = 0;
   /** Describes the first function passed to defer() that did not end. */
   stuckCleanup: string | null = null;
@@ -50,7 +53,10 @@ export class Runner {
     return this.#plan.virtualTime ? 2 * LATER_RUN_MS : this.#timeoutMs;
   }
 
-  /** Keeps the clients that live across runs in virtual time until `work` settles. */
+  /**
+   * Runs `work`. Until it settles, clients that are shared by several runs stay in virtual time, also between
+   * the runs.
+   */
   async keepingClients<Result>(work: () => Promise<Result>): Promise<Result> {
     const kept = this.#application?.keep();
     try {
@@ -76,8 +82,8 @@ export class Runner {
   }
 
   /**
-   * Runs a schedule. If the order of its clients depends on chance, repeats it until `isDone` or
-   * MAX_ATTEMPTS.
+   * Runs the scenario with a schedule of faults. If the order of the clients' commands depends on chance, the
+   * run is repeated until `isDone` returns true, at most MAX_ATTEMPTS times.
    */
   async runUntil(schedule: Schedule, isDone: (run: Run) => boolean, options: RunOptions = {}): Promise<Run> {
     for (let attempt = 1; ; attempt++) {
@@ -87,8 +93,8 @@ export class Runner {
   }
 
   /**
-   * Runs an experiment. If the order of its clients depends on chance, it has to pass several times, and one
-   * failure decides.
+   * Reruns a failed scenario with a suspected cause removed. If the order of the clients' commands depends on
+   * chance, the rerun is repeated until it has failed once or passed PROVING_PASSES times.
    */
   experiment(schedule: Schedule, removals: readonly Removal[]): Promise<Run> {
     let passes = 0;

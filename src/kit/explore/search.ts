@@ -89,8 +89,8 @@ interface Candidate {
   readonly tieBreaker: number;
   readonly schedule: Schedule;
   /**
-   * Whether the search already has a variant of this schedule, or of an ancestor, in which commands run in
-   * arrival order instead of one client after the other.
+   * Whether the search has already queued a copy of this schedule in which commands run as they arrive,
+   * instead of one client after the other. A copy of a shorter schedule that this one extends counts too.
    */
   readonly hasForked: boolean;
 }
@@ -118,8 +118,8 @@ class Sample {
 
 /**
  * Runs schedules with one fault, then with two, up to `limits.depth`.
- * @param baselines runs without faults. Those after the first add only the schedules that are new with their
- * order of clients.
+ * @param baselines runs without faults, from which the schedules are derived. They can differ in the order of
+ * commands. Each adds only the schedules that the runs before it have not produced.
  */
 export async function search(
   baselines: readonly [Run, ...Run[]],
@@ -222,7 +222,10 @@ export async function search(
   }
 }
 
-/** Whether the planned order is impossible: a command or task was delayed, but the others waited for it. */
+/**
+ * Whether a planned reordering proved impossible. A fault delayed a command or task, but nothing overtook it,
+ * because the competing commands were waiting for its result.
+ */
 function hadNoRival({ faults }: Schedule, run: Run): boolean {
   const last = faults.at(-1);
   const hit = run.triggered.find(({ fault }) => fault === last);

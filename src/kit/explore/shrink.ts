@@ -48,8 +48,8 @@ function* smallerThan(faults: readonly PlannedFault[]): Generator<readonly Plann
     const before = faults.slice(0, index);
     const after = faults.slice(index + 1);
     yield [...before, ...after];
-    // Also try the later faults one occurrence earlier, because a retry that the removed fault caused no
-    // longer counts in the numbering of commands.
+    // A fault targets the nth occurrence of a command. The removed fault may have caused a retry, which
+    // counted as an occurrence. So also try the later faults at occurrence n - 1.
     if (after.some(({ at }) => at.nth > 1))
       yield [
         ...before,
@@ -59,14 +59,15 @@ function* smallerThan(faults: readonly PlannedFault[]): Generator<readonly Plann
 }
 
 /**
- * The schedule of a run with only the command signatures that its faults depend on, which keeps a replay
- * string short.
+ * Returns the run's schedule with a shorter `known` list, which keeps the replay string short. Only the
+ * command hashes (signatures) that are needed to find the faults' targets remain.
  */
 export function minimalSchedule({ schedule, triggered, entries }: Run): Schedule {
   const known = new Set(schedule.faults.map(({ at }) => at.signature));
   for (const { fault } of triggered) {
-    // Also keep the more specific signatures of other commands that match the fault's signature. Without
-    // them, a replay would count those commands too, and hit the wrong one.
+    // A fault can name its target by a general hash, such as that of any GET. Also keep the specific hashes
+    // of the commands that match the general one. Without them, a replay would count those commands as
+    // occurrences of the target, and hit the wrong command.
     for (const entry of entries)
       if (isExchange(entry) && entry.id !== null && entry.signatures.includes(fault.at.signature))
         known.add(entry.id.signature);

@@ -14,7 +14,10 @@ import type { Server } from '../topologies/standalone/server.js';
 import { FAILOVER_STAGES, type FailoverStage, type RestartStage } from './schedule.js';
 
 export interface ExploredTopology {
-  /** The name of the handle in the context of a scenario, and in messages. */
+  /**
+   * The property in which a scenario receives its nodes: `cluster`, `server` or `group`. Messages use the
+   * same word.
+   */
   readonly handleName: string;
   readonly facts: TopologyFacts;
   /** The stages at which a `failover` is tried. If empty, the failover completes before the command runs. */

@@ -108,8 +108,9 @@ export interface Exchange extends CommandFacts {
   /** Identifies the command across runs. Null if no fault can target it. */
   id: CommandId | null;
   /**
-   * The name by which an experiment finds this command in a rerun: its `id` or, if it has none, its distance
-   * from the last command that has one. Null outside of withFaults().
+   * The string that identifies this command in a rerun that tests a suspected cause. It is the command's `id`
+   * as text. Without an id it is, for example, `<id>+2`: the second command after `<id>` on the same
+   * connection. Null outside of withFaults().
    */
   place: string | null;
   /** The reply as shortened text. Null if the node has not answered. */
@@ -190,8 +191,8 @@ export interface TriggeredFault {
    */
   readonly overtakers: Exchange[];
   /**
-   * The last entry of the run when the fault began to delay its command, or null if there was none. Undefined
-   * if the fault delayed no command.
+   * The last entry of the trace at the moment when the fault began to delay its command. Null if the trace
+   * was empty then, and undefined if the fault delayed no command.
    */
   heldAfter?: Exchange | Note | null;
   /** For a `key-expiry`: how many keys have expired. */
@@ -209,7 +210,10 @@ export interface RunFailure {
   readonly error: unknown;
   /** For a hang: the virtual time that the scenario needs to finish. Infinite: it never does. Undefined: unknown. */
   readonly needsMs?: number;
-  /** For a hang in virtual time: real time ran out first, because something held the clock back. */
+  /**
+   * Set if a run in virtual time hit its real-time limit before its virtual timeout, because something kept
+   * the virtual clock from advancing.
+   */
   readonly hasHeldClock?: true;
 }
 
@@ -235,7 +239,7 @@ export interface Run {
   readonly baseline: Run | null;
   /** Why a fault could not be carried out. Such a run says nothing about the scenario. */
   readonly obstacle: string | null;
-  /** Whether an experiment has undone all the effects of faults that it was meant to. */
+  /** For a rerun that tests a suspected cause of a failure: whether that cause was removed as planned. */
   readonly hasRemoved: boolean;
   /**
    * Whether identical commands arrived together, so the same schedule can run their clients in another order.

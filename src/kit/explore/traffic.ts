@@ -83,8 +83,8 @@ export class Traffic {
   }
 
   /**
-   * Groups conflicting commands by connection. Leaves out those that wait for the reply to an earlier group,
-   * because they are never sent while that group is delayed.
+   * Groups conflicting commands by connection. Leaves out a command if its sender first awaited a reply from
+   * an earlier group, because that command is never sent while the earlier group is delayed.
    */
   byConnection(rivals: readonly Exchange[]): Exchange[][] {
     const groups: Exchange[][] = [];
@@ -110,8 +110,9 @@ export class Traffic {
   }
 
   /**
-   * The numbers of the replicas to delay one at a time: those from which the write is read later. Empty
-   * unless there are several or a WAIT follows, because otherwise it equals delaying all replicas.
+   * Returns the node numbers of the replicas from which the written data is read later. A `stale-read` fault
+   * is tried on each of them alone. The result is empty if there is only one and no WAIT follows, because
+   * delaying that replica then equals delaying all replicas.
    */
   replicasToLagAfter(write: Exchange): number[] {
     if (!this.isReadFromReplicaAfter(write) && !this.isReadUnnamedFromReplicaAfter(write)) return [];
@@ -197,8 +198,8 @@ export class Traffic {
   }
 
   /**
-   * Counts the commands after `target`, up to and including `rival`, that have the signature of `rival` and
-   * could run before `target`.
+   * Counts the commands that have the same name and key as `rival` and could overtake `target`. Only those
+   * after `target`, up to and including `rival`, are counted.
    */
   countAlikeUntil(target: Exchange, rival: Exchange): number {
     return this.#commands

@@ -38,7 +38,10 @@ export interface ExploreSettings {
   readonly virtualTime?: boolean;
   /** The maximum number of faults in one run, from 1 to 10. Later faults also hit retries. Default 1. */
   readonly depth?: number;
-  /** The search stops after this many runs. Experiments, shrinking and confirming failures take additional runs. Default 1000. */
+  /**
+   * The search stops after this many runs. The reruns that diagnose, simplify and confirm a failure do not
+   * count. Default 1000.
+   */
   readonly maxRuns?: number;
   /** The search tries no further faults after this much real time. The runs that confirm and explain a finding can go on beyond it. Default `'60s'`. */
   readonly timeout?: Duration;
@@ -53,8 +56,8 @@ export interface ExploreSettings {
   /**
    * The `replay` string of a finding. The scenario runs once, with just that schedule.
    *
-   * If two clients send the same command at once, it can take up to 12 runs to hit the right one. A replay makes no
-   * experiments, so its cause is only a guess.
+   * If two clients send the same command at once, it can take up to 12 runs to hit the right one. A replay
+   * does not test suspected causes in reruns, so the cause that it reports is only a guess.
    */
   readonly replay?: string | undefined;
   /** How many runs overlap, each on its own cluster, up to 64. Raise it only if runs share no state. Default 1. */
@@ -155,7 +158,9 @@ export interface ExploreCoverage {
 
 /** What an exploration did. */
 export interface ExploreResult {
-  /** How often the scenario ran, including the runs without faults and the experiments. */
+  /**
+   * How often the scenario ran, including the runs without faults and the reruns that test suspected causes.
+   */
   readonly runs: number;
   /** The number of commands inside `withFaults()` that faults can target. */
   readonly commands: number;
@@ -211,7 +216,10 @@ export const FINDING_CAUSES = [
   'lost-select',
 ] as const;
 
-/** The kind of problem, if the commands and replies show it and no experiment refutes it. Otherwise it is `'unknown'`. */
+/**
+ * The kind of problem behind a finding. It is `'unknown'` if the commands and replies show no cause, or if
+ * reruns have ruled out every suspected cause.
+ */
 export type FindingCause = (typeof FINDING_CAUSES)[number];
 
 /** Matches the findings that have all given fields. `command`, `script` and `key` refer to the command in the title. */
@@ -287,7 +295,8 @@ export interface Finding {
   /** The relevant commands, replies and faults, one per line. */
   readonly story: readonly string[];
   /**
-   * What an experiment has shown about the cause, in a sentence. Null if the cause rests on the commands and replies alone.
+   * A sentence about the rerun that confirmed the cause: "The scenario passes if ...". Null if the cause was
+   * inferred from the commands and replies alone.
    * @since 0.4.0
    */
   readonly proof: string | null;

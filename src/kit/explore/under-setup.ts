@@ -1,6 +1,7 @@
 /**
- * Runs explore() in a test file that uses the setup entry, so that the addresses which the application is
- * configured with lead to the nodes of each run.
+ * Runs explore() in a test file whose nodes were started by this package's test setup. The application is
+ * already configured with the addresses of those nodes, so the addresses are redirected to the new nodes of
+ * each run.
  */
 import type { TopologyKind } from '../../api/capabilities.js';
 import { outsideVirtualTime } from '../../runtime/natives.js';
@@ -14,14 +15,14 @@ const TOPOLOGY_OPTIONS = { cluster: {}, standalone: { standalone: true }, sentin
 
 /**
  * Runs an exploration.
- * @param onCluster to be called if the scenario asks for `cluster`. It throws if the run has another
- * topology.
+ * @param onCluster to be called when the scenario reads `cluster` from its argument. The callback throws if
+ * the run has a standalone server or a Sentinel group instead.
  */
 type Explore = (plan: Plan, onCluster: (() => void) | null) => Promise<ExploreResult>;
 
 /**
- * Runs an exploration with the options and addresses of the test file's nodes, or on its own if the file does
- * not use the setup entry.
+ * Runs an exploration. If this package's test setup has started nodes for the test file, the runs reuse the
+ * options and addresses of those nodes.
  * @throws RedisTestClusterError INVALID_ARGUMENT, before anything is started.
  */
 export async function exploreInFile(options: unknown, explore: Explore): Promise<ExploreResult> {
@@ -31,8 +32,8 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     return leaveFileScope(() => explore(plan, onCluster));
   };
   const { explorationHost } = setUpFile;
-  // Explore independently of the test file's nodes if their addresses cannot be reused, as with the options
-  // `port` and `concurrency`.
+  // Do not reuse the addresses of the test file's nodes if there are none, or if the option `port` or
+  // `concurrency` rules that out.
   if (
     explorationHost === null ||
     given !== options ||
@@ -63,8 +64,9 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
     return await alone(() => {
       usesCluster = true;
     }).catch((failure: unknown) => {
-      // If the fallback to a cluster found nothing to try and the scenario never used `cluster`, it was meant
-      // for the test file's nodes. The error then also says why the options do not fit those.
+      // The options did not fit the test file's nodes, so the scenario ran on a separate cluster. If it never
+      // used `cluster` and no fault could be tried, it was written for the file's nodes. In that case, add to
+      // the error why the options did not fit.
       const hasMissedNodes =
         !usesCluster && failure instanceof ExplorationFailure && failure.coverage.schedules === 0;
       throw hasMissedNodes ? withLack(failure, error as Error) : failure;
@@ -82,8 +84,8 @@ export async function exploreInFile(options: unknown, explore: Explore): Promise
   const run = (): Promise<ExploreResult> =>
     explore(withRedirection(plan, redirection), isGuessed ? onCluster : null);
   try {
-    // If the runs use the caller's virtual clock, the code that drives them must run outside virtual time.
-    // Otherwise that clock would wait for it.
+    // If the runs use the caller's virtual clock, run the exploration's own code outside virtual time.
+    // Otherwise the clock would wait for that code before it advances.
     const hasFileClock = redirection.clock !== null && redirection.clock.application === current();
     return await (hasFileClock ? outsideVirtualTime(run) : leaveFileScope(run));
   } catch (error) {
@@ -120,7 +122,8 @@ function withRedirection(plan: Plan, redirection: Redirection): Plan {
     redirection,
     signal,
     sharesClients: true,
-    // The application lives across runs, so each run starts at its current date, which must not go back.
+    // The application keeps running across runs, and its date must not go back. So the nodes of each run
+    // start at the application's current date.
     start: (seed) => plan.start(seed, clock === null ? {} : { startTime: clock.application.clock.dateMs }),
   };
 }

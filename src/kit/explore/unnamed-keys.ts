@@ -7,8 +7,10 @@ const USES_ALL =
   /^(?:DBSIZE|RANDOMKEY|FLUSHDB|FLUSHALL|SWAPDB|FT\.(?:SEARCH|AGGREGATE|HYBRID|PROFILE|TAGVALS|DROP(?:INDEX)?)|TS\.(?:M(?:REV)?RANGE|MGET|QUERYINDEX))$/;
 
 /**
- * Records the unnamed keys and key patterns that one call of a command uses.
- * @param keys the keys that the call names.
+ * Records the keys, channels and patterns that a command uses besides its declared keys, such as a key whose
+ * name a script builds.
+ * @param keys the keys of the executed call, which is the command itself or one inside its script or
+ * transaction.
  */
 export function noteUse(
   exchange: Exchange,
@@ -68,8 +70,8 @@ export function hasUnnamedKeys({ derivedKeys, patterns }: Exchange): boolean {
 }
 
 /**
- * The patterns of `one` that match a key of `other`. Channel patterns match across shards, key patterns do
- * not.
+ * Returns the glob patterns of the command `one` that match `key`, which the command `other` uses. Channel
+ * patterns match across shards. Key patterns match only if both commands are on the same shard.
  */
 export function patternsFor(one: Exchange, other: Exchange, key: ByteString): KeyPattern[] {
   return one.patterns.filter(

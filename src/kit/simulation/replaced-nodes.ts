@@ -30,8 +30,9 @@ export async function rejoinReplacedNodes(operator: Operator): Promise<void> {
   await until(() => handshakeProblem(nodes));
   for (const [id, newcomer] of formerIds) {
     const replicas = (): TestNode[] => nodes.filter((node) => stateOf(node).myself.replicaOf?.id === id);
-    // The lost id's slots go to one of its replicas, or else to the node that lost it. If that node has
-    // meanwhile become a replica (clusterUpdateSlotsConfigWith of cluster.c), they go to its master.
+    // `newcomer` had this id before it lost its nodes.conf. Give its former slots to one of its former
+    // replicas, or else back to `newcomer`. If `newcomer` has meanwhile become a replica
+    // (clusterUpdateSlotsConfigWith of cluster.c), give them to its master.
     const successor = (await promoteOneOf(operator, replicas())) ?? newcomer.master ?? newcomer;
     // Move the replicas first, because CLUSTER FORGET refuses a replica's own master.
     for (const replica of replicas()) await ask(replica, 'CLUSTER', 'REPLICATE', successor.id);

@@ -26,8 +26,8 @@ export function bareReconnect(evidence: Evidence): Removal[] | undefined {
 }
 
 /**
- * Whether the reconnect itself is the only explanation for the failure of `control`. That is not so if, for
- * example, the reconnect lost the next command or a WATCH.
+ * Whether nothing but the reconnect itself explains why `control` failed. Returns false if there is a more
+ * specific cause, for example a command or a WATCH that was lost in the reconnect.
  * @param control a failed rerun in which the fault was reduced to a mere reconnect.
  */
 export function isUnexplained(control: Run): boolean {

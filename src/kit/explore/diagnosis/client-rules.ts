@@ -172,8 +172,8 @@ function keptSilentConnection(evidence: Evidence): Difference[] {
   }
   const found: Difference = {
     ...difference('silent-connection', hit, title, remedy, kept.isOnSentinel ? 'Sentinel' : ''),
-    // If all faults were `silent-connection`, report this cause without a proof. Its experiment closes the
-    // connection instead, which also fails with a client that throws on a close.
+    // If all faults were `silent-connection`, report this cause even if no rerun confirms it. The rerun
+    // closes the connection instead of silencing it, so it fails too if the client throws on a close.
     isEvident: run.triggered.every(({ fault }) => fault.kind === 'silent-connection'),
     ...(needed === undefined && last.fault.kind !== 'silent-connection' && { weight: 'needs proof' }),
   };
@@ -309,8 +309,9 @@ function outageOf(evidence: Evidence): Difference {
   const when = /^node-/.test(last.fault.kind) ? 'while its node was down' : 'during an outage';
   const title = `${hit.text} failed ${when}, and the error reached the caller`;
   return testedBy(
-    // Test the cause with a fault that has no downtime. If the outage replaced the primary, so must that
-    // fault, or a client that never finds the new primary would pass.
+    // To test whether the downtime is the cause, rerun with a fault that has no downtime. If the outage
+    // replaced the primary, the rerun must replace it too. Otherwise the rerun would pass even with a client
+    // that never finds the new primary.
     hasLostPrimary(evidence)
       ? withMilderFault(last, 'failover', 'the primary is replaced at once', 'demoted')
       : withMilderFault(last, 'lost-request', 'the client can reconnect at once'),

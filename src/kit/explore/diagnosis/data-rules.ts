@@ -176,8 +176,9 @@ function lostMessages(evidence: Evidence): Difference[] {
   for (const life of closedByFaults(evidence).closed) {
     const { waitedIn, closed } = life;
     if (!waitedIn?.name.endsWith('SUBSCRIBE') || abandonedWaitOf(evidence, life) !== null) continue;
-    // Whether the subscriber may have reconnected. A subscription to another channel can come from this
-    // client or from another one, so only an experiment can tell.
+    // Whether the subscriber may have reconnected. This becomes true at a new subscription to a different
+    // channel, which any client could have sent. From then on, a lost message is blamed only if the scenario
+    // passes in a rerun that delivers the message.
     let mayBeBack = false;
     const propose = (one: Difference): void => {
       const experiment = withMessage(one.subject, waitedIn.keys[0]);
@@ -332,8 +333,8 @@ function interrupted({ history, last, hit, asReleased }: Evidence): Difference[]
     (history.baseline?.effective.filter(({ wrote }) => wrote).length ?? 0) > writes.length;
   if (!isWriteMissing && !isAfter) return taken;
   const experiment = withoutEffect(writes, 'the writes before the crash have no effect');
-  // The advice depends on whether the application crashed after or before the targeted command. A failure
-  // that is due to a missing write is reported with the run that crashes before that write.
+  // The advice depends on whether the application crashed before or after the targeted command. The advice
+  // for "after" need not cover a missing write: the run that crashes just before that write reports it.
   const remedy = isAfter ? REMEDIES.workFirst : REMEDIES.oneStep;
   return [...taken, testedBy(experiment, difference('partial-update', done, title, remedy, ''))];
 }
@@ -363,8 +364,9 @@ function abandonedWaits(evidence: Evidence): Difference[] {
 }
 
 /**
- * Adds a broader cause for a dropped command if the next connection also closed before it served anything.
- * All commands that were dropped in this way then form one finding.
+ * Proposes an additional cause for a command that the client dropped: the client reconnected, but the new
+ * connection was closed too before any command ran on it. All commands that were dropped in this way are
+ * reported as one finding.
  */
 function withFalseStart({ run, history }: Evidence, dropped: Difference): Difference[] {
   const { subject } = dropped;

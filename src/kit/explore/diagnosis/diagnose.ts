@@ -1,4 +1,7 @@
-/** Names the cause of a failed run. The rules only propose causes, and experiments decide among them. */
+/**
+ * Finds the cause of a failed run. Diagnosis rules propose suspected causes. These are then tested by
+ * experiments, which are reruns of the scenario with a suspected cause removed.
+ */
 import { type Removal, withMilderFaults } from '../experiment.js';
 import { failsAlike, failureIdOf } from '../failure-id.js';
 import type { Schedule } from '../schedule.js';
@@ -9,7 +12,10 @@ import { inversionsOf } from './order-rules.js';
 import { proposalsOf } from './proposals.js';
 
 export interface Cause extends Difference {
-  /** What an experiment has shown, in a sentence. Null: there was none, or it decided nothing. */
+  /**
+   * A sentence about the rerun that confirmed this cause: "The scenario passes if ...". Null if no rerun has
+   * confirmed the cause.
+   */
   readonly proof: string | null;
 }
 
@@ -18,10 +24,11 @@ export interface Diagnosis {
   readonly run: Run;
   /** The main cause, followed by others that also explain the failure. */
   readonly causes: readonly [Cause, ...Cause[]];
-  /** The proposed causes that experiments ruled out: the run still failed without each of them. */
+  /** The suspected causes that were ruled out, because the scenario still failed in a rerun without them. */
   readonly refuted: readonly Difference[];
   /**
-   * Set if another cause ends the run first. `run.failure` then comes from an experiment without that cause.
+   * Set if this failure was hidden, because the original run failed earlier for a different cause.
+   * `run.failure` then comes from a rerun with that earlier cause removed.
    */
   readonly isMasked?: true;
 }
@@ -29,13 +36,16 @@ export interface Diagnosis {
 export type RunExperiment = (schedule: Schedule, removals: readonly Removal[]) => Promise<Run>;
 
 /**
- * What happens to the failure when an experiment removes a difference. `unclear`: the difference could not be
- * removed. `suffices`: the failure needs only one of several differences, and this is one of them. A
- * RunFailure: the run failed in this other way.
+ * The result of rerunning a failed scenario with a suspected cause removed.
+ * - `gone`: the scenario passed.
+ * - `stays`: the scenario failed as before.
+ * - `unclear`: the rerun could not remove the cause.
+ * - `suffices`: the run has several causes, and this one alone is enough for the failure.
+ * - A RunFailure: the scenario failed, but differently than before.
  */
 type Outcome = Verdict | RunFailure;
 type Verdict = 'gone' | 'stays' | 'unclear' | 'suffices';
-/** The verdict of each experiment, by `Difference.key`. */
+/** For each suspected cause (by `Difference.key`), the result of the rerun that tested it. */
 type Verdicts = ReadonlyMap<string, Verdict>;
 
 interface Results {
@@ -49,10 +59,16 @@ interface Results {
 
 export class Diagnoser {
   readonly #runExperiment: RunExperiment | null;
-  /** A cache of experiment results, shared by runs with the same failure and the same suspected causes. */
+  /**
+   * Caches the results of the reruns that test suspected causes. Failed runs share an entry if they have the
+   * same failure and the same suspected causes.
+   */
   readonly #known = new Map<string, Results>();
 
-  /** @param runExperiment runs one experiment. If null, proposed causes stay untested, as in a replay. */
+  /**
+   * @param runExperiment reruns the scenario with a suspected cause removed. If it is null, as in a replay,
+   * suspected causes stay untested.
+   */
   constructor(runExperiment: RunExperiment | null) {
     this.#runExperiment = runExperiment;
   }
@@ -82,16 +98,17 @@ export class Diagnoser {
 
   async #resultsOn(run: Run, proposals: readonly Difference[]): Promise<Results> {
     if (this.#runExperiment === null) return { verdicts: new Map() };
-    // The cache key includes the kind of experiment, which can vary with the fault for the same difference.
+    // The cache key includes how the rerun removes each suspected cause, because that can depend on the
+    // fault.
     const keys = proposals.map(({ key, subject, experiment, lastResort }) => {
       const removal = (experiment ?? lastResort)?.removals[0];
-      // The cache key includes the blamed command, because an experiment's result holds only for that
-      // command. Neither `key` nor the failure id always identifies it.
+      // The cache key includes the blamed command, because the result of a rerun holds only for that command.
+      // `key` and the failure id are not always enough to identify the command.
       return `${key} ${commandGroupOf(subject)} ${removal?.kind === 'fault' ? `milder ${removal.milder?.kind}` : removal?.kind}`;
     });
     const anyFault = [failureIdOf(run.failure as RunFailure), ...keys].join();
-    // If experiments prove a cause, that result is reused for runs with any faults. If they refute it, the
-    // result is reused only for the same kinds of fault, because another fault can add a second cause.
+    // If reruns confirm a cause, their result is reused for runs with any faults. Otherwise it is reused only
+    // for runs with the same kinds of fault, because a different fault can add a second cause.
     const theseFaults = [anyFault, ...run.triggered.map(({ fault }) => fault.kind)].join();
     const results =
       this.#known.get(anyFault) ??
@@ -116,7 +133,7 @@ type Trial = (without: readonly Difference[]) => Promise<Outcome>;
 function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
   const verdictWithout = async (removals: readonly Removal[]): Promise<Outcome> => {
     const schedule = withMilderFaults(failed.schedule, removals);
-    // With no fault left, the experiment equals the run without faults, which has passed.
+    // No rerun is needed if no fault is left, because the scenario has already passed without faults.
     if (schedule.faults.length === 0) return 'gone';
     const run = await runExperiment(schedule, removals);
     if (!wentAsPlanned(run, schedule, failed)) return 'unclear';
@@ -139,8 +156,8 @@ function trialsOf(failed: Run, runExperiment: RunExperiment): Trial {
 }
 
 function wentAsPlanned(run: Run, { faults }: Schedule, failed: Run): boolean {
-  // A client that was not connected at the start invalidates the experiment only if the experiment failed,
-  // because cluster clients normally connect to a node on demand.
+  // A rerun may have failed only because a client was not connected at its start, and then shows nothing. A
+  // rerun that passed still counts, because cluster clients normally connect to a node on demand.
   const mayFailForClient = run.failure !== null && run.lacksClients && !failed.lacksClients;
   return (
     run.hasRemoved && run.obstacle === null && !mayFailForClient && run.triggered.length >= faults.length
@@ -171,8 +188,8 @@ async function testWithControl(
 }
 
 /**
- * Tests the most likely cause with its fallback experiment (`lastResort`), and repeats that if the result
- * makes another cause the most likely one.
+ * Tests the most likely cause with its imprecise fallback rerun (`lastResort`), if the cause is still
+ * untested. If a different cause then becomes the most likely, that cause is tested in the same way.
  */
 async function withLastResorts(
   proposals: readonly Difference[],
@@ -215,7 +232,8 @@ async function test(proposals: readonly Difference[], trial: Trial): Promise<Res
 }
 
 /**
- * Whether the cause is a race. Its proof counts for less, because any change of order can hide another bug.
+ * Whether the cause is a race. A rerun that passes without the race is weak evidence, because any change in
+ * the order of commands can also hide an unrelated bug.
  */
 function isAboutOrder({ cause }: Difference): boolean {
   return cause === 'race';
@@ -238,7 +256,7 @@ function bestOf(proposals: readonly Difference[], verdicts: Verdicts): Cause[] {
   const ranks = proposals.map((one) => rankOf(one, verdicts.get(one.key)));
   const best = Math.min(...ranks);
   const first = proposals.filter((_, index) => ranks[index] === best && Number.isFinite(best));
-  // Also list the causes that have no experiment, because proving one cause does not rule them out.
+  // Also list the suspected causes that no rerun can test. Confirming one cause does not rule them out.
   const beside = proposals.filter(
     (one) => one.experiment === undefined && !verdicts.has(one.key) && !one.weight && !first.includes(one),
   );

@@ -20,25 +20,29 @@ export interface Difference {
   readonly remedy: string;
   /** The command that is blamed. The report shows it besides the commands that faults hit. */
   readonly subject: Exchange;
-  /** Identifies the difference across runs, whichever fault caused it. */
+  /** An id for this suspected cause. It is the same in every run that has the cause, whatever the fault. */
   readonly key: string;
   /** An extra line for the report, if the commands alone do not show the difference. */
   readonly detail?: string;
   /**
-   * The experiment that removes this difference. If it does not make the scenario pass, the cause is not
-   * reported.
+   * Describes a rerun with this suspected cause removed. If the scenario still fails in that rerun, the cause
+   * is not reported.
    */
   readonly experiment?: Experiment | undefined;
   /**
-   * A fallback experiment, which runs only if this cause would otherwise be reported untested. It is
-   * imprecise, because it can remove other causes too.
+   * Describes a fallback rerun that tests this suspected cause. The rerun is imprecise, because it can remove
+   * unrelated causes too. So it is used only if the cause would otherwise be reported untested.
    */
   readonly lastResort?: Experiment | undefined;
-  /** Whether the error itself shows this cause, so that it is reported unless an experiment refutes it. */
+  /**
+   * Whether the error itself shows this cause. The cause is then reported even if the rerun that tests it is
+   * inconclusive, but not if that rerun rules it out.
+   */
   readonly isEvident?: boolean;
   /**
-   * Lowers the rank of the difference. `weak`: it is often harmless, so any other difference comes first.
-   * `needs proof`: only an experiment can make it a cause.
+   * Marks a suspected cause as less likely.
+   * - `weak`: it is often harmless, so causes without this mark are preferred.
+   * - `needs proof`: it is reported only if a rerun without it confirms it.
    */
   readonly weight?: 'weak' | 'needs proof';
 }

@@ -1,10 +1,13 @@
-/** The experiments that the rules propose. Each function returns undefined if the run offers nothing to remove. */
+/**
+ * Builds experiments: plans for rerunning a failed scenario with one suspected cause removed. A function
+ * returns undefined if its cause cannot be removed from the given run.
+ */
 import type { Experiment, Removal } from '../experiment.js';
 import type { ExploreFaultKind, PlannedFault } from '../schedule.js';
 import type { Exchange, Run, TriggeredFault } from '../trace.js';
 import type { History } from './history.js';
 
-/** An experiment in which these commands are not executed, but get the same replies as in the failed run. */
+/** Plans a rerun in which these commands are not executed, but get the same replies as in the failed run. */
 export function withoutEffect(commands: readonly Exchange[], condition: string): Experiment | undefined {
   const removals = commands.flatMap(({ place, frame, isPassive }): Removal[] =>
     place === null || frame === null || isPassive ? [] : [{ kind: 'effect', at: place, reply: frame }],
@@ -21,7 +24,7 @@ export function withMilderFault(
   return { removals: [{ kind: 'fault', at, milder: { kind, at, ...(stage && { stage }) } }], condition };
 }
 
-/** An experiment that leaves out a fault. It suits a fault whose only effect is the suspected cause. */
+/** Plans a rerun without this fault. Use it when the suspected cause is the fault's only effect. */
 export function withoutFault({ at }: PlannedFault, condition: string): Experiment {
   return { removals: [{ kind: 'fault', at, milder: null }], condition };
 }
@@ -40,8 +43,8 @@ export function withAbort({ place }: Exchange): Experiment | undefined {
 }
 
 /**
- * An experiment that keeps the connection of a blocking command or subscription open. It is possible only in
- * an outage, because a connection cannot outlive its node.
+ * Plans a rerun in which the connection of a blocking command or subscription stays open. Returns undefined
+ * unless the fault is an outage that leaves the nodes running, because a connection cannot outlive its node.
  */
 export function withWait({ fault }: TriggeredFault, { signatures, text }: Exchange): Experiment | undefined {
   if (fault.kind !== 'outage' && fault.kind !== 'false-recovery') return undefined;

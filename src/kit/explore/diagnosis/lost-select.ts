@@ -5,8 +5,8 @@ import { groupedBy } from './history.js';
 import { REMEDIES } from './remedies.js';
 
 /**
- * Detects a SELECT lost in a reconnect. An experiment has to prove it, because the trace does not show which
- * connection replaces which.
+ * Detects a client that reconnected without repeating its SELECT. The trace does not show which new
+ * connection replaces which old one, so a rerun that inserts the SELECT has to confirm this cause.
  */
 export function lostSelects({ run, history, hit }: Evidence): Difference[] {
   if (!run.connections.some(({ selected }) => selected)) return [];

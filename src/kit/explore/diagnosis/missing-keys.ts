@@ -13,7 +13,10 @@ import { isRefused } from './retries.js';
  * matter.
  */
 const MAX_MISSING = 64;
-/** In an experiment, a key outlives the expected end of the run by this much. */
+/**
+ * A rerun can restore a missing key, to test whether its absence caused the failure. The restored key lives
+ * this much longer than the rerun is expected to take.
+ */
 const MARGIN_MS = 1000;
 
 export function missingKeys(evidence: Evidence): Difference[] {
@@ -24,8 +27,8 @@ export function missingKeys(evidence: Evidence): Difference[] {
   const restMs = (run.baseline?.durationMs ?? 0) + MARGIN_MS;
   const usualKinds = new Set(history.baseline?.effective.map(signatureOf));
   const isOfTime = run.triggered.some(({ fault }) => /^(?:stall|key-expiry|empty-restart)$/.test(fault.kind));
-  // Skip commands that the run without faults does not have. While a run hangs or takes another path, keys
-  // expire as a result of the failure, not as its cause.
+  // Skip commands that were not sent in the run without faults. They come from a run that already hangs or
+  // has taken a different branch. Keys that expire by then are a result of the failure, not its cause.
   const isComparable = (one: Exchange): boolean => {
     if (history.counterpartOf(one) !== undefined) return true;
     if (failure.source === 'hang') return history.baseline === null && isOfTime;
@@ -43,7 +46,8 @@ export function missingKeys(evidence: Evidence): Difference[] {
         const group = keyGroupOf(one, key);
         const counterpart = history.counterpartOf(one);
         if (counterpart === undefined ? usual.has(key) : counterpart.missing.length > 0) return [];
-        // The experiment restores all keys of one pattern, so the text cannot single out one of them.
+        // Mention the similar keys too. The rerun that tests this cause restores all keys of one pattern, so
+        // it cannot show which of them mattered.
         const others = (sizes.get(group) ?? 1) - 1;
         const subject =
           others === 0 ? text : `${text} and ${others} similar ${others === 1 ? 'key' : 'keys'}`;

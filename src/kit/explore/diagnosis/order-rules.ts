@@ -23,7 +23,10 @@ export interface Inversion {
 }
 
 const DELETES = /^(?:DEL|UNLINK|HDEL)$/;
-/** In an experiment, a command waits this much longer for its turn than the failed run suggests. */
+/**
+ * A rerun that tests a suspected race delays commands to enforce their order. This margin is added to the
+ * longest delay, which is estimated from the failed run.
+ */
 const WAIT_MARGIN_MS = 1500;
 
 const accessesByHistory = new WeakMap<History, Map<ByteString, Access[]>>();
@@ -110,7 +113,10 @@ export function lostUpdates(evidence: Evidence): Difference[] {
     // run without faults, or from a `slow-task` fault.
     const mayShare = history.baseline !== null || hasSlowTask;
     const writesSinceRead = new Map<number, Access[]>();
-    /** For a conditional write that had no effect, the write that got ahead of it. */
+    /**
+     * Maps a conditional write that had no effect, such as a refused SET NX, to the competing write that ran
+     * first.
+     */
     const winners = new Map<Access, Access>();
     let refused: Difference | undefined;
     for (const access of accesses) {
@@ -147,8 +153,8 @@ function isDeclined({ one, writes }: Access): boolean {
 }
 
 /**
- * Whether two writes on one connection come from different tasks. That is assumed if they have the same name
- * and key, or have swapped their order.
+ * Whether two writes on one connection come from concurrent async tasks that share the client. That is
+ * assumed if the writes have the same command name and key, or ran in the opposite order without faults.
  */
 function isShared(history: History, first: Exchange, second: Exchange): boolean {
   if (history.baseline === null || first.signatures[0] === second.signatures[0]) return true;
@@ -245,8 +251,8 @@ function inUsualOrder(evidence: Evidence, key: ByteString): Experiment | undefin
 }
 
 /**
- * An experiment that ends the fault's delay earlier.
- * @param commands how many commands may still overtake.
+ * Plans a rerun in which the fault's delay ends earlier.
+ * @param commands how many commands may still run during the delay. With 0, the fault is left out.
  */
 function withShorterDelay({ fault }: TriggeredFault, commands: number, condition: string): Experiment {
   const milder =
@@ -263,8 +269,9 @@ function withoutOvertaking({ wait }: PlannedFault): Removal {
 }
 
 /**
- * Sorts the races so that later ones are tested first, and leaves other differences in place. A shorter delay
- * also undoes all later reordering, so the deciding race is the last one without which the scenario passes.
+ * Sorts the suspected races so that the latest is tested first. Causes that are not races keep their
+ * positions. A race is tested by a rerun with a shorter delay, which also removes all later races. So the
+ * race to blame is the latest one whose rerun passes.
  */
 export function inDecidingOrder(differences: readonly Difference[]): Difference[] {
   const overtakers = ({ experiment }: Difference): number => {

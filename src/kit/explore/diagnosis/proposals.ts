@@ -28,8 +28,8 @@ const MAX_DIFFERENCES = 16;
  * last batch cannot be ruled out.
  */
 export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
-  // Untestable guesses about the client are deferred, so that they do not hide a provable cause. The
-  // application can fail for any reason while a client misbehaves.
+  // Collects the suspected client problems that no rerun can test. They are proposed later, so that they do
+  // not hide a cause that a rerun can confirm. A misbehaving client need not be why the application failed.
   const guesses: Difference[] = [];
   for (const rule of CLIENT_RULES) {
     const ofClient = distinct(evidence, rule(evidence));
@@ -50,7 +50,8 @@ export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
   yield distinct(evidence, [
     ...found,
     ...further.map((one): Difference => ({ ...one, weight: 'needs proof' })),
-    // This rule comes last, because its experiment undoes everything that happened during the outage.
+    // This cause is tested last, because its rerun removes the whole outage, and with it every more specific
+    // cause that happened during the outage.
     ...gaveUpInOutage(evidence),
   ]);
   yield distinct(evidence, lostKeys(evidence));
@@ -61,8 +62,8 @@ export function* proposalsOf(evidence: Evidence): Generator<Difference[]> {
 }
 
 /**
- * The causes that the rules propose without experiments, the most likely first. Release 0.3 reported these,
- * and `accept` entries name them.
+ * Returns the suspected causes of a failure, the most likely first, without testing them in reruns. Release
+ * 0.3 reported these causes, so users may have stored them in `accept` entries.
  */
 export function guessesOf(evidence: Evidence): Difference[] {
   for (const rule of [...CLIENT_RULES, inData]) {
@@ -73,7 +74,8 @@ export function guessesOf(evidence: Evidence): Difference[] {
 }
 
 /**
- * Merges differences with the same `key` into the first of them, with an experiment that removes them all.
+ * Merges suspected causes that have the same `key` into the first of them. The rerun that tests the merged
+ * cause removes all of them, except for races, where it removes only the first.
  */
 function distinct({ failure }: Evidence, differences: readonly Difference[]): Difference[] {
   const mayBeSlow = failure.source === 'hang' && failure.needsMs === undefined;
@@ -128,8 +130,8 @@ function onlyCut(evidence: Evidence): Difference[] {
 }
 
 /**
- * Proposes a truncated reply as a cause that needs a proof. A client that keeps half of a reply can also
- * hang, or send other commands. Only the experiment shows that.
+ * Proposes a truncated reply as the cause, to be reported only if a rerun confirms it. A client that keeps
+ * half of a reply can hang or send unexpected commands, and the trace alone does not show why.
  */
 function cutReply(evidence: Evidence): Difference[] {
   return evidence.last.fault.kind === 'cut-reply'

@@ -128,9 +128,9 @@ export function lostResults({ run, history, asReleased }: Evidence): Difference[
     )
       return [];
     const found = lostResult(one, take, neverReached(one));
-    // The usual experiment skips the command whose reply was lost. That does not work if the command was
-    // already blocked before withFaults(), or if its connection stays silent, so those cases are tested with
-    // a `lost-request` fault instead.
+    // This cause is usually tested by a rerun that skips the command whose reply was lost. That does not work
+    // if the command was already blocked before withFaults(), or if its connection stays silent. In those
+    // cases the rerun uses a `lost-request` fault instead.
     const waited = run.triggered.find(
       ({ exchange }) => exchange === one && (one.isPassive || isKeptSilent(run, one)),
     );
@@ -171,7 +171,8 @@ function rereadBefore({ history }: Evidence, write: Exchange): Reread | undefine
 }
 
 /**
- * An experiment that skips the first attempt, so that the command takes effect once, as after a lost request.
+ * Plans a rerun that skips the first attempt of a retried command, so that the command takes effect only
+ * once, as after a lost request.
  */
 function withoutFirst({ history }: Evidence, first: Exchange): Experiment | undefined {
   const isEqual = (one: Exchange): boolean => one.fingerprint === first.fingerprint && hasRun(one);
@@ -303,8 +304,8 @@ export function ranTwice(evidence: Evidence): Difference[] {
 }
 
 /**
- * Suspects `ran-twice` for a retry that seems only to overwrite, but may have stored a computed value or TTL.
- * Only an experiment can tell.
+ * Suspects the cause `ran-twice` for a retry that looks like a harmless overwrite. Such a retry may still
+ * have stored a newly computed value or TTL. Only a rerun in which the command runs once can tell.
  */
 export function suspicionOf(first: Executed, again: Executed): RepeatVerdict | null {
   const mayCompute = first.name === 'XREADGROUP' || again.calls.some(({ isWrite }) => !isWrite);

@@ -37,8 +37,9 @@ class Series {
   }
 
   candidatesFor(first: Exchange, positionOf: (one: Exchange) => number): Exchange[] {
-    // Skip earlier commands, and those lost with the same connection. After a late reply, however, a client
-    // can time out and retry on the same connection.
+    // Whether a command cannot be the retry of `first`: it was not sent later, or it is on the connection
+    // that was lost with `first`. A late reply is an exception, because a client can time out and retry on
+    // the same connection.
     const isPassed = (one: Exchange | undefined): boolean =>
       one !== undefined &&
       (positionOf(one) <= positionOf(first) ||
@@ -110,7 +111,8 @@ export function* retriesIn(
     const [equal, similar] = both(first);
     const same = equal.candidatesFor(first, positionOf);
     let retry: Exchange | undefined;
-    // Fall back to any connection, because a pool can retry on another one.
+    // Prefer a retry on a connection that seems to belong to the same client. Otherwise accept any
+    // connection, because a pool can retry on any of its open connections.
     if (usual !== null && equal.hasSurplus) retry = same.find(mayBeSame) ?? same.at(-1);
     else if (cannotCompareCounts)
       retry = same.find(usual === null || isRefused(first) ? mayBeSame : isElsewhere);

@@ -64,7 +64,10 @@ export class CodeOwner {
     for (const timer of this.#timers) drop(timer.deref());
   }
 
-  /** Calls stop() when the last exploration ends, so that the code may still finish until then. */
+  /**
+   * Cancels this code's timers later, when no explore() call is running any more. Until then the code may
+   * still finish.
+   */
   stopLater(): void {
     abandoned.add(this);
   }

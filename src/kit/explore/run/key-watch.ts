@@ -35,8 +35,9 @@ interface PlannedExpiry {
 }
 
 /**
- * Returns the TTL with which an experiment restores a key that the command would miss, or undefined to leave
- * it gone.
+ * Decides whether an expired or lost key is restored before a command uses it. A rerun does that to test
+ * whether the missing key caused a failure.
+ * @returns the minimum TTL of the restored key in milliseconds, or undefined if the key stays missing.
  */
 type LifeMsOf = (exchange: Exchange, key: ByteString) => number | undefined;
 
@@ -74,7 +75,10 @@ export class KeyWatch {
   readonly #deadlines = new Map<string, number>();
   readonly #expired = new Set<string>();
   readonly #lost = new Set<string>();
-  /** Each key's last seen value and remaining TTL, so that an experiment can restore the key. */
+  /**
+   * Each key's last seen value and remaining TTL. A rerun restores a missing key from these, to test whether
+   * its absence caused a failure.
+   */
   readonly #values = new Map<string, { readonly value: StoredValue; readonly ttlMs: number | null }>();
   #lifeMsOf: LifeMsOf | null = null;
 
@@ -83,7 +87,10 @@ export class KeyWatch {
     this.#secrets = secrets;
   }
 
-  /** Starts to remember the values of keys, so that an experiment can restore expired or lost ones. */
+  /**
+   * Starts to remember the values of keys, so that expired or lost keys can be restored during this run.
+   * @param lifeMsOf decides which keys are restored, and for how long.
+   */
   keepValues(lifeMsOf: LifeMsOf): void {
     this.#lifeMsOf = lifeMsOf;
   }
@@ -191,16 +198,17 @@ export class KeyWatch {
     if (atMs === null || (exchange.isOnReplica && running.master === null)) return;
     const nthKey = ++running.expiring;
     const countUntil = (): number => this.#stage.expiries().filter((one) => one.atMs <= atMs).length;
-    // Time stands still in a script. If it has already used a key with an earlier or equal deadline, both
-    // must expire before it begins.
+    // Record how a fault can expire this key. Keys expire in the order of their deadlines, and time stands
+    // still in a script. So if the script has already used a key that expires no later than this one, both
+    // keys must expire before the script begins.
     exchange.expirable.push(earliestMs <= atMs ? { earliest: countUntil() } : { nthKey });
     if (this.plannedExpiry?.exchange === exchange && this.plannedExpiry.fault.nthKey === nthKey)
       this.#expireUntil(atMs, database);
   }
 
   /**
-   * Records which of the keys that a command uses through a pattern or a WATCH have expired or could expire.
-   * They can expire before the command begins.
+   * Handles the keys that a command uses indirectly, through a pattern or an earlier WATCH. Records which of
+   * them have expired, and which a `key-expiry` fault could expire before the command begins.
    */
   #useUnnamed(client: Session, { exchange, seen }: Running, keys: readonly KeyIn[]): void {
     if (exchange.phase !== 'during') return;

@@ -46,7 +46,7 @@ export class Recorder {
    * memory.
    */
   readonly #open = new Map<InterceptedConnection, ConnectionLife>();
-  /** For each connection, the `Exchange.place` of its latest command. */
+  /** For each connection, the string by which a rerun finds its latest command (`Exchange.place`). */
   readonly #places = new WeakMap<InterceptedConnection, string>();
   readonly #counts = new Map<string, number>();
   readonly #room = { before: MAX_OUTSIDE, during: MAX_ENTRIES, after: MAX_OUTSIDE };
@@ -230,8 +230,9 @@ export class Recorder {
   }
 
   /**
-   * Identifies a command without an id by its distance from the last one with an id. When a reply is lost,
-   * the rest of its pipeline runs without ids.
+   * Sets `exchange.place`, the string by which a rerun finds the command. A command without an id gets one
+   * such as `<id>+2`: the second command after `<id>` on its connection. This is needed after a lost reply,
+   * when the rest of the pipeline runs without ids.
    */
   #place(connection: InterceptedConnection, exchange: Exchange): void {
     if (exchange.phase !== 'during') return;

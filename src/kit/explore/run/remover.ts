@@ -1,6 +1,6 @@
 /**
- * Carries out an experiment by undoing selected effects of the run's faults. In any other run it does
- * nothing.
+ * Undoes selected effects of faults during an experiment, which is a rerun that tests a suspected cause of a
+ * failure. For example, it restores a key that has expired. In ordinary runs it does nothing.
  */
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { Removal } from '../experiment.js';
@@ -16,7 +16,9 @@ export class Remover {
   readonly #tools: FaultTools;
   readonly #isDelaying: () => boolean;
   readonly #sources = new Map<string, ByteString>();
-  /** The command orders to enforce, each with the signatures that have yet to run. */
+  /**
+   * The command orders that this rerun enforces. `rest` has the hashes of the commands that have yet to run.
+   */
   readonly #orders: (Of<'order'> & { readonly rest: string[] })[];
   #mostSubscribers = 0;
   #hasActed = false;
@@ -33,8 +35,8 @@ export class Remover {
   }
 
   /**
-   * Whether the experiment has undone the fault's effects as planned, so that the run shows what happens
-   * without the suspected cause.
+   * Whether this rerun has undone the fault's effects as planned. Only then does it show what happens without
+   * the suspected cause.
    */
   get hasRemoved(): boolean {
     return (this.#hasActed || this.#all('fault').length > 0) && !this.#hasGivenUp;
@@ -55,8 +57,8 @@ export class Remover {
   }
 
   /**
-   * Delays the connection's next command if the experiment needs that.
-   * @returns whether it has to wait. The dispatcher then tries it again later.
+   * Delays the connection's next command if that is needed to undo a fault's effect, such as a changed order.
+   * @returns whether the command has to wait. The dispatcher then tries it again later.
    */
   holds(connection: InterceptedConnection, exchange: Exchange): boolean {
     if (this.#removals.length === 0 || this.#hasGivenUp) return false;
@@ -90,7 +92,8 @@ export class Remover {
   }
 
   /**
-   * Applies the experiment to a command just before it runs: skips it, or restores its database or script.
+   * Undoes a fault's effects just before a command runs. Depending on the cause under test, it skips the
+   * command, selects the client's former database, or reloads a missing script.
    */
   beforeRun(connection: InterceptedConnection, exchange: Exchange): void {
     if (this.#removals.length === 0) return;
@@ -118,25 +121,29 @@ export class Remover {
     for (const { rest, signatures } of this.#orders) {
       if (rest[0] !== signatureOf(exchange)) continue;
       rest.shift();
-      // The commands may have run in the wanted order without being delayed. The experiment then still counts
-      // as carried out, provided that their signatures differ, so that the order could be verified.
+      // The commands may have run in the wanted order without being delayed. That also counts as removing the
+      // race, but only if all their hashes differ. Otherwise the order cannot be verified.
       this.#hasActed ||= rest.length === 0 && new Set(signatures).size === signatures.length;
     }
   }
 
-  /** Whether the experiment delivers a message or reply that the fault would lose. */
+  /**
+   * Whether to deliver a message or reply that the fault would lose, to test if its loss caused the failure.
+   */
   delivers(one: Exchange): boolean {
     return this.#acts(this.#at(one.role === 'push' ? 'lost-message' : 'lost-reply', one).length > 0);
   }
 
-  /** Whether the experiment keeps a connection open that an outage would close. */
+  /** Whether to keep this connection open during an outage, to test if closing it caused the failure. */
   spares({ blocked, head, subscription }: InterceptedConnection): boolean {
     const signatures = [blocked, head, subscription].flatMap((request) => request?.facts.signatures ?? []);
     const own = [...signatures, ...(blocked?.exchange?.signatures ?? [])];
     return this.#acts(this.#all('lost-wait').some(({ signature }) => own.includes(signature)));
   }
 
-  /** Whether the experiment removes this effect from its fault. */
+  /**
+   * Whether this run has to prevent the given effect of a fault, to test if that effect caused the failure.
+   */
   removes(part: 'lost-write' | 'lost-data' | 'old-primary'): boolean {
     return this.#acts(this.#all(part).length > 0);
   }

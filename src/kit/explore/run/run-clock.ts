@@ -72,12 +72,12 @@ export function clockOf(plan: Plan, stage: Stage, scope: Scope | null): RunClock
         await change();
         driftMs += aheadMs() - beforeMs;
       },
-      // The real date cannot move, so the nodes are set back to it. A manual clock never followed it and is
-      // left alone.
+      // The clients' real date cannot be moved forward, so set the nodes' date back to match it. Nodes with a
+      // manual clock never followed the real date, and are left alone.
       catchUp: () => {
         const hasDate = kit.pump.mode !== 'manual' || plan.timers !== null;
-        // `driftMs` is not reset here: catchUp() is called inside freeze(), which measures the change of
-        // date.
+        // `driftMs` needs no reset here. catchUp() is called inside freeze(), which sees that the date went
+        // back and reduces `driftMs` by that amount.
         if (hasDate && driftMs >= MIN_DRIFT_MS) stage.setDateBack(driftMs);
       },
       followDate: () => undefined,

@@ -52,9 +52,7 @@ export class Stage {
     return this.#plan.topology;
   }
 
-  /**
-   * The current time of the nodes. Unlike now() of the handle, it can be read while a node runs a command.
-   */
+  /** The current time of the nodes. Unlike `cluster.now()`, it can be read while a node runs a command. */
   get nodesNowMs(): number {
     return this.handle.parts.pump.clock.nowMs();
   }
@@ -318,8 +316,8 @@ export class Stage {
   }
 
   /**
-   * The keys and fields with this deadline or an earlier one expire now, although no clock moves.
-   * @param busy a database of the node that is running a command.
+   * Expires all keys and hash fields that are due by `deadlineMs`, without moving any clock.
+   * @param busy a database of the node that is in the middle of a command, if there is such a node.
    */
   expireUntil(deadlineMs: number, busy?: Database): void {
     for (const { process } of this.handle.parts.nodes.masters) {

@@ -104,8 +104,8 @@ function globOf(keys: readonly ByteString[], secrets: Secrets): string {
 }
 
 /**
- * The hash for the `place` field of an `accept` entry. Unlike the id in a replay string, it does not depend
- * on which other call sites the tests reach.
+ * Hashes a line of code that sends a write, for the `place` field of an `accept` entry. Unlike the id in a
+ * replay string, the hash does not change when the tests reach more or fewer lines.
  */
 function markOf({ frame, writes: [write] }: Place): string {
   return hashOf([write.kind, ...(frame === null ? [prefixOf(write)] : lineOf(frame))]);

@@ -17,7 +17,10 @@ const TOP_FRAMES = 10;
 const MAX_PENDING = 10_000;
 const [OF_CLIENT, OF_PROJECT] = ['/client', '/project'];
 
-/** A call from the project into a library. V8's own stack loses it at an async function that returns a promise without awaiting it. */
+/**
+ * A call from the user's code into a library, with its stack trace. It is saved because V8's async stack
+ * traces lose the caller when an async function returns a promise without awaiting it.
+ */
 interface Entry {
   readonly library: string;
   readonly sites: CallSites;
@@ -43,11 +46,11 @@ export class ClientCalls {
    * package.
    */
   readonly #owners = new Map<string, string | null>();
-  /** The project's library call that led to the promise whose callback is running. */
+  /** While a promise callback runs: the call from the user's code into a library that led to that promise. */
   #inherited: Entry | undefined;
   /**
-   * Whether the project has called a library during the current promise callback, so `#inherited` may be
-   * outdated.
+   * Whether the user's code has called a library during the current promise callback. New promises may then
+   * belong to that call instead of the one in `#inherited`.
    */
   #hasEntered = false;
   #settled: object[] | null = null;

@@ -65,7 +65,8 @@ export class KeptItems {
     const holdingKeys = new Set(holdingKeysOf(taker));
     this.#holdingKeys.set(taker, holdingKeys);
     for (const key of holdingKeys) if (!this.#takers.get(key)?.push(taker)) this.#takers.set(key, [taker]);
-    // The write may have deleted its items itself, like a transaction that removes its temporary list.
+    // The same write may already have deleted the items, like a transaction that moves them to a temporary
+    // list and then deletes that list.
     this.#noteDiscards(taker);
   }
 

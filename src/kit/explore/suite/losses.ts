@@ -62,12 +62,12 @@ export interface LossPlan {
    */
   readonly isOtherCall: (first: Write, later: Write) => boolean;
   /**
-   * Which replies to the call site's writes are lost:
-   * - `all` or `first`: all of them, or only the first.
-   * - `one-way`: those of writes whose retries cannot cancel each other.
-   * - `partN`: those of writes whose number has bit N set, so that some part separates any two writes.
-   * - `alone`: like `all`, but the client gets the replies to its earlier socket writes, and its later ones
-   *   do not arrive.
+   * Which writes from the call site under test lose their replies:
+   * - `all` or `first`: all writes, or only the first.
+   * - `one-way`: only writes whose retries cannot cancel each other out, as INCR and DECR would.
+   * - `partN`: writes whose sequence number has bit N set. For any two writes, some N selects just one.
+   * - `alone`: like `all`, but only replies to the same socket write are lost. The client gets the replies to
+   *   its earlier socket writes, and its later socket writes never reach the node.
    */
   readonly choice: 'all' | 'alone' | 'first' | 'one-way' | `part${number}`;
   /** Which retries are skipped and answered with the lost reply: none, those of other call sites, or all. */

@@ -132,8 +132,8 @@ class SocketTracer {
     notes.add({ kind: 'write', port: this.#port, at, read: this.#read, stack, pending });
     if (this.#isInBurst) return;
     this.#isInBurst = true;
-    // Note the end of these writes after all pending microtasks, which is when a tick queued by a microtask
-    // runs.
+    // Log the end of this burst of socket writes once all pending microtasks have run. A nextTick() callback
+    // that is queued from a microtask runs at exactly that point.
     enqueue(() => nextTick(() => this.#pause()));
   }
 

@@ -63,9 +63,9 @@ export class Places {
     const inTests = this.#inTests;
     for (const [write, sender] of sent) {
       if (sender?.isTest) inTests.add(keyOf(write, sender));
-      // A write without a source line most likely comes from a known call site of the same kind or from a
-      // test, so it is left out. One sent from a bluebird callback is kept, because it may never show its
-      // line.
+      // Leave out the writes of test files. Also leave out a write with an unknown source line if the same
+      // kind of write has a known line elsewhere: it most likely comes from that line or from a test. A write
+      // from a bluebird callback is kept, because its source line may never be known.
       const isLeftOut =
         sender === null ? located.has(write.kind) && !senders.isDeferred(write.position) : sender.isTest;
       if (!isLeftOut) this.#add(write, sender);
@@ -80,8 +80,8 @@ export class Places {
     }
     this.inTests = inTests.size;
     for (const [description, owners] of this.#owners) {
-      // A key pattern that several call sites share cannot identify one of them, so drop it. The order of its
-      // writes does not help, because a random key can have another pattern in each run.
+      // Drop a key pattern that several call sites share, because it cannot tell them apart. Nor can the
+      // order of the writes with that pattern, because a random key can have a different pattern in each run.
       if (description.startsWith('pattern ') && new Set(owners).size > 1) this.#owners.delete(description);
     }
     const all = [...this.#byKey.values()];
@@ -110,10 +110,12 @@ export class Places {
   }
 
   /**
-   * Returns a function that guesses which call site has sent a write, which is certain only after the reply.
-   * Use one function per run, and call it for each first attempt that had an effect. If several candidates
-   * are known to send such a write, the most similar recorded write decides, and among equal ones their
-   * order.
+   * Returns a function that guesses which call site has sent a write. A guess is needed because the sender is
+   * known only after the reply. Use one function per run, and call it for each write that had an effect and
+   * is not a retry.
+   *
+   * If several call sites are possible, the function picks that of the most similar write in the recorded
+   * run. Equally similar writes are matched in their recorded order.
    */
   recognizer(): (write: Write, candidates: readonly Sender[]) => Place | null {
     const counts = new Map<string, number>();
@@ -196,8 +198,8 @@ function descriptionsOf(write: Write): string[] {
  */
 function descriptionsAt(lines: readonly string[], write: Write): string[] {
   const [general, at] = [descriptionsOf(write), hashOf(lines)];
-  // An empty list of source lines identifies a write less well than its Redis key does, so the variants with
-  // `@` are interleaved with the plain ones instead of coming first.
+  // The lookup keys with `@` include the source lines, and normally all come first. If no line is known, the
+  // Redis key identifies the write better, so each `@` variant comes just before its plain variant.
   if (lines.length === 0) return general.flatMap((description) => [`${description} @${at}`, description]);
   return [...general.map((description) => `${description} @${at}`), ...general];
 }

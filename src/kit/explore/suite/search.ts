@@ -159,8 +159,8 @@ export class SuiteSearch {
       if (oneWay.result !== 'harmless' && oneWay.result !== 'not-reached')
         this.#note(place, oneWay, 'one-way');
     }
-    // Try undecided call sites again with a single lost reply, because many reconnects can fail a test by
-    // their delay alone.
+    // If the tests failed even with harmless retries, try that call site again with only one lost reply. Each
+    // lost reply causes a reconnect, and the delay of many reconnects can be enough to fail a test.
     for (const [place, trial] of this.#trials) {
       if (trial.result !== 'other-cause' || !trial.mayPassWithFewer || this.#isLate) continue;
       const single = await trials.try(place, 'first', false);

@@ -66,7 +66,7 @@ export function isTestFile(file: string): boolean {
 
 export class Senders {
   readonly #senders = new Map<string, Sender | null>();
-  /** The stacks that pass through bluebird. */
+  /** The ids of the stack traces that have a frame in the promise library bluebird. */
   readonly #deferred = new Set<string>();
   /** For each stack, the client libraries that it passes through. */
   readonly #clients = new Map<string, readonly string[]>();

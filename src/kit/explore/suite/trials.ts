@@ -1,6 +1,6 @@
 /**
- * Tests one call site: a run loses its replies and, if the tests fail, an experiment proves that the retry is
- * the cause.
+ * Tests one line of code that sends writes (a call site). The tests are run while the replies to those writes
+ * are dropped. If they fail, a rerun in which retries have no effect checks that the retry is the cause.
  */
 import {
   type RepeatVerdict,
@@ -64,7 +64,10 @@ export interface FailedRun {
   readonly outcome: RunOutcome;
   /** How many replies were lost. */
   readonly losses: number;
-  /** The output of the experiment in which the tests passed. Null in a replay, which runs no experiment. */
+  /**
+   * The output of the passing rerun in which retries had no effect. Null in a replay, which has no such
+   * rerun.
+   */
   readonly passing: string | null;
 }
 
@@ -93,8 +96,8 @@ export interface TrialTools {
 
 export class Trials {
   /**
-   * The call sites that lost a reply together with a command from another socket write. They are tried again
-   * alone.
+   * The call sites whose reply was dropped together with the reply to a separate socket write. They are
+   * tested again with the choice `alone`, which drops only the replies to one socket write.
    */
   readonly batchedWithOthers = new Set<Place>();
   readonly #tools: TrialTools;
@@ -135,15 +138,16 @@ export class Trials {
     const trials = places
       .filter((place) => !misattributed.has(place) && !missed.has(place))
       .map((place) => [place, passed(losses.filter(({ first }) => placeOf.get(first) === place))] as const);
-    // Leave out doubtful results: other call sites may have used up the limit on lost replies, or masked a
-    // retry's effect.
+    // Leave out the results that may come from testing several call sites at once. One call site can use up
+    // the limit on lost replies before a second is reached, or hide the effect of the second's retry.
     const undecided = mayHide(losses.filter(didHarm)) ? ['not-reached', 'unnoticed'] : ['not-reached'];
     return new Map(trials.filter(([, { result }]) => !undecided.includes(result)));
   }
 
   /**
-   * Whether the tests fail in each of `runs` further runs. A flaky test can fail and pass in just the runs of
-   * a proof, but seldom goes on failing.
+   * Reruns the tests `runs` times with the same replies dropped, and returns whether they fail every time.
+   * This rules out a flaky test. By chance, such a test can fail when retries take effect and pass when they
+   * do not, but it seldom keeps failing.
    */
   async keepsFailing(place: Place, choice: Choice, runs: number): Promise<boolean> {
     for (let run = 0; run < runs; run++) {
@@ -154,15 +158,16 @@ export class Trials {
   }
 
   async #prove(place: Place, choice: Choice, failed: FailedRun): Promise<Trial> {
-    // In the experiment, connections close and clients retry as before, but the retries have no effect.
+    // Rerun the tests to check that the retries caused the failure. Connections close and clients retry as
+    // before, but the retries have no effect.
     const experiment = await this.#runUntilAttributed(place, { choice, undoes: 'all' });
     if (experiment.misattributed.size > 0) return { result: 'mixed-up' };
-    // The experiment proves nothing if its first lost write was not resent. That happens if a suite uses one
-    // call site with two clients, and only the second one retries.
+    // A failed rerun shows nothing if the client never resent the first write whose reply was dropped. That
+    // happens if a suite uses one call site with two clients, and only the second client retries.
     if (experiment.outcome.code !== 0 && experiment.losses[0]?.again === null)
       return { result: 'not-resent' };
-    // The tests fail even with harmless retries, so the cause lies elsewhere. The lost replies of both runs
-    // are considered, because with --bail the experiment can get further than the failed run.
+    // The tests fail even when retries have no effect, so the cause lies elsewhere. Count the lost replies of
+    // both runs, because with --bail the rerun can get further than the original run.
     if (experiment.outcome.code !== 0)
       return { result: 'other-cause', mayPassWithFewer: Math.max(failed.losses, experiment.closed) > 1 };
     if (experiment.losses.every(({ again }) => again === null)) return { result: 'unconfirmed' };

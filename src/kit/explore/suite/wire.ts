@@ -122,7 +122,8 @@ export class Wire {
         ? keys.map((key) => listener.onKey?.(write, { name, argv, database, key }))
         : [];
       return (hasChanged) => {
-        // An EXPIRE that deletes its key gets another reply the second time.
+        // A write that deletes its key, such as EXPIRE with a TTL of 0, is not safe to retry: the retry gets
+        // a different reply.
         if (hasChanged) write.isBlind &&= keys.every((key) => database.isStored(key));
         addCall(write, call, keys, hasChanged);
         for (const afterUse of afterUses) afterUse?.(hasChanged);

@@ -106,8 +106,9 @@ export class Availability implements Invariant {
   }
 
   /**
-   * Restarts the timeouts that are checked for a resumed node. Its time in a minority partition counts as
-   * ended at the pause, because it reads the waiting bus messages before it checks the cluster state.
+   * Records that a paused node has resumed, so that the checks count its timeouts from now. If the node was
+   * in a minority partition, that period counts as ended when the pause began. The reason is that a resumed
+   * node reads the waiting bus messages before it checks the cluster state.
    */
   #onResumed(node: TestNode): void {
     this.#countsFromMs.set(node, clockOf(node));

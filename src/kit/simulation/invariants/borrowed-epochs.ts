@@ -15,7 +15,10 @@ const takesEpochsOfReplicas = until({ valkey: '8.0.0' });
 
 export class BorrowedEpochs implements Invariant {
   readonly #watched: Watched;
-  /** The pairs of replica id and config epoch that replicas have sent in messages other than heartbeats. */
+  /**
+   * The pairs of replica id and config epoch seen in replicas' bus messages, except in heartbeats. The epoch
+   * is "borrowed", because a replica sends that of its master.
+   */
   readonly #borrowed = new Set<string>();
   /**
    * The pairs of replica id and config epoch with which an UPDATE message has claimed slots for the replica.

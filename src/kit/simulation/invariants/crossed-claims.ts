@@ -1,8 +1,9 @@
 /**
- * Detects a race in Valkey that leaves a slot without an owner. The source of an atomic migration gives the
- * slot to any node that claims it once it has granted the takeover, whatever the epoch
- * (clusterSlotFailoverGranted of Valkey). If its own epoch has just become the greater one, its last claim is
- * on its way and takes the slot back from the target: each has given way to the other, and deleted the keys.
+ * Detects a race in Valkey's atomic slot migration that leaves a slot without an owner:
+ * 1. The source grants the takeover. From then on it gives the slot to any node that claims it, whatever the
+ *    epoch (clusterSlotFailoverGranted of Valkey).
+ * 2. The source's epoch has just become greater than the target's, and its last claim is still in flight.
+ * 3. That claim makes the target give up the slot too. Both nodes have now deleted the keys.
  */
 import { SlotBitmap } from '../../../server/cluster/slots/slot-bitmap.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';

@@ -231,8 +231,8 @@ export class WriteLedger implements Invariant {
     this.#replacedAtMs.delete(winner);
     if (former === undefined) return;
     const got = replication.secondReplicationOffset - 1;
-    // Check only the writes of the master that was just replaced. Those that an earlier master has accepted
-    // since its own replacement are checked when it is demoted.
+    // Check only the writes of the master that was just replaced. A master that was replaced earlier may
+    // still be accepting writes. Those writes are checked when that master becomes a replica.
     for (const write of [...this.#heldBy(former)]) {
       if (!myself.slots.has(write.slot) && !isReplacedAlready) continue;
       if (isStored(winner, write.key)) {
