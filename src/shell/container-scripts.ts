@@ -9,9 +9,9 @@ export const IDLE = 'trap exit TERM; echo ready; while :; do sleep 3600 & wait $
 export const PRINT_VERSION = `${SERVER} --version`;
 
 /**
- * Returns the script that starts a server with the modules that the entrypoints of redis:8 and valkey-bundle
- * load, unless its configuration has them already. The entrypoints themselves would change the user and the
- * owner of the mounted files.
+ * Returns the script that starts the server in a real container. It bypasses the image's entrypoint, which
+ * would change the user and the owner of the mounted files. The entrypoints of redis:8 and valkey-bundle also
+ * load modules, so the script loads those that the configuration file does not list.
  */
 export function startScript(folder: string, configFile: string, flags: readonly string[]): string {
   return `cd ${quote(folder)} && for module in /usr/local/lib/redis/modules/*.so /usr/lib/valkey/*.so; do

@@ -1,6 +1,7 @@
 /**
- * Expands the words of a script. The functions are generators that yield each command substitution and get its output, because the
- * interpreter runs those asynchronously, and the prediction only reads them.
+ * Expands variables and other shell syntax in the words of a script. The functions are generators: they yield
+ * each `$(…)`, and the caller sends back its output. This serves two callers. interpreter.ts runs the command
+ * asynchronously, and predict.ts only reads its text.
  */
 import type {
   ArithmeticExpression,

@@ -22,7 +22,8 @@ export function scriptOfMakefile(text: string, goals: readonly string[]): string
   return lines
     .flatMap((line) => {
       isNeeded = ruleIn(line)?.targets.some(mayRun) ?? isNeeded;
-      // An included file is not read, so it counts as an unknown program.
+      // Included Makefiles are not read, and could run anything. So an `include` line becomes a call of an
+      // unknown program.
       if (/^-?include (?!\S*\.env\b)/.test(line)) return 'include';
       if (line.startsWith('\t')) return !isNeeded ? [] : `(${line.replace(/^\s*[@+-]*/, '')}\n:)`;
       if (line.startsWith('unexport ')) return line.replace('unexport', 'unset');

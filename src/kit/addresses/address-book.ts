@@ -47,7 +47,7 @@ export interface AddressBookData {
   /** The synthetic IP address that DNS lookups return for each redirected hostname. */
   readonly aliases: Record<string, string>;
   hasSentinels: boolean;
-  /** The option `strict` of the setup entry: a Redis at any other address is refused. */
+  /** The setup option `strict`. If true, a Redis client is refused when it connects to an unknown address. */
   isStrict?: boolean;
 }
 

@@ -144,8 +144,8 @@ export function withAddressesReplaced(variables: Variables, replace: Replacement
       continue;
     const real = replace({ host: canonicalHost(hostText), port: number });
     if (real === undefined) continue;
-    // Write the node's host into the host variable, unless that is a URL without a port variable, which was
-    // rewritten above.
+    // Write the node's host into the host variable, such as REDIS_HOST. Skip a variable that holds a URL and
+    // has no matching port variable, because that URL was already rewritten above.
     if (host === undefined) result[partnerOf(port as Variable, 'HOST')] = real.host;
     else if (port !== undefined || !host.value.includes('://'))
       result[host.name] = host.value
@@ -205,7 +205,8 @@ function addressesOfValue(variable: Variable): (WrittenAddress & { readonly isCe
     addressesWithoutScheme(rest),
   );
   const isCertain = Boolean(whole?.login?.password);
-  // A variable such as REDIS_CLUSTER may hold a flag or a list, which must not be taken for a host.
+  // The value counts as one address only if it has a password or a port other than 6379. A variable such as
+  // REDIS_CLUSTER may hold a flag like `true` or `1`, or a list, and those must not be taken for a host.
   const isAddress =
     whole !== undefined && (isCertain || whole.port !== REDIS_PORT) && !/^\s*\d\s*$/.test(value);
   return [

@@ -23,8 +23,9 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
     const note = (): void => {
       const address = addressOf(listener, isChosen);
       if (address === undefined) return;
-      // An address from the environment is recorded first, so that its redirect resumes if this listener only
-      // checks that the port is free.
+      // If a variable such as REDIS_URL names this address, record its redirect to the nodes first. The
+      // listener may only be checking that the port is free, and the redirect must apply again once it has
+      // closed.
       if (isChosen) book.remember(book.named.filter((named) => isSame(named, address)));
       const wasServer = book.own.stateOf(address) === 'server';
       book.own.listening(address);
@@ -40,8 +41,9 @@ export function noteListeners(patches: Patches, bookOf: () => AddressBook | unde
 }
 
 /**
- * Returns the address of a listener, or undefined if a client of that address could reach another server.
- * @param isChosen whether the caller asked for a specific port.
+ * Returns the address at which a server listens, or undefined if it is not listening. The result is also
+ * undefined for a chosen port on ::1 that is taken on 127.0.0.1, where clients could reach the wrong server.
+ * @param isChosen whether the caller of listen() asked for a specific port.
  */
 function addressOf(listener: Server, isChosen: boolean): Address | undefined {
   const bound = listener.address();

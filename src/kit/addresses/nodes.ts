@@ -7,8 +7,8 @@ import type { Variables } from './environment.js';
 /** A serializable description of the nodes, which is passed to child processes. */
 export interface NodesData {
   /**
-   * The real addresses of the nodes, keyed by the address book's list names. A null entry refuses
-   * connections.
+   * The real addresses of the nodes, in named lists. Each redirected address refers to its node by a list
+   * name and an index. Connections that lead to a null entry are refused.
    */
   readonly lists: Record<string, readonly (Address | null)[]>;
   readonly deployments: readonly { readonly ca: string | null; readonly ports: readonly number[] }[];
@@ -31,13 +31,16 @@ export interface NameTableData {
 export interface NamesData {
   /** The DNS tables of the deployments, in the order in which lookups consult them. */
   readonly tables: readonly NameTableData[];
-  /** The real ports of the nodes whose certificates have names that the test has chosen. */
+  /**
+   * The real ports of the nodes for which TLS clients verify the hostname. These are the nodes whose
+   * certificate names the test has chosen.
+   */
   readonly checkedPorts: readonly number[];
   /** The real ports of the nodes whose packets to or from clients are lost. */
   readonly darkPorts: readonly number[];
   /**
-   * For the real port of each rescheduled node: the sequence number of its latest reschedule() call, and that
-   * of the latest call that DNS lookups already reflect.
+   * The nodes that reschedule() has moved to a new IP address, keyed by real port. The moves are numbered.
+   * `latest` is the node's last move, and `published` is its last move that DNS lookups already show.
    */
   readonly relocations: Record<number, { readonly latest: number; readonly published: number }>;
 }
@@ -74,8 +77,8 @@ export interface Nodes {
   describe(environment?: Variables): NodesData;
   describeNames?(): NamesData;
   /**
-   * Whether other nodes temporarily replace these. Only child processes that start during that time use the
-   * replacements.
+   * Whether a second set of nodes is temporarily used instead of the test file's usual nodes. Child processes
+   * that start during that time use the second set. Those that are already running keep the usual nodes.
    */
   readonly areReplaced?: boolean;
 }

@@ -43,7 +43,9 @@ export class OwnServers {
   #table: OwnTable = {};
   readonly #submit: (change: OwnChange) => void;
 
-  /** @param submit passes a change to apply(), here and in the other processes. */
+  /**
+   * @param submit delivers a change to apply() in every process that shares this table, including this one.
+   */
   constructor(submit: (change: OwnChange) => void) {
     this.#submit = submit;
   }
@@ -54,9 +56,9 @@ export class OwnServers {
   }
 
   /**
-   * Records that another program is about to bind an address. With `possible`, the address stays redirected
-   * until something listens there.
-   * @returns a function that undoes the record, or null if the address is in use, so that the bind will fail.
+   * Records that a child process, such as redis-server, is about to listen at an address.
+   * @param how `likely` stops redirecting the address now. `possible` waits until something listens there.
+   * @returns a function that undoes the record. It is null if the address is already in use.
    */
   expect(address: Address, how: 'likely' | 'possible'): (() => void) | null {
     const before = this.#table[keyAt(address)] ?? null;
@@ -89,8 +91,8 @@ export class OwnServers {
   }
 
   /**
-   * Refreshes the state of an address before a connection to it. Probing the port is the only way to tell
-   * whether a script has taken the branch that starts its server.
+   * Checks whether a server of the suite now listens at an address. Call it before connecting there. A script
+   * may start its server inside an `if`, and only probing the port shows whether it has done so.
    */
   lookAt(address: Address): void {
     const state = this.#table[keyAt(address)];
@@ -101,7 +103,8 @@ export class OwnServers {
   }
 
   /**
-   * Marks the real ports of the nodes as open. The change is not broadcast, because every process makes it.
+   * Records that the nodes listen at their real ports, so that those ports are not redirected. Every process
+   * calls this method itself, so the change is not broadcast.
    */
   addNodes(deployments: readonly { readonly ports: readonly number[] }[]): void {
     for (const { ports } of deployments)

@@ -32,8 +32,9 @@ export function patchBackstop(patches: Patches, bookOf: () => AddressBook | unde
       const book = routed.has(socket) ? undefined : bookOf();
       const address = book && { host: book.nameOf(canonicalHost(String(args[1]))), port: Number(args[2]) };
       if (address === undefined || book?.placeOf(address) === undefined) return real.apply(self, args);
-      // This connection has bypassed the patch of connect(), so reinstall it. Only a socket that was created
-      // after the patching proves that other code has removed the patch.
+      // This connection has bypassed our patch of Socket.connect(), so reinstall the patch. If the socket is
+      // newer than the patch, a library must have removed the patch. An older socket may just have begun to
+      // connect before it was installed.
       renewRouter(created.has(socket));
       warnOnce(
         `A connection to ${textOf(address)} was refused, because it began before the setup entry was loaded, or because a library had removed the redirects from net.Socket. Load the entry before every other setup file. ${USE_RUN}`,

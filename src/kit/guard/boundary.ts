@@ -32,7 +32,10 @@ export class Boundary implements Rule, Parent {
   readonly book: AddressBook;
   /** Called for each connection that goes to a node. */
   onRedirect: ((address: Address) => void) | undefined;
-  /** Called after clients were closed because the suite has started its server at their address. */
+  /**
+   * Called when the suite has started its own server at an address whose clients were already redirected to
+   * the nodes. Those connections have been closed by then.
+   */
   onEarlyClients = warnOfEarlyClients;
   readonly #environments: () => Variables[];
   #secureLists: readonly string[];
@@ -44,8 +47,8 @@ export class Boundary implements Rule, Parent {
   readonly #waiting: (() => void)[] = [];
   readonly #connecting = new Set<Socket>();
   /**
-   * Publishes the redirects and nodes to other processes through the journal file. In a test file, it exists
-   * from the start of the first child process until the tests have ended.
+   * Writes the redirected addresses and the nodes' addresses to a file that child processes read. In a test
+   * file, this field is set from the start of the first child process until the tests have ended.
    */
   #head: JournalHead | null = null;
   #fileJournal: TestFileJournal | null = null;
@@ -61,8 +64,9 @@ export class Boundary implements Rule, Parent {
     const reference = new WeakRef(owner);
     this.#environments = () => [...new Set([reference.deref()?.env ?? process.env, process.env])];
     this.book = new AddressBook(this.#environments, inherited?.book);
-    // Redirected clients are closed when the suite starts a server at their address. Without redirects, they
-    // would have retried until that server was up.
+    // When the suite starts its own server, close the connections that were redirected from its address.
+    // Those clients then reconnect to the new server. Without this package, they would have retried until it
+    // was up.
     this.book.own.onTaken = (address) => this.#redirected.closeAt(address) && this.onEarlyClients(address);
     this.#inherited = inherited;
     this.#secureLists = inherited?.starting?.secureLists ?? [];
@@ -124,7 +128,7 @@ export class Boundary implements Rule, Parent {
     return this.#inherited?.isCutOff === true;
   }
 
-  /** Whether a connection is on its way to the nodes, which have yet to notice it. */
+  /** Whether a client socket is still connecting to a node. The node does not know of that client yet. */
   get hasConnecting(): boolean {
     return this.#connecting.size > 0;
   }
@@ -135,7 +139,10 @@ export class Boundary implements Rule, Parent {
     this.book.own.continueFrom(earlier.book.own);
   }
 
-  /** Declares which lists of nodes will use TLS, for clients that connect while the nodes are starting. */
+  /**
+   * Declares which nodes will use TLS. Clients that connect while the nodes are starting must know this.
+   * @param lists the names of the node lists to which addresses are redirected.
+   */
   expectTls(...lists: string[]): void {
     this.#secureLists = lists;
   }
@@ -175,8 +182,9 @@ export class Boundary implements Rule, Parent {
   }
 
   /**
-   * Removes the journal file that updates child processes, which keep their current redirects. This is done
-   * before exit, because a test runner may kill its worker.
+   * Stops sending address updates to child processes, and deletes the file that carries them. The children
+   * keep their current redirects. Call it before the 'exit' event, which a process that the test runner kills
+   * never gets.
    */
   readonly releaseChildren = (): void => {
     if (this.#head === null) return;
@@ -217,8 +225,8 @@ export class Boundary implements Rule, Parent {
     if (this.#inherited === null && !this.#isClosed && this.#head === null) this.#startFileJournal();
     const runsHere = this.#nodes?.runInThisThread ?? (this.#inherited === null && !this.#isClosed);
     const isBlocked = this.#inherited?.isBlocked === true || (isSynchronous && runsHere);
-    // The parent's password is registered first, because the nodes treat the first one as correct, and a test
-    // may give its child a wrong one.
+    // describe() makes the nodes accept the passwords in an environment, and the first password counts as the
+    // correct one. So this process's environment goes first: a test may give its child a wrong password.
     if (sharesLogin(environment, process.env)) this.#nodes?.describe(process.env);
     const nodes = this.#nodes?.describe(environment) ?? NO_NODES;
     this.announceNodes();
@@ -250,8 +258,8 @@ export class Boundary implements Rule, Parent {
     // HTTP clients are not redirected by a variable alone: REDIS_ADMIN_PORT may be the port of a web server.
     if (book.isOnlyNamed({ host, port }) && isCalledByHttpClient())
       return this.lookUp(host, false) && { realHost: host };
-    // Check whether the suite has started its own server at this address, unless it is the synthetic loopback
-    // address of a node or container.
+    // Check whether the suite has started its own server at this address. Skip the check for the 127.x.x.x
+    // addresses that this package has assigned to nodes and containers.
     if (!host.startsWith('127.') || !this.#nodes?.announces(host)) book.own.lookAt({ host, port });
     const found =
       this.#nodes === null
@@ -298,8 +306,8 @@ export class Boundary implements Rule, Parent {
   ): ReturnType<Nodes['routeOf']> | Extract<Outcome, { isSecure: boolean }> {
     const place = this.book.placeOf(address);
     if (this.#isStarting) {
-      // A Redis client with an unknown address waits too, because the nodes may announce that address. A TLS
-      // client cannot wait, because it must know now whether its node uses TLS.
+      // A Redis client waits for the nodes to start even if its address is unknown, because a node may turn
+      // out to announce that address. TLS clients are excluded: they must know now whether the node uses TLS.
       const mayBeAnnounced =
         place === undefined && !isTls && !this.book.isMeantAsReal(address) && isCalledByRedisClient();
       if (place === undefined && !mayBeAnnounced) return undefined;

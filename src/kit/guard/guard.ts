@@ -1,7 +1,7 @@
 /**
- * The guard intercepts a thread's connections to Redis addresses, from the first load of the setup entry
- * until the thread ends. The package loads this file outside the sandboxes of test runners, so it outlives
- * the test files and keeps none of them in memory.
+ * The guard intercepts a thread's connections to Redis addresses. It is active from the first load of
+ * redis-test-cluster/setup until the thread ends. This module is loaded outside the sandboxes of runners such
+ * as Jest. It therefore outlives the test files, and keeps none of them in memory.
  */
 
 import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
@@ -82,9 +82,9 @@ export function guardFile(globals: typeof globalThis): Boundary {
 
 /**
  * Redirects Redis addresses to the parent's nodes, in a child process or worker thread of a test.
- * @param join connects to the launcher of `run`. Only the preload script passes it.
- * @returns false if no test has started this process or thread (the launcher does not count as a test), and
- * 'missed' if a test has started it but could not pass the redirects on.
+ * @param join connects to the `redis-test-cluster run` process. Only the preload script passes it.
+ * @returns true if this process or thread now uses a test's nodes, and 'missed' if a test has started it but
+ * could not pass the redirects on. Otherwise false, also if it uses the nodes of `run`.
  */
 export function followParent(join?: (link: LauncherLink) => void): boolean | 'missed' {
   if (state.guard?.files.latest?.isInherited === true) return true;
@@ -105,8 +105,8 @@ export function followParent(join?: (link: LauncherLink) => void): boolean | 'mi
   const boundary = shared ?? new Boundary(process, inheritance);
   if (shared === undefined) files.add(globalThis, boundary);
   warnOfOpenSockets(boundary.book);
-  // The redirects are stored for the loader thread of module.register(), which runs the preload script too,
-  // but is not started through the patched Worker class.
+  // Store the redirects where new threads inherit them. The loader thread of module.register() needs this. It
+  // runs our preload script, but Node.js starts it without our patched Worker class.
   const launcher = inheritance.launcher && { ...inheritance.launcher, token: null, variables: {} };
   const nodeOptions = process.env['NODE_OPTIONS'] ?? null;
   setEnvironmentData(INHERITED, JSON.stringify({ ...inheritance, nodeOptions, launcher }));
@@ -150,8 +150,9 @@ function hideTraces({ nodeOptions = null, launcher }: Inheritance): void {
   for (const [name, value] of Object.entries(launcher?.variables ?? {}))
     if (env[name] === value) delete env[name];
   if (execArgv[1] === PRELOAD) execArgv.splice(0, 2);
-  // Remove the preload from the current NODE_OPTIONS, which a shell may have changed since the spawn. A
-  // worker thread gets the saved value back instead, because its copy may lack the process-wide flags.
+  // Take our --require flag out of NODE_OPTIONS. A process edits the current value, because a shell may have
+  // changed it since the spawn. A worker thread restores the value that its parent saved, because the
+  // thread's own copy may lack the process-wide flags.
   const present = env['NODE_OPTIONS'];
   if (present === undefined || withoutPreload(present) === present) return;
   const given = isMainThread ? (withoutPreload(present) ?? (nodeOptions === '' ? '' : null)) : nodeOptions;

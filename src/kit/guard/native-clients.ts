@@ -35,7 +35,8 @@ export async function nativeReplacement(
     const outcome = firstAnswer(presentRules(), (rule) => rule.route(address.host, address.port, false));
     if (typeof outcome === 'object' && 'error' in outcome) return undefined;
     if (typeof outcome !== 'object' || !('route' in outcome)) {
-      // The address may already be a node's real one, because URLs in a child's command line are rewritten.
+      // The client may already have a node's real address, because the parent process rewrites Redis URLs in
+      // the command line. If that node uses TLS, the client must use TLS too.
       const ownTls = firstAnswer(presentRules(), (rule) => rule.tlsAt?.(address.host, address.port));
       if (typeof ownTls === 'object') return { ...address, isSecure: true };
       const refusal = boundary.book.isMeantAsReal(address)
@@ -45,8 +46,8 @@ export async function nativeReplacement(
       return undefined;
     }
     if (typeof outcome.route === 'string') {
-      // The original address is printed here, because the program's error will name only the closed port. The
-      // program cannot keep the original, since a real server may listen there.
+      // The address must be unreachable, but a real server may listen there. So the program gets a closed
+      // port instead. Its error will name only that port, which is why the original address is printed here.
       process.stderr.write(
         `redis-test-cluster: ${keyOf(address)} is unreachable in this test, so this call goes to the closed port ${keyOf(NOWHERE_ADDRESS)}.\n`,
       );

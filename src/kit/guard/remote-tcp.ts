@@ -85,7 +85,10 @@ function isBlackholed({ facts }: JournalMember, port: number): boolean {
   return facts.names?.darkPorts.includes(port) === true;
 }
 
-/** Calls `attempt` whenever Linux would send the next SYN, and when it would give up, until that returns true. */
+/**
+ * Imitates how Linux retries a TCP connection. It calls `attempt` at the time of each SYN retransmission, and
+ * stops when `attempt` returns true. The last call, at the connect timeout, has `isTooLate` set.
+ */
 function repeatSyn(handle: object, attempt: (isTooLate: boolean) => boolean, count = 0): void {
   const socket = socketOf(handle);
   const delayMs = (SYN_RETRIES_MS[count] ?? CONNECT_TIMEOUT_MS) - (SYN_RETRIES_MS[count - 1] ?? 0);

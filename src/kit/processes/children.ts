@@ -52,8 +52,9 @@ export function patchChildren(
     // environment.
     const expected = servers.flatMap(({ addresses, how, step }) =>
       addresses.flatMap((address) => {
-        // Release the port now if this package holds it. For a server in a conditional branch of a script,
-        // leave that to the wrapper script of redis-server, unless the command bypasses that wrapper.
+        // If this package listens at the server's port, release the port now. The exception is a server that
+        // a script may not start, as inside an `if`. Our redis-server wrapper on the PATH then releases the
+        // port, provided that the command goes through that wrapper.
         if (
           how === 'likely' ||
           !isWrappedServer(step.words[0]) ||
@@ -70,8 +71,8 @@ export function patchChildren(
     if (!spawn(withRealFiles(() => guarded(given, boundary, child === null, linkOf)))) giveBack();
     else for (const { address } of expected) own.opened(address);
     if (runsOnlyNode && servers.length === 0) return;
-    // The wrapper of redis-server may have reported a server. Reading the journal closes the connections that
-    // were redirected from its address.
+    // Read the updates from child processes, in which our redis-server wrapper may have reported a new
+    // server. This closes the connections that were redirected from that server's address to the nodes.
     boundary.catchUp();
     child?.once('exit', (code) => {
       boundary.catchUp();
@@ -95,7 +96,8 @@ export function patchChildren(
     if (boundary === undefined || typeof file !== 'string' || !Array.isArray(given))
       return real.apply(self, args);
     const envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-    // execve() is treated like a synchronous spawn: the nodes of this process cannot answer the new program.
+    // Treat execve() like spawnSync(), whose child cannot use the nodes of this process either. The new
+    // program replaces this process, so those nodes can no longer answer.
     const options = withRealFiles(() =>
       guarded({ file, args: [...given], envPairs }, boundary, true, linkOf),
     );
@@ -160,8 +162,8 @@ function guarded(
 }
 
 /**
- * Whether the command may start a server at this address with a port from a variable. That variable must not
- * be rewritten.
+ * Whether the command may start a server at this address and take the port from a variable, as in
+ * `redis-server --port $REDIS_PORT`. Such a variable must not be rewritten to a node's port.
  */
 function mayBind({ servers }: SpawnPlan, address: Address): boolean {
   const computed = servers.filter(({ step }) => step.fields.some(({ isLiteral }) => !isLiteral));
@@ -208,12 +210,14 @@ function addWrappers(variables: Variables, program: string, plan: SpawnPlan, run
 }
 
 /**
- * Whether the command's text shows the addresses of all its servers. The wrapper of redis-server is then
- * omitted, because it delays the server by a start of Node.js, and suites wait only briefly.
+ * Whether the addresses of all servers that a command starts can be read from its text. If so, our
+ * redis-server wrapper need not report them and is left out. The wrapper starts Node.js, which delays the
+ * server, and suites wait only briefly for their servers.
  */
 function showsItsServers({ servers, steps }: SpawnPlan): boolean {
   if (servers.length === 0) return false;
-  // A server that may start on a busy port needs the wrapper script, which asks the launcher to release it.
+  // A server that starts only conditionally needs our redis-server wrapper if its port is in use.
+  // `redis-test-cluster run` may hold that port, and the wrapper asks it to release the port.
   if (servers.some(({ how, addresses }) => how === 'possible' && !addresses.every(isFree))) return false;
   // A configuration file is trusted only if the script has no other command that could write it.
   const isAlone = steps.every(({ name }) => /^(cd|sleep)$|-(server|sentinel)/.test(name));

@@ -14,7 +14,10 @@ import { NODE_NAME, startOf } from './program-paths.js';
 const FLAG = /^--env-file(?:-if-exists)?(?:=(.*))?$/s;
 const MAX_FILE_BYTES = 1 << 20;
 
-/** The NODE_OPTIONS in the files of a command that is one call of Node.js. */
+/**
+ * Returns the NODE_OPTIONS that a command such as `node --env-file=.env app.js` has in its env files. The
+ * result is undefined unless the command is a single call of Node.js.
+ */
 export function optionsInEnvFiles([step, other]: readonly Step[]): string | undefined {
   return step && !other && NODE_NAME.test(step.name) ? optionsIn(step.words, step.folder) : undefined;
 }

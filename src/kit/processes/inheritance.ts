@@ -49,7 +49,9 @@ export interface Inheritance {
   readonly launcher?: LauncherLink | undefined;
 }
 
-/** The redirects of the code that starts a child. */
+/**
+ * The test file or process that starts a child. It provides the address redirects that the child inherits.
+ */
 export interface Parent {
   readonly book: AddressBook;
   readonly isInherited: boolean;
@@ -61,18 +63,23 @@ export interface Parent {
 export interface LauncherLink {
   readonly folder: string;
   /**
-   * Identifies this spawn, so that the launcher can tell when the child has connected to it. It is empty for
-   * an unknown spawn, and null for a thread that gets only the redirects.
+   * An id for this spawn. The child sends it to `redis-test-cluster run`, which then knows that this child
+   * has connected. It is '' if the spawn was not observed. It is null for a thread that must not connect,
+   * such as the module loader thread.
    */
   readonly token: string | null;
   /** Whether the child uses the launcher's nodes. It is false if its test file has nodes of its own. */
   readonly usesItsNodes: boolean;
-  /** Variables that a program other than Node.js gets, because it has no redirects. Node.js descendants do not see them. */
+  /**
+   * Variables such as REDIS_URL that are added for a program other than Node.js, whose sockets cannot be
+   * redirected. If that program starts Node.js, they are removed there.
+   */
   readonly variables: Variables;
 }
 
 /**
- * Creates the link to the launcher for a new child, from the parent's redirects and the child's environment.
+ * Returns what a new child needs to connect to the `redis-test-cluster run` process, if there is one. It
+ * takes the parent's address redirects and the child's environment.
  */
 export type LinkSource = (boundary: object, environment: Variables) => LauncherLink | undefined;
 

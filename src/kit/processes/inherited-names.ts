@@ -25,8 +25,8 @@ export function withNames(nodes: Nodes, book: AddressBook, present: () => NamesD
       const { lists } = nodes.describe();
       const known = Object.entries(book.data.places).filter(([key]) => key.startsWith(`${name}:`));
       const ports = known.map(([, place]) => nodeAt(place, lists[place[0]]) as Partial<Address>);
-      // A hostname that has no redirect yet may lead to any node, so the reschedule() calls of all nodes
-      // count.
+      // If the hostname is not assigned to a node yet, it may end up at any of them. In that case, consider
+      // the address changes (reschedule() calls) of all nodes.
       const moves =
         known.length === 0 ? Object.values(relocations) : ports.map(({ port }) => relocations[port ?? 0]);
       return Math.max(0, ...moves.map((move) => move?.published ?? 0));

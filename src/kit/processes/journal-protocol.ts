@@ -1,7 +1,8 @@
 /**
- * The protocol of the journal, a file that a group of processes shares. The head is the process with the
- * nodes: a test file, or the launcher of `run`. Its Node.js descendants are the members. All of them update
- * one address book, the head publishes its nodes and hostnames, and the members report credentials.
+ * The entries of the journal, an append-only file that a group of processes shares. The process that runs the
+ * nodes is called the head. It is a test file's process or `redis-test-cluster run`, and it publishes the
+ * nodes' addresses and hostnames. Its Node.js descendants are called members, and report their clients'
+ * credentials. Both sides update one table of redirected addresses.
  */
 import type { AddressBook, AddressBookData, BookChange } from '../addresses/address-book.js';
 import type { Variables } from '../addresses/environment.js';

@@ -1,6 +1,7 @@
 /**
- * A journal is an append-only file that a group of processes shares, and that each reads on demand. Reads and
- * writes are synchronous, so an entry is visible to every process that later hears from its writer.
+ * A journal is an append-only file that a group of processes shares. Each process reads it on demand. Reads
+ * and writes are synchronous. So if process A appends an entry and then sends B a message, B is sure to find
+ * the entry.
  */
 import { closeSync } from 'node:fs';
 import { readReal, withRealFiles, writeReal } from '../../runtime/real-files.js';

@@ -1,11 +1,14 @@
-/** Guards the thread of module.register(), which Node.js starts without the class Worker and without our preload. */
+/**
+ * Installs the Redis address redirects in the loader thread of module.register(). Node.js starts that thread
+ * without the Worker class and without our preload script, so it would otherwise miss them.
+ */
 import type { Patches } from '../../runtime/patches.js';
 import { INHERITED, type Parent } from './inheritance.js';
 import { PRELOAD } from './preload.js';
 
 /**
- * The source of a module without hooks, which installs the redirects in the loader thread, even if that
- * thread is already running.
+ * The source of a module that is passed to module.register() only to run code in the loader thread. It
+ * installs the address redirects there, even if the thread is already running.
  */
 const GUARDING_MODULE = `import { createRequire } from 'node:module';
 import { setEnvironmentData } from 'node:worker_threads';
@@ -21,8 +24,8 @@ export function patchModuleHooks(patches: Patches, boundaryOf: () => Parent | un
     // A child process needs nothing here, because its loader thread inherits the preload flag.
     if (boundary?.isInherited === false) {
       isGuarded = true;
-      // The loader thread counts as a synchronous child, because this thread and its nodes block on it in
-      // register(), require() and import.meta.resolve().
+      // Treat the loader thread like a child of spawnSync(), which the nodes cannot answer. The nodes run in
+      // this thread, which waits for the loader thread in register(), require() and import.meta.resolve().
       const inheritance = JSON.stringify(boundary.handOver(process.env, true));
       real.call(self, `data:text/javascript,${encodeURIComponent(GUARDING_MODULE)}`, {
         data: [INHERITED, inheritance, PRELOAD],

@@ -15,11 +15,17 @@ export const PRELOAD = ((): string | null => {
   return file !== null && existsSync(file) ? file : null;
 })();
 
-/** The paths through which a child process finds its parent's nodes. They are encoded in the preload flag. */
+/**
+ * The paths through which a child process finds its parent's nodes. They are encoded in the --require flag
+ * that this package adds to NODE_OPTIONS.
+ */
 export interface Ticket {
   /** The temporary folder of the `redis-test-cluster run` process. */
   readonly run?: string | undefined;
-  /** The journal of a test file that has its own nodes; '' if that file has no journal. */
+  /**
+   * The path of the file in which a test file publishes its nodes' addresses. It is set only if the test file
+   * has nodes of its own, and is '' if there is no such file to read.
+   */
   readonly file?: string | undefined;
   /** Set if the test file's nodes cannot answer, because its thread blocks on a synchronous child. */
   readonly blocked?: string | undefined;
@@ -29,9 +35,10 @@ const PLAIN_PATH = /^[\p{L}\p{M}\w@+=~,./-]+$/u;
 const TICKET = /\/join,([^/\s]*)\/\.\.\/setup-child\.cjs/;
 
 /**
- * Builds the --require flag of the preload script. The ticket is encoded as a path segment followed by `..`,
- * which Node.js resolves without reading the disk, so no tool can separate it from the preload. If the path
- * allows it, the flag is one unquoted word, which also works in `node $NODE_OPTIONS app.js`.
+ * Builds the --require flag that loads our preload script. The ticket is hidden in the script's path, as in
+ * `/join,TICKET/../setup-child.cjs`, so no tool can pass on one without the other. Node.js resolves the `..`
+ * without reading the disk. The path is quoted only if necessary, because an unquoted flag also works in
+ * `node $NODE_OPTIONS app.js`.
  */
 function flagOf(ticket: Ticket): string {
   const fields = Object.entries(ticket).filter(([, value]) => value !== undefined);
@@ -53,8 +60,8 @@ const REQUIRE = /(?:^|\s)(?:--require[= ]|-r )\s*(?:"(?:\\.|[^"\\])*"|\S+)/g;
 const PERMISSION = /(^|\s)--(experimental-)?permission(\s|$)/;
 
 /**
- * The --require flags that precede our preload in this process. Under Yarn's Plug'n'Play, the first of them
- * makes the package readable.
+ * The --require flags that come before ours in this process's NODE_OPTIONS. Under Yarn's Plug'n'Play, the
+ * first of them loads Yarn's runtime, without which Node.js cannot read this package.
  */
 const earlier = ((): string[] => {
   const flags = (process.env['NODE_OPTIONS']?.match(REQUIRE) ?? []).map((flag) => flag.trim());
@@ -63,8 +70,8 @@ const earlier = ((): string[] => {
 })();
 
 /**
- * Adds the preload flag to a NODE_OPTIONS value: after the --require flags that precede it in this process,
- * and before all others.
+ * Adds the --require flag of our preload script to a NODE_OPTIONS value. The flag goes first, with one
+ * exception: --require flags that come before it in this process stay before it.
  */
 export function withPreload(ticket: Ticket, present = ''): string {
   if (PRELOAD === null || present.includes(flagOf(ticket))) return present;

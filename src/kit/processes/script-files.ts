@@ -15,7 +15,10 @@ const MAKEFILES = ['GNUmakefile', 'makefile', 'Makefile'];
  * Matches the words that make a script relevant to redirects. Other scripts are not worth loading the parser.
  */
 const OF_INTEREST = /redis|valkey|keydb|dragonfly|NODE_OPTIONS|\benv +-|\.(sh|env)\b|\b(p?npm|yarn|-run) /i;
-/** Whether every script is parsed. Except on Linux, `run` needs the text to detect background programs. */
+/**
+ * Whether to parse even the scripts that have nothing to do with Redis. On systems other than Linux,
+ * `redis-test-cluster run` needs their text to find out whether they start background programs.
+ */
 const READS_ALL = process.platform !== 'linux';
 
 /**

@@ -23,8 +23,8 @@ export function preloadEdits(steps: readonly Step[], flags: string, inheritance:
   return steps.flatMap((step) => {
     const edits = optionsSetBy(step).flatMap(({ insert }) => insert(0, `${flags} `));
     if (unsetsOptions(step)) return step.exportAfter({ [OPTIONS]: flags });
-    // After `env -i`, restore this package's variables only for Node.js and redis-cli. Other programs must
-    // see none.
+    // `env -i` clears the environment. Restore this package's variables only if the command runs Node.js or
+    // redis-cli. Any other program must get the empty environment that was asked for.
     const needsGuard = (): boolean =>
       steps.some(startsNode) || isNode(step) || (CLI.test(step.name) && step.path !== undefined);
     const end = removesOptions(step) && needsGuard() ? step.removal?.end : undefined;
@@ -61,8 +61,8 @@ export function missesCliWrapper(steps: readonly Step[], path: string | undefine
     const script = words.slice(0, 2).find((word) => /\.(py|rb|pl|php)$/.test(word));
     if (script !== undefined) return CLI_PATH.test(startOf(resolve(folder, script), MAX_FILE_BYTES));
     if (!CLI.test(name)) return false;
-    // A call with -u is safe because its URL has been rewritten, unless the URL is a literal in a script
-    // file.
+    // `redis-cli -u URL` needs no wrapper, because the URL has already been rewritten to a node's address.
+    // The exception is a URL that is written out in a script file, since files are not rewritten.
     const url = fields.find((_, at) => words[at - 1] === '-u');
     if (url !== undefined && (file === undefined || !url.isLiteral)) return false;
     return (

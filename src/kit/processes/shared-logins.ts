@@ -6,8 +6,9 @@ import { meaningOf } from '../addresses/variable-names.js';
 import type { Address } from '../routing/hosts.js';
 
 /**
- * A journal entry with the credentials of a client that is about to connect to `address`. A null address
- * stands for every address in the variables, which a program without redirects may use.
+ * A message to the process that runs the nodes. It has the credentials of a client that is about to connect
+ * to `address`. The address is null if it is not known, as for a program other than Node.js. The credentials
+ * then apply to every address in `variables`.
  */
 export interface LoginsEntry {
   readonly kind: 'logins';

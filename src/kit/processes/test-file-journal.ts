@@ -28,8 +28,8 @@ export class TestFileJournal extends JournalFile<Entry> {
       () => new TestFileJournal(join(mkdtempSync(join(tmpdir(), 'redis-test-cluster-')), 'journal'), 'a+'),
     );
     journal?.onEntry((entry) => {
-      // A child's warning is repeated here if its stderr differs, because the test may capture and discard
-      // that.
+      // Print a child's warning here too, unless the child writes to the same stderr as this process. The
+      // test may capture the child's stderr and never show it.
       if (entry.kind === 'warning' && entry.stderr !== identityOfStderr())
         warnOnce(`In a child process: ${entry.message}`, entry.topic);
     });

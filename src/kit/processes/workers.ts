@@ -15,7 +15,10 @@ export function patchWorkers(
   boundaryOf: () => Parent | undefined,
   linkOf: LinkSource,
 ): void {
-  /** Calls `start` with the redirects temporarily in the environment data, which a new thread inherits. */
+  /**
+   * Calls `start`, which starts a worker thread. During the call, the address redirects are stored with
+   * setEnvironmentData(), so that the new thread inherits them.
+   */
   const handingOver = <Result>(
     boundary: Parent,
     given: Variables,
@@ -74,8 +77,8 @@ export function patchWorkers(
     writable: true,
   });
 
-  // A Worker class that was imported earlier bypasses the proxy, so the message in which its constructor
-  // sends the script to the thread is intercepted too.
+  // Code that imported Worker before the patch above still has the original class. To catch its threads,
+  // intercept the message with which the Worker constructor sends the script to a new thread.
   patches.intercept('worker_threads.MessagePort.prototype.postMessage', (real, self, args) => {
     const [message, ...rest] = args;
     if (isCovered || PRELOAD === null || !isThreadStart(message)) return real.apply(self, args);
@@ -96,7 +99,8 @@ export function patchWorkers(
   };
   subscribe('worker_threads', onStarted);
   patches.onUndo(() => unsubscribe('worker_threads', onStarted));
-  // The empty default lets a thread that bypasses both patches detect that it has missed the redirects.
+  // A thread inherits this empty value if neither the Worker patch nor the postMessage() patch has seen its
+  // start. The thread can then tell that it has missed the address redirects.
   threads.setEnvironmentData(INHERITED, '');
 }
 

@@ -43,8 +43,9 @@ export function wrapClients(variables: Variables, file: string): boolean {
 }
 
 /**
- * Prepends the wrappers of redis-server and similar servers to the PATH in `variables`.
- * @param run the launcher's folder. The stand-in programs in it report their addresses without a wrapper.
+ * Prepends our wrapper scripts for redis-server and similar servers to the PATH in `variables`.
+ * @param run the temporary folder of `redis-test-cluster run`. The emulated servers in that folder need no
+ * wrapper, because they report their addresses themselves.
  */
 export function wrapServers(variables: Variables, file: string, run: string | undefined): void {
   wrap(SERVERS, variables, file, run);

@@ -57,7 +57,7 @@ const CHECKED_BY_TLS =
 const nodesOfSockets = new WeakMap<Socket, RoutedNode>();
 /** The hostname that a routed socket was given. TLS around that socket checks the certificate against it. */
 const namesOfSockets = new WeakMap<Socket, string>();
-/** The peer of each socket's latest attempt to connect, if a rule has led that attempt to a node. */
+/** The remote address of each socket whose latest connect() was routed to a node. */
 const peersOfSockets = new WeakMap<Socket, Endpoint>();
 /** The sockets that the router has connected itself, so that Node.js would not notice a second connect(). */
 const takenOver = new WeakSet<Socket>();
@@ -172,9 +172,9 @@ function outcomeOf(
     outcome = { error: 'ENOTFOUND' };
   if (typeof outcome === 'object' && 'route' in outcome && typeof outcome.route === 'object') {
     const node = outcome.route;
-    // Make a connection to a partitioned node hang, where a real socket would get ECONNREFUSED at once.
-    // In-memory connections and those to nodes in other processes have their own way to wait for the
-    // partition to heal.
+    // If a node is both partitioned and not accepting clients, its port would give ECONNREFUSED at once. Make
+    // the connection hang instead, as a partition does. In-memory connections and those to nodes in other
+    // processes are left alone, because they have their own code to wait until the partition heals.
     if (
       node.isDark === true &&
       node.isRemote !== true &&
@@ -221,8 +221,8 @@ function optionsFor(options: ConnectOptions, { address }: RoutedNode): ConnectOp
 
 /**
  * Carries out a routing decision: the socket connects, waits or fails.
- * @param route asks the rules again.
- * @param open connects to the address in its options, after a lookup of `name` if that is given.
+ * @param route computes a new decision, for example after the nodes have started.
+ * @param open makes the actual connection. If it gets a `name`, it does a DNS lookup first.
  */
 function follow(
   participants: readonly Participant[],
@@ -402,7 +402,8 @@ function asIfSecure(socket: Socket, onSecure: (() => void) | null): Socket {
     else socket.once('close', node.whenAwake(finish));
   };
   if (onSecure !== null) socket.once('secureConnect', onSecure);
-  // nock and MSW call only the listeners of 'connect' until the client has written something.
+  // Under the mocking libraries nock and MSW, wait for 'connect' instead of 'ready'. Their sockets emit no
+  // other event until the client has written something.
   if (socket.connecting) socket.once(isIntercepted(socket) ? 'connect' : 'ready', secure);
   else process.nextTick(secure);
   return Object.assign(socket, {

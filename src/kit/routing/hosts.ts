@@ -77,7 +77,10 @@ export function reaches(host: string, listening: string): boolean {
   return isEither && canonicalHost(host) === 'localhost' && canonicalHost(listening) === 'localhost';
 }
 
-/** The `index`th made-up IP address. It is on loopback, so that a program without our rules sends nothing to another machine. */
+/**
+ * Returns the synthetic IP address with this index. It is in 127.0.0.0/8, so even a program whose sockets are
+ * not intercepted sends nothing to another machine.
+ */
 export function madeUpAddress(secondByte: (block: number) => number, index: number): string {
   const block = Math.floor(index / 254);
   return `127.${secondByte(block >> 8)}.${block & 255}.${(index % 254) + 1}`;

@@ -53,8 +53,8 @@ export function patchLookups(patches: Patches, participants: readonly Participan
 
   patches.intercept('dns.lookup', (real, self, args) => {
     const callback = args.at(-1);
-    // UDP sockets and servers also pass IP addresses to lookup(). For them, the synthetic address of a
-    // redirected hostname resolves to the real host.
+    // A redirected hostname resolves to a synthetic IP address, which only works for TCP clients. If a UDP
+    // socket or server.listen() passes such an address to lookup(), look up the original hostname instead.
     const realHost = realHostFor(args);
     if (realHost !== undefined && isForOtherService()) return real.call(self, realHost, ...args.slice(1));
     // If a DNS cache replaced dns.lookup() before this patch, let it answer for the test's hostnames. Its

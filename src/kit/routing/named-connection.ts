@@ -155,8 +155,8 @@ function lookUp(
   const askRules = (family: number, earlier?: Reply): void => {
     const known = isMalformed(name) ? undefined : firstAnswer(rules, (rule) => rule.lookUp?.(host, false));
     const answer = known ?? { error: 'ENOTFOUND' };
-    // The socket's own lookup has already waited for the DNS timeout, so its error is used without a second
-    // wait.
+    // The test has made DNS hang, and the socket's own `lookup` function has already timed out. Return that
+    // error instead of waiting for the timeout a second time.
     if (answer === 'hangs' && earlier?.[0]) {
       done(earlier);
       return;
@@ -179,8 +179,9 @@ function lookUp(
     const ips = addressesIn(reply, asked);
     const isOfNodes = (ip: string): boolean =>
       tables.some((table) => table.route(canonicalHost(ip), port, false) !== undefined);
-    // The lookup's result must not lead to the real network if the address is redirected, or if a stub of
-    // dns.lookup() has resolved one of the test's hostnames.
+    // In two cases, the result of a custom lookup is used only if it points to the nodes. One is an address
+    // that is redirected to the nodes. The other is a node's hostname that a stub of dns.lookup() has
+    // resolved. Neither may lead to the real network.
     const isGuarded = isRedirected(rules, named) || (lookup !== options['lookup'] && ips.length > 0);
     if ((ips.length > 0 && ips.every(isOfNodes)) || !isGuarded) done(reply);
     else askRules(0, reply);
@@ -204,7 +205,8 @@ function tryInTurn(
   const outcome = steps.route(ip);
   const { port, attemptMs } = options;
   const isOfNode = (other: string): boolean => steps.route(other) !== undefined || steps.isCarried(other);
-  // An unknown address counts as refused if a later one leads to a node, so no unrelated server is contacted.
+  // If this IP address is not a node's but a later one in the list is, pretend that this one has refused the
+  // connection. Really trying it could reach an unrelated server.
   const isForeign = outcome === undefined && !steps.isCarried(ip) && rest.some(isOfNode);
   const failure = isForeign ? 'ECONNREFUSED' : failureOf(outcome, rest.length === 0);
   socket.autoSelectFamilyAttemptedAddresses?.push(`${ip}:${port}`);

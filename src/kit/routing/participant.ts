@@ -7,7 +7,10 @@ export type ConnectOptions = Record<string, unknown>;
 /** Connects a socket in memory, or calls `connectReally` to fall back to the operating system. */
 export type Carrier = (socket: Socket, connectReally: () => void) => void;
 
-/** A component that gives the router rules and callbacks. Virtual time and the guard each register one. */
+/**
+ * A component that takes part in routing sockets and DNS lookups, through rules and callbacks. Virtual time
+ * registers one, and so does the code that redirects Redis addresses to the nodes.
+ */
 export interface Participant {
   /** Whether this participant's rules are consulted after those of all others. */
   readonly isLast?: boolean;

@@ -33,7 +33,10 @@ export interface RoutedNode {
   whenAwake?(run: () => void): () => void;
 }
 
-/** Where a connection ends. With 'swallowed' it is neither accepted nor refused. */
+/**
+ * The node that a connection goes to, or how the connection fails. With 'swallowed' it hangs, as if its
+ * packets were dropped.
+ */
 export type Route = RoutedNode | 'refused' | 'swallowed';
 
 /** What becomes of a connection to a host and port. */
@@ -69,9 +72,15 @@ export interface Rule {
   lookUp?(name: string, isOfRedis: boolean): Answer | undefined;
   /** Returns the nodes that the test has assigned a hostname to. DNS faults do not count this as a lookup. */
   nodesNamed?(name: string): readonly RoutedNode[] | undefined;
-  /** Whether the address must lead to the nodes, whatever the options of a socket say. */
+  /**
+   * Whether the address is redirected to the nodes. If so, a socket's own `lookup` option cannot send the
+   * connection elsewhere.
+   */
   redirects?(host: string, port: number): boolean;
-  /** The real host that a made-up IP address stands for, at every port that is not redirected. */
+  /**
+   * Returns the original hostname for a synthetic IP address that a lookup has returned. Traffic to ports
+   * that are not redirected must still reach that host.
+   */
   realHostOf?(ip: string): string | undefined;
   /** Decides where a connection goes. The router calls it once for each connection. */
   route(host: string, port: number, isTls: boolean): Outcome | undefined;

@@ -62,7 +62,10 @@ export function emitIfCancelled(socket: Socket, ip: string, port: number): void 
   for (const event of endings) socket.on(event, stop);
 }
 
-/** Reports a lookup with one answer and the attempt at that address, once the caller of connect() has added its listeners. */
+/**
+ * Emits 'lookup' and 'connectionAttempt' for a hostname with one IP address. It does so in the next tick, so
+ * that the caller of connect() can add its listeners first.
+ */
 export function emitStepsSoon(socket: Socket, name: string, ip: string, port: number): void {
   process.nextTick(() => {
     emitLookup(socket, name, [ip]);

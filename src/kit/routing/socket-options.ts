@@ -59,9 +59,9 @@ export function checkOptions(options: ConnectOptions): void {
 }
 
 /**
- * Returns options with which Node.js looks up `name` and gets the IP address in `options.host`. The lookup
- * passes through the thread pool like a real one, because suites depend on replies on other connections
- * arriving meanwhile.
+ * Returns connect options that make Node.js look up `name`, with the IP address in `options.host` as the
+ * result. The lookup goes through the thread pool, and so takes as long as a real one. Some suites rely on
+ * that delay, during which replies arrive on their existing connections.
  */
 export function afterLookup(options: ConnectOptions, name: string): ConnectOptions {
   const ip = String(options['host']);

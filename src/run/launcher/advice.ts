@@ -100,8 +100,8 @@ async function composeAdvice(
   const ports = [...new Set([...unmet.map(({ address }) => address.port), ...failedPorts])];
   if (ports.length === 0) return null;
   const servedBy = ({ topologies }: ComposeProject): number[] => ports.filter((port) => topologies.has(port));
-  // A Compose project fits if it serves at least one address of each topology that clients have missed. It
-  // need not serve all, because tests also use addresses that are meant to fail.
+  // Suggest a Compose project only if it has each cluster or Sentinel group that clients have looked for in
+  // vain. One matching port for each is enough, because tests also use addresses that are meant to fail.
   const fits = ({ topologies }: ComposeProject): boolean => {
     const served = unmet.filter(({ topology, address }) => topologies.get(address.port) === topology);
     return unmet.every(
@@ -154,8 +154,9 @@ export function settingFor(
     plain,
   );
 
-  // The suggested options include a standalone server if the new cluster would otherwise get the standalone
-  // clients, or if the new Sentinel group would take over the addresses in the option `addresses`.
+  // The suggested options need an explicit standalone server in two cases. A suggested cluster would
+  // otherwise get the connections of standalone clients. A suggested Sentinel group would otherwise take over
+  // the addresses in the option `addresses`.
   const hasPlainClients =
     without(
       attempts.flatMap(({ topology, address }) => (topology === 'server' ? address : [])),

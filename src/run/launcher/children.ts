@@ -1,6 +1,7 @@
 /**
- * Decides whether child processes allow the clock to jump. Each must either be a member (a Node.js process or
- * thread that is connected to the launcher), or only wait for one. Any other program needs real time.
+ * Decides whether the child processes of a run allow idle time to be skipped. A Node.js process or thread
+ * that reports to the launcher (a member) allows it. So does a program that only waits for a member, such as
+ * a shell. While any other program runs, time passes at real speed.
  */
 import { basename } from 'node:path';
 import { isRunning } from '../../cli/starters.js';
@@ -18,7 +19,10 @@ import { PsTable } from './process-table/ps-table.js';
  * The file watcher that Jest starts if it is installed. It only answers Jest, so it prevents no clock jump.
  */
 const WATCHER = 'watchman';
-/** How long a snapshot from `ps` is reused at most: if it allows clock jumps, and if it does not. */
+/**
+ * How long the output of `ps` is reused at most. The first limit applies if all programs were idle, and the
+ * second if one was busy.
+ */
 const [IDLE_READING_MS, BUSY_READING_MS] = [1000, 250];
 const STARTING: Hold = { kind: 'starting', what: '' };
 
@@ -44,12 +48,15 @@ export class Children implements MemberListener {
   readonly #journal: Journal;
   /** The reported children, keyed by spawn token. `parent` is the id of the thread that started the child. */
   readonly #known = new Map<string, Started & { readonly parent: string }>();
-  /** The processes that no connected parent reports: the user's command, and those whose parent has ended. */
+  /**
+   * The processes whose parent does not report on them to the launcher. These are the user's command itself,
+   * and processes whose parent has exited.
+   */
   readonly #orphans = new Set<Child>();
   readonly #table: ProcessTable;
   /**
-   * Set once a script has started a background program. Without a process table, its end cannot be seen, so
-   * it keeps the clock from jumping.
+   * The reason not to skip time once a script has started a background program. It applies only if processes
+   * cannot be listed, as on Windows, because the program's exit then goes unnoticed.
    */
   #unseen: Hold | null = null;
   #verdict: Verdict = { hold: STARTING, starters: [], hasReader: false, untilMs: 0 };
@@ -101,11 +108,12 @@ export class Children implements MemberListener {
   }
 
   /**
-   * Checks the process table for programs that prevent a clock jump. Call it when all members are idle.
-   * @param maxHoldMs set once advance() has waited this long. A child that has run for as long is then
-   * ignored.
-   * @returns whether the members must be polled again, because a program may have written to one before it
-   * went to sleep, or time has passed.
+   * Checks the process table for programs that prevent a clock jump. Call it when all Node.js processes are
+   * idle.
+   * @param maxHoldMs the option `maxHold` if advance() has already waited that long, and otherwise null.
+   * Programs that have run for at least that long are ignored.
+   * @returns whether the Node.js processes must be polled again. A program may have written to one of them
+   * before going to sleep, or time may have passed during the check.
    */
   async scan(members: readonly Member[], maxHoldMs: number | null): Promise<boolean> {
     this.#journal.catchUp();
@@ -166,8 +174,8 @@ export class Children implements MemberListener {
 
   #holdOf(child: Started, entries: readonly ProcessEntry[], programs: IdlePrograms): Hold | null {
     const { pid, name, waitsFor, starter, sinceMs = 0 } = child;
-    // After `maxHold`, advance() stops waiting for external programs. It keeps waiting for worker threads and
-    // synchronous children, which have no pid here.
+    // advance() waits for an external program only as long as the option `maxHold` allows. That limit does
+    // not apply to worker threads and children of spawnSync(), whose `pid` is null.
     const isProgram = pid !== null && waitsFor !== 'any';
     const isLeftBehind = isProgram && this.#maxHoldMs !== null && machineMs() - sinceMs >= this.#maxHoldMs;
     const entry = entries.find((one) => one.pid === pid);
@@ -178,8 +186,8 @@ export class Children implements MemberListener {
   }
 
   /**
-   * Whether this is a synchronous child, as of spawnSync(), with a Node.js descendant that is connected to
-   * the launcher. Its pid is unknown, so the search starts at its blocked parent.
+   * Whether a child was started synchronously, as by spawnSync(), and has a Node.js descendant that reports
+   * to the launcher. The pid of such a child is unknown, so the descendants of its parent are searched.
    */
   #blocksForMember({ token, starter }: Started, programs: IdlePrograms): boolean {
     if (!starter?.answer?.isBlocked || token !== starter.answer.offspring.at(-1)) return false;
@@ -194,7 +202,8 @@ function openProcessTable(mark: string): ProcessTable {
 
 /** Whether the child is connected to the launcher, or only waits for a descendant that is. */
 function isAwaited({ token, pid, waitsFor }: Child, members: readonly Member[]): boolean {
-  // The pid is compared too, because a child has another spawn token after process.execve().
+  // Match by pid as well as by token (the id of a spawn). process.execve() keeps the pid but changes the
+  // token.
   return members.some(
     (member) =>
       member.pid === pid ||

@@ -1,8 +1,8 @@
 /**
- * Moves the clock that all processes of a run share. In a polling round, each Node.js process and thread
- * reports whether it has run any code since its previous answer. Those previous answers all precede the
- * round. So if none has run code, there was a moment at which all were idle, and all data sent by then has
- * been read.
+ * Skips idle time on the clock that all processes of a run share. To detect idleness, the launcher polls
+ * every Node.js process and thread in rounds. Each answers whether it has run any code since its previous
+ * answer. If none has, all of them were idle at the moment when the round began. All data that was sent
+ * before that moment has been read.
  */
 
 import { SKIPPED_PAST_CLIENT } from '../../kit/waiting/outside-clients.js';
@@ -30,13 +30,14 @@ const MAX_GAP_MS = 3_600_000;
 /** The pause between attempts to jump grows by one millisecond for every this many failed attempts. */
 const TRIES_PER_MS = 4;
 /**
- * The longest pause between attempts to jump while processes are busy or starting. With busy processes it is
- * reached after two seconds without a jump, so it delays a run little.
+ * The longest pause between attempts to skip time while processes are busy or starting. With busy processes,
+ * the pause grows to this length only after two seconds of failed attempts, so it adds little delay.
  */
 const BUSY_PAUSE_MS = 32;
 const SILENCE_MS = 2;
 /**
- * The longest delay before all processes learn of a clock jump, even if the one that it woke is still busy.
+ * After a clock jump, the processes with due timers are told first. The remaining processes are told after at
+ * most this delay, even if the first ones are still busy.
  */
 const NOTIFY_DELAY_MS = 4;
 /** The longest pause between attempts to jump while no Node.js process runs any code. */
@@ -44,8 +45,8 @@ const IDLE_PAUSE_MS = 100;
 /** The pause before each jump of a run that seems to hang. */
 const HANG_PAUSE_MS = 50;
 /**
- * The number of idle polling rounds that a jump requires. On Windows, pipes deliver through other threads, so
- * data can miss a round.
+ * How many times in a row all processes must report that they are idle before time is skipped. Windows needs
+ * several rounds, because its pipes deliver data through helper threads, so data can arrive late.
  */
 const QUIET_ROUNDS = process.platform === 'win32' ? 3 : 1;
 
@@ -59,7 +60,10 @@ export interface DriverParts {
   readonly journal: Journal;
   readonly file: OffsetFile;
   readonly summary: Summary;
-  /** Real time for which advance() waits for other programs and idle sockets. */
+  /**
+   * The option `maxHold`: how long advance() waits in real time for external programs and idle sockets before
+   * it skips time anyway.
+   */
   readonly maxHoldMs: number;
 }
 
@@ -95,11 +99,11 @@ export class TreeDriver {
     const { summary } = this.#parts;
     let lastMs = machineMs();
     for (let failures = 0, idleFailures = 0, hasJumped = false; !this.#isStopped; ) {
-      // There is no wait after a jump, because processes learn of the jump only from the next poll.
+      // Right after a clock jump, poll without waiting. The poll is what tells the processes about the jump.
       if (!hasJumped) await this.#awaitSilence();
       const silentMs = machineMs();
-      // Up to two polling rounds are made, because the first usually finds that code has run since the last
-      // attempt.
+      // Ask the processes whether they are idle, and ask again if one was not. The first answers cover all
+      // the time since the last attempt to skip time, so they usually report activity.
       const first: Hold | null = await (hasJumped ? this.#wakeDue() : this.#round());
       const askedMs = machineMs();
       const busy: Hold | null = first && (await this.#round());
@@ -114,7 +118,8 @@ export class TreeDriver {
         await sleep(pauseAfter(hold, failures, idleFailures));
       }
       const nowMs = machineMs();
-      // In the summary, the time until the first round ends is attributed to the process that was busy.
+      // Record where the real time went, for the summary at the end of the run. If the first poll found a
+      // busy process, the time up to the end of that poll is attributed to it.
       if (first !== null) summary.addRealTime(first, askedMs - lastMs);
       else summary.addRealTime({ kind: 'computing', what: '' }, silentMs - lastMs);
       summary.addRealTime(hold ?? { kind: 'short', what: '' }, nowMs - (first === null ? silentMs : askedMs));
@@ -124,8 +129,8 @@ export class TreeDriver {
   }
 
   /**
-   * Waits until the nodes have no traffic. Before that, polling cannot find all processes idle and only slows
-   * them.
+   * Waits until the nodes stop sending and receiving data. While data flows, some process is busy, so asking
+   * the processes whether they are idle would only slow them down.
    */
   async #awaitSilence(): Promise<void> {
     const { nodes } = this.#parts;
@@ -136,8 +141,8 @@ export class TreeDriver {
   }
 
   /**
-   * After a jump, polls only the processes whose timers are due. That cannot prove that all are idle, so a
-   * full round follows.
+   * Wakes the processes whose timers are due after a clock jump, by polling them. If that leaves some
+   * processes out, the result is never "idle" (null), so the caller goes on to poll all of them.
    */
   async #wakeDue(): Promise<Hold | null> {
     const { members } = this.#parts;
@@ -199,8 +204,9 @@ export class TreeDriver {
     // A pending wait such as advance('30d') counts as activity, so that it is not mistaken for a hang.
     if (traffic !== this.#traffic || Number.isFinite(nodes.msToNextWait)) this.#hangDetector.onTraffic();
     this.#traffic = traffic;
-    // Lock the clock offset, so that a process that wakes during the jump waits for the new value. If one has
-    // woken already, its timer is due, and the code below finds no time to skip.
+    // Lock the file with the total skipped time, so that a process that wakes during the jump waits for the
+    // new total. A process that woke just before the lock is safe too. Its timer is due, so the code below
+    // finds no time to skip.
     file.lock();
     try {
       nodes.sync();

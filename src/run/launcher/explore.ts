@@ -79,7 +79,8 @@ export async function exploreRuns(
     progress,
     run: (run) => runOnce(new Tree(options, notices), given, maySkip, run, signal),
   });
-  // The signal watcher keeps the process alive until `finally`, so nothing may throw before the try block.
+  // Endings listens for signals, and keeps the process alive until the `finally` block below. So no code that
+  // can throw may come between this line and the `try`.
   const endings = new Endings(true);
   endings.onEnding(({ reason }) => interruption.abort(reason === 'parent' ? 'SIGTERM' : reason));
   try {

@@ -57,8 +57,9 @@ export class HangDetector {
     const isOver = isAwaited
       ? this.#skippedMs > AWAITED_LIMIT_MS
       : this.#skippedMs + gapMs > UNAWAITED_LIMIT_MS;
-    // Once too much time was skipped without progress, jump only towards a timer that was already pending at
-    // an earlier jump, such as a week's sleep. A timer that is set anew each time suggests a hang.
+    // Stop skipping time once too much was skipped without progress. The exception is one long timer, such as
+    // a week's sleep, that was already pending at an earlier jump. A timer that is set anew after each jump
+    // suggests a hang.
     if (isOver && (this.#goal === null || this.#goal.jumps === 0)) return 'stop';
     return this.#jumps > FAST_JUMPS ? 'rest' : 'jump';
   }

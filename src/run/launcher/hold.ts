@@ -2,7 +2,7 @@ import type { Cause, SocketKind } from '../../kit/waiting/cause.js';
 
 type OwnKind = 'computing' | 'short' | 'unseen' | 'starting' | 'call' | 'hang' | 'timers';
 
-/** Why the common clock may not jump now. The summary has a remedy for each kind. */
+/** A reason why idle time cannot be skipped now. The summary at the end of the run explains each kind. */
 export interface Hold extends Cause<SocketKind | 'work' | 'child' | 'database' | OwnKind> {
   /** The name of the process or thread that prevents the jump. */
   readonly who?: string | undefined;

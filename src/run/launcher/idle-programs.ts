@@ -1,6 +1,6 @@
 /**
- * Decides from a snapshot of the process table whether other programs only wait for the run's Node.js
- * processes.
+ * Decides from a snapshot of the process table whether programs such as sh or make are idle, because they
+ * only wait for the run's Node.js processes.
  */
 import { type Hold, REDIS_PROGRAM } from './hold.js';
 import type { Member } from './members.js';
@@ -16,8 +16,9 @@ export class IdlePrograms {
   }
 
   /**
-   * Returns the topmost programs in a snapshot of the process table, except those below a child that only
-   * waits for Node.js.
+   * Returns the programs whose parent is not in the snapshot, or is a Node.js process of the run.
+   * @param accounted the pids that need no check. If such a process only waits for Node.js, as a shell does,
+   * its children are left out.
    */
   rootsBeside(accounted: ReadonlySet<number>): ProcessEntry[] {
     return this.#entries.filter(
@@ -46,7 +47,8 @@ export class IdlePrograms {
 
   /**
    * Returns why a program or one of its descendants prevents a clock jump, or null if all are idle.
-   * @param isLeftBehind whether to ignore everything but a real Redis and a starting Node.js process.
+   * @param isLeftBehind whether advance() has given up waiting for this program. Only a real Redis server or
+   * a starting Node.js process then prevents the jump.
    */
   holdOf({ pid, name, state }: ProcessEntry, isLeftBehind: boolean): Hold | null {
     for (const entry of this.#entries) {
@@ -54,10 +56,11 @@ export class IdlePrograms {
       if (hold !== null) return hold;
     }
     const isWrapper = this.leadsToMember(pid);
-    // A sleeping program is idle only if it has a Node.js descendant. Otherwise it may be a server or a
-    // compiler with timers of its own.
+    // `asleep` means that it is unknown what the program waits for. If it has a Node.js descendant, assume
+    // that it waits for that. Otherwise it may be a server or a compiler with timers of its own.
     if (state === 'passive' || (state === 'asleep' && isWrapper)) return null;
-    // Node.js, a running shell or a running wrapper is probably about to produce the next connected process.
+    // A new Node.js process will probably connect to the launcher soon if this program is Node.js itself. The
+    // same holds for a busy shell, and for a busy program that already has a Node.js descendant.
     const isStarting = name === 'node' || (state === 'running' && (isWrapper || SHELL.test(name)));
     return isStarting ? { kind: 'starting', what: name } : holdOfProgram(name, isLeftBehind);
   }

@@ -18,14 +18,15 @@ const LONGEST_DELAY_MS = 2 ** 31 - 1;
 /** The most timers of stand-in servers that one clock jump runs. They take a few milliseconds of CPU time. */
 const MAX_STEPS = 2000;
 /**
- * The limit on the real time of a jump that suspends all processes. They wait only 5 s for a jump, and during
- * one neither a signal nor a test's timeout can end the call.
+ * The most real time that one clock jump may take during advance() with `suspend`. The test processes are
+ * blocked during the jump, and give up waiting after 5 s. Neither a signal nor a test's timeout can interrupt
+ * the jump.
  */
 const LONGEST_JUMP_MS = 3000;
 
 /**
- * The servers that stand in for containers and programs. They are in no deployment, but share the run's
- * clock.
+ * The built-in servers that replace the Redis containers and redis-server processes that a suite starts. They
+ * are separate from the launcher's own nodes, but run on the same clock.
  */
 export interface StandInServers {
   /** The driver of the stand-in servers' clock. It is undefined until the first of them starts. */
@@ -54,8 +55,8 @@ export class NodeTime {
     for (const [index, { pump, log }] of kits.entries()) {
       const waits = this.#clocks.waits[index] as Waits;
       const begin = (start: () => Promise<void>): Promise<void> => {
-        // The clock is updated first, because that of an idle node still shows the time of its last input or
-        // timer.
+        // Update the nodes' clock before the wait begins. While nodes are idle, their clock stays at the time
+        // of their last input or timer.
         pump.sync();
         const wait = start();
         this.#arm();
@@ -98,7 +99,10 @@ export class NodeTime {
     return this.#clocks.msToNextWait;
   }
 
-  /** Whether a client or a handle waits for something that the nodes will do by themselves. */
+  /**
+   * Whether anything waits for time to pass on the nodes, such as a test in advance() or a client in a BLPOP
+   * with a timeout.
+   */
   get isAwaited(): boolean {
     return (
       this.msToNextWait < Number.POSITIVE_INFINITY ||
@@ -109,8 +113,9 @@ export class NodeTime {
   }
 
   /**
-   * Whether the nodes need real time: an API call is doing more than sleeping or blocking, or a fault has a
-   * real-time delay.
+   * Whether the nodes are doing something during which time must not be skipped. That is a test's API call in
+   * progress, a fault with a real-time delay, or the start or stop of an emulated server. Calls that only
+   * wait, such as advance() or a blocked command, do not count.
    */
   get isCalled(): boolean {
     if (this.#standIns.isCalled || this.#kits.some(({ network }) => network.heldInRealTime.size > 0))
@@ -125,7 +130,10 @@ export class NodeTime {
     return this.#userAdvances.isOverdue(this.#kits, maxHoldMs);
   }
 
-  /** Whether an overdue advance() is about to skip time although an external client is sending commands. */
+  /**
+   * Whether advance() is about to skip time although a client outside the run's Node.js processes is still
+   * sending commands. This happens only after advance() has waited for `maxHoldMs`.
+   */
   leavesClientBehind(maxHoldMs: number, isOfMember: (port: number) => boolean): boolean {
     return this.isAdvanceOverdue(maxHoldMs) && this.#userAdvances.leavesClientBehind(isOfMember);
   }
@@ -141,8 +149,9 @@ export class NodeTime {
   }
 
   /**
-   * Advances the nodes by `durationMs`, or until a client could notice something. A pending suspension of the
-   * processes ignores both limits.
+   * Moves the nodes' clocks forward by `durationMs`. It stops early at an event that a client could notice,
+   * such as a reply. During advance() with `suspend`, it skips the suspended time instead, regardless of
+   * `durationMs` and of such events.
    * @returns the whole milliseconds that were skipped.
    */
   skip(durationMs: number): number {
@@ -192,8 +201,8 @@ export class NodeTime {
   }
 
   /**
-   * Skips the suspended part of an advance() with `suspend` in one jump. No process runs meanwhile, since any
-   * that wakes waits for the jump to end.
+   * Skips, in one clock jump, the time for which advance() with `suspend` freezes the application. No test
+   * process runs meanwhile, because a process that wakes blocks until the jump has ended.
    */
   #passSuspension(): void {
     const endMs = realMonotonicMs() + LONGEST_JUMP_MS;
@@ -207,8 +216,9 @@ export class NodeTime {
   }
 
   /**
-   * Advances the nodes and the stand-in servers together. No clock can go back, so each step ends at the next
-   * timer of a stand-in.
+   * Advances two clocks together: that of the launcher's nodes, and that of the servers that replace
+   * containers and programs. Each step ends at the next timer of those servers. That timer may end the jump,
+   * and the nodes' clock could not go back if it were already past it.
    */
   #advanceWith(standIns: RealTimePump, durationMs: number): void {
     const [clocks, { clock }, { traffic }] = [this.#clocks, standIns, this];
@@ -226,8 +236,8 @@ export class NodeTime {
   #endWaits(): void {
     if (this.#clocks.endDueWaits()) {
       this.#endedWaits++;
-      // Mark the clock as stopped at the end of a wait, so that a key is expired after advance() by exactly
-      // its TTL, even if that time passed at real speed.
+      // Mark the clock as stopped when a wait such as advance() ends. A key with a TTL of 100 ms is then
+      // expired after advance(100), even if that time passed at real speed.
       for (const { pump } of this.#kits) pump.clock.isRunning = false;
     }
     this.#arm();

@@ -18,8 +18,9 @@ export interface RunOptions extends SetupOptions {
   /** The addresses that the Compose file gives to each node, or null without --compose. */
   readonly seats: Composition['seats'] | null;
   /**
-   * The addresses that were added to `unreachable` because of the Compose file. Unlike with those that the
-   * user lists, a failed connection there is probably not intended.
+   * The addresses that refuse connections because --compose has started no node for them. They are added to
+   * the option `unreachable`. The user has not listed them, so a failed connection there is probably not
+   * intended.
    */
   readonly unserved: readonly string[];
 }
@@ -77,8 +78,9 @@ function isListed(address: string, list: readonly string[]): boolean {
 }
 
 /**
- * Merges the options with a Compose file, whose services replace the configured deployments. A deployment
- * with `addresses` is kept if it can take the place of a service that could not be emulated.
+ * Merges the project's options with a Compose file. The file's services replace the nodes in the options. The
+ * option `cluster` or `sentinel` is kept only if it has `addresses` and can replace a service that could not
+ * be emulated.
  */
 function composed(own: SetupOptions, { options, missingTopologies }: Composition): SetupOptions {
   if (engineOf(undefined) !== null)

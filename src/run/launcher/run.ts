@@ -53,8 +53,9 @@ export async function runCommand(args: readonly string[]): Promise<number> {
     if (!given.quiet || code !== 0) summary.print(realMs, code !== 0, given.verbose);
     if (given.verbose || code !== 0) {
       if (code !== 0 && composition === undefined) summary.noteUnannouncedSeed(options);
-      // Choose the part of the Compose report that has not been printed yet. With --verbose all of it has
-      // been, and notice() drops the duplicate.
+      // Print what is still missing of the report on the Compose services. Normally that is the details, and
+      // with --quiet it is the whole report. With --verbose the report was printed at the start, and notice()
+      // does not repeat it.
       const unsaid = given.verbose || given.quiet ? composition?.report : composition?.details;
       for (const text of [tree.standIns.usage, composition?.usage, unsaid]) if (text) summary.notice(text);
     }

@@ -1,7 +1,8 @@
 /**
- * Pairs the two ends of each connection, to find data in flight between idle processes: with Nagle's
- * algorithm, the kernel holds a small write back for tens of milliseconds. An end without a counterpart leads
- * to an external peer, which runs in real time.
+ * Matches the client socket and the server socket of each connection, to find data that is sent but not yet
+ * read. Such data can exist while both processes are idle, because Nagle's algorithm delays a small write by
+ * tens of milliseconds. A socket without a match is connected to an external program, which runs in real
+ * time.
  */
 import type { OutsidePeers } from '../../api/types/time.js';
 import { UNIX } from '../../kit/routing/hosts.js';
@@ -30,8 +31,8 @@ interface Known {
   readonly member: Member | null;
   isPaired: boolean;
   /**
-   * The real time at which the socket was opened or last carried data. It is null once that has been
-   * recorded.
+   * The real time at which the socket was opened or last carried data. Traffic with an external program
+   * delays clock jumps for a while. The field is reset to null once that delay has been computed.
    */
   contactMs: number | null;
 }
@@ -45,8 +46,8 @@ export class SocketTable implements MemberListener {
   /** The keys of the sockets that have begun to connect since all processes were last idle. */
   readonly #begun = new Set<string>();
   /**
-   * The Unix socket paths at which the run's processes have listened. A retrying client can connect to one
-   * before its own process has learned of it.
+   * The Unix socket paths at which the run's processes have listened. A retrying client can connect before
+   * its process has learned of the new server. This set keeps such a server from counting as external.
    */
   readonly #ownPaths = new Set<string>();
   #lastContact: (Contact & Hold) | null = null;
@@ -123,21 +124,22 @@ export class SocketTable implements MemberListener {
     const { end, otherKey, member } = known;
     const other = this.#ends.get(otherKey)?.end;
     const who = member?.name;
-    // A connection is internal to the run if its other end is known, or if a process has reported beginning
-    // it. A client that exits or gives up early reports only that beginning.
+    // A connection is internal if the socket at its other end also belongs to the run. A client that exits or
+    // gives up early never reports that socket's state, so its report that it began to connect counts too.
     known.isPaired ||= other !== undefined || this.#begun.has(otherKey);
     if (known.isPaired || end.peer === 'inside') {
       const isUnread = other !== undefined && hasUnread(end, other);
       const isUnaccepted = !known.isPaired && !end.isClosed;
       return isUnread || isUnaccepted ? { ...IN_FLIGHT, who } : null;
     }
-    // A database connection is judged by the process that owns it, which parses its protocol.
+    // Ignore connections to databases such as PostgreSQL here. The client's process parses their protocol,
+    // and reports pending queries itself.
     if (end.peer === 'database') return null;
     if (end.peer === 'unknown' && this.#ownPaths.has(end.name)) return null;
     const cause = causeOutside(end, rule);
     const contact = known.contactMs === null ? null : contactOf(end, this.#rule, known.contactMs);
-    // For the launcher's own sockets, a closed connection does not delay clock jumps. Its client must have
-    // been a program of this run, such as redis-cli, because no others know the port.
+    // `member` is null for a socket of the launcher itself. Once closed, such a socket does not delay clock
+    // jumps. Only programs of this run know the port, so the client was one of them, such as redis-cli.
     if (member === null) return cause ?? (end.isClosed ? null : whileInEffect(contact, rule));
     if (contact !== null && contact.untilMs > (this.#lastContact?.untilMs ?? 0))
       this.#lastContact = { ...contact, who };

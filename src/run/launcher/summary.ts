@@ -13,7 +13,8 @@ const MIN_LISTED_MS = 300;
 const MAX_LISTED = 5;
 const MAX_NAMES = 4;
 /**
- * The real time that waits must have taken before advice on them is printed. Less does not explain a timeout.
+ * Advice on how to shorten a wait is printed only if such waits took at least this much real time. Shorter
+ * waits would not explain a test's timeout.
  */
 const MIN_REMEDIED_MS = 1000;
 /** The smallest difference between Date.now() and the real date that the summary mentions. */
@@ -115,8 +116,8 @@ export class Summary implements MemberListener {
   }
 
   /**
-   * Prints the random seed after a failure, unless only the test files' own nodes were used, which print
-   * theirs.
+   * Prints the random seed of the launcher's nodes after a failure. It prints nothing if the tests have used
+   * only nodes that they started themselves, because those nodes print their own seed.
    */
   noteRandomSeed(hasHadClient: boolean): void {
     if (!hasHadClient && this.#names['own-nodes'].size + this.#names['shared-nodes'].size > 0) return;
@@ -134,8 +135,9 @@ export class Summary implements MemberListener {
   }
 
   /**
-   * After a failure, suggests the option `port` if the cluster does not announce its seed address. Announcing
-   * it by default would lead clients without redirects to a real server.
+   * After a failure, suggests the option `port` if clients connect to a fixed port, such as 7000, while the
+   * cluster announces different ports. The fixed port is not announced by default, because a client whose
+   * sockets are not intercepted could reach a real server there.
    */
   noteUnannouncedSeed({ cluster, server, servers, addresses }: SetupOptions): void {
     if (cluster === undefined || cluster.port || cluster.mapAddresses) return;
@@ -167,8 +169,8 @@ export class Summary implements MemberListener {
    * @param realMs how long the command ran.
    */
   print(realMs: number, hasFailed: boolean, isVerbose: boolean): void {
-    // The remaining time counts as computing: if the command ends while busy, its last stretch is not
-    // recorded.
+    // Count the real time that has no recorded cause as computing. Such time is left over when the command
+    // exits while it is busy.
     const restMs = [...this.#spent.values()].reduce((rest, ms) => rest - ms, realMs);
     if (this.#spent.size > 0 && restMs > 0)
       this.addRealTime({ kind: 'computing', what: '', who: this.lastBusy }, restMs);

@@ -25,7 +25,8 @@ import type { RunOptions } from './options.js';
 
 const FORWARDS = 'forwards';
 /**
- * The limit on published container addresses. Only the newest are kept, to fit in an environment variable.
+ * How many addresses of emulated containers are passed on to the run's processes. Only the newest are passed,
+ * because the list must fit in an environment variable.
  */
 const MAX_FORWARDS = 100;
 
@@ -115,8 +116,10 @@ export class TreeNodes {
   }
 
   /**
-   * Returns the topology found at each address of a client. The list is empty if the client has used other
-   * nodes, or is meant to fail.
+   * Pairs the topology that a client has expected with what the launcher runs at each of its addresses. The
+   * result is used to suggest missing options. Addresses of the suite's own servers, and those that the user
+   * lists in `passThrough` or `unreachable`, are left out. The list is empty if none of the remaining
+   * addresses is known to the launcher or has had a failed connection.
    */
   attemptsOf({ addresses, ...expected }: Expectation, failedPorts: readonly number[]): ClientAttempt[] {
     const { book } = this.boundary;
@@ -138,7 +141,8 @@ export class TreeNodes {
   }
 
   /**
-   * Records that a stand-in server has opened or closed an address, which is never redirected from then on.
+   * Records that an emulated redis-server or container has started or stopped listening at an address. In
+   * both cases, the address is no longer redirected to the launcher's nodes.
    */
   own(address: string, isOpen: boolean): void {
     const { own } = this.boundary.book;

@@ -116,7 +116,8 @@ export class Tree {
     this.#cleanups.push(startWatchdog(pid, [this.#folder, ...caFolders]));
     children.addCommand({ token: COMMAND_TOKEN, pid, name: program.name, waitsFor: program.waitsFor });
     noteProgram(journal, program);
-    // Tests expect a server that answers at once, so its code is compiled while the command starts.
+    // Warm up the nodes' code while the user's command starts, because tests expect even the first reply at
+    // once.
     for (const handle of nodes.handles) warmUp(handle, warmUpForSuite);
     const timer = setInterval(() => journal.catchUp(), NOTICE_MS);
     try {
@@ -162,7 +163,8 @@ export class Tree {
   async advise(given: RunArguments, hasFailed: boolean, composition?: Composition): Promise<boolean> {
     if (!hasFailed && (composition !== undefined || this.#failedPorts.size === 0)) return false;
     const { own } = this.nodes.boundary.book;
-    // Ports that have had a server need no advice: a connection there fails because a test has stopped it.
+    // Give no advice for a port at which the suite has run its own server. Connections to such a port fail
+    // because a test has stopped that server.
     const ports = [...this.#failedPorts].filter(
       (port) => port !== REDIS_PORT && !own.stateOf(`localhost:${port}`),
     );

@@ -1,6 +1,7 @@
 /**
- * A program that outlives a launcher which is killed, ends its command and removes its files. Its arguments are the command's pid and
- * the paths. The launcher holds its standard input open, and kills it at a regular end.
+ * A program that cleans up if `redis-test-cluster run` is killed: it ends the user's command and removes the
+ * temporary files. Its arguments are the command's pid and the paths to remove. It detects the kill by the
+ * end of its standard input, which `run` holds open. At a normal exit, `run` kills the watchdog.
  */
 import { rmSync } from 'node:fs';
 import { signalTree } from '../../cli/starters.js';

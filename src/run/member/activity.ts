@@ -115,8 +115,8 @@ export class Activity implements WorkHolder {
 
   hold(promise: unknown, what: string): Promise<unknown> {
     const wake = (): void => this.note();
-    // The settlement is noted explicitly, because V8 resolves this promise without a callback that async
-    // hooks see.
+    // Mark the thread as active when the promise settles. Async hooks would miss that moment, because V8
+    // settles this promise without a callback that they see.
     void Promise.resolve(promise).then(wake, wake);
     return this.#work.hold(promise, what);
   }
@@ -129,7 +129,7 @@ export class Activity implements WorkHolder {
     if (awaitsFirstTick()) return 'the first sample of monitorEventLoopDelay()';
     const [work] = this.#work.pending;
     const isWriting = this.#isWriting();
-    // Watched files are checked only while the thread is idle, because an active thread prevents a jump
+    // Look for pending file changes only if the thread is idle. While it is active, no time is skipped
     // anyway.
     if (work === undefined)
       return isWriting

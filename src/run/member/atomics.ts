@@ -8,15 +8,16 @@ import { startClientTimer } from '../../runtime/natives.js';
 import type { Patches } from '../../runtime/patches.js';
 
 /**
- * Atomics.wait() is split into slices. They are this short after a poll by the launcher, because the next
- * poll follows at once, and then grow.
+ * A long Atomics.wait() is split into short waits, between which the thread answers the launcher's polls.
+ * This is the length of the first wait after a poll. It is short because the next poll follows at once. Each
+ * further wait is twice as long, up to LONGEST_SLICE_MS.
  */
 const FIRST_SLICE_MS = 0.2;
 const LONGEST_SLICE_MS = 16;
 
 /**
- * How long a thread waits for Atomics.notify() after the value has changed. The limit is needed because a
- * notification from WebAssembly is not counted, and may have been missed.
+ * How long the patched Atomics.wait() waits for Atomics.notify() once the shared value has changed. The
+ * notification may already be over: one from WebAssembly bypasses our patch, and so goes unnoticed.
  */
 const NOTIFICATION_MS = 100;
 const NOTIFICATIONS = 'redis-test-cluster.notifications';
@@ -70,8 +71,8 @@ export function patchWait(patches: Patches, waiter: Waiter): void {
       }
       if (result !== 'timed-out' || waiter.nowMs >= endMs) {
         waiter.onWake();
-        // 'not-equal' becomes 'ok', because a value that changed between two short waits means a missed
-        // notification.
+        // Return 'ok' instead of 'not-equal'. The value has changed between two of our short waits, so one
+        // uninterrupted Atomics.wait() would have been notified and returned 'ok'.
         return result === 'timed-out' ? result : 'ok';
       }
       if (isAsked) waiter.answerWhileWaiting(endMs);

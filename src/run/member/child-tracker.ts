@@ -114,7 +114,8 @@ export class ChildTracker {
   }
 
   /**
-   * Registers a child. It is reported through the journal, because this thread may end before its next poll.
+   * Registers a child process or thread, and returns its token. The launcher is told at once through the
+   * run's shared file, because this thread may exit before the launcher polls it again.
    */
   #add(child: Omit<Child, 'token'>, isWorking: () => boolean | null): string {
     const { token } = this;

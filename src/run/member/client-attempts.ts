@@ -26,8 +26,9 @@ export function noteClientAttempts(patches: Patches, journal: Journal): void {
 }
 
 /**
- * Reports a native client's addresses to the launcher. Its errors cannot be observed, so every unknown
- * address is reported as refused, which is what the guard does with it.
+ * Tells the launcher which addresses a native client, such as valkey-glide, connects to. The errors of such a
+ * client cannot be observed. But this package refuses every unknown address, so those are reported as
+ * refused.
  */
 export function noteNativeAttempt(journal: Journal, book: AddressBook, expectation: Expectation): void {
   journal.appendOnce({ kind: 'expected', expectation });

@@ -108,16 +108,16 @@ export class Follower implements Waiter {
   onQuestion(): void {
     this.#isAsked = true;
     this.#catchUp();
-    // The journal is read because a stand-in server may have started at an address that this thread is
-    // connected to.
+    // Read the updates from the run's other processes. The suite may have started an emulated redis-server at
+    // an address that this thread is connected to.
     this.#parts.journal.catchUp();
     const turn = this.#answers;
     const afterTurn = (run: () => void): void => this.#activity.unnoticed(() => nextTurn(run));
     const answer = (): void => {
       if (turn === this.#answers) this.#answer();
     };
-    // With signal listeners, the answer waits one more event loop turn, since a signal that arrives with the
-    // poll is delivered only then.
+    // If the process listens for signals, answer the launcher one event loop turn later. A signal that
+    // arrives together with the launcher's poll reaches its listeners only in that turn.
     const answerSoon = (): void => afterTurn(this.#activity.hearsSignals ? () => afterTurn(answer) : answer);
     const nextMs = this.#needsRearming ? this.#timers.outlook.nextMs : Number.POSITIVE_INFINITY;
     const isDue = nextMs < machineMs() + DUE_MS;
@@ -148,7 +148,8 @@ export class Follower implements Waiter {
     try {
       return wait();
     } finally {
-      // Postpone the timers by the blocked time. If libuv then wakes too early, Node.js schedules them again.
+      // Postpone all timers by the time for which the thread was blocked. libuv still wakes at the old due
+      // time. That is harmless, because Node.js then schedules the timers again.
       if (this.doubt === null) this.#timers.age(-Math.floor(machineMs() - startMs));
     }
   }
@@ -203,7 +204,8 @@ export class Follower implements Waiter {
     const finite = (ms: number): number | null => (Number.isFinite(ms) ? ms : null);
     const answer: Answer = {
       kind: 'answer',
-      // The end of background work counts as activity, because it may have no callback that async hooks see.
+      // The thread also counts as active if its background work has ended since the last answer. Such work
+      // can end without a callback that async hooks see.
       isActive: this.#activity.take() || (this.#wasHeld && hold === null),
       hold,
       nextMs: finite(untilMs ?? nextMs + this.#offset.ms),

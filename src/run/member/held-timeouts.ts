@@ -14,18 +14,22 @@ export class HeldTimeouts implements TimeoutHolder {
   readonly #timers: TimerLists;
   readonly #offset: Offset;
   /**
-   * The stack that created each timer. It is evaluated later, since only the caller of hold() knows the
-   * runners.
+   * The call stack that created each timer. It shows whether the timer is a test runner's timeout. That check
+   * waits until hold() is called, whose caller knows how to recognise a runner's stack frames.
    */
   readonly #stacks = new WeakMap<object, CallSites>();
   /** For each timeout timer of the test runner, the skipped time that does not count against it. */
   readonly #creditsMs = new WeakMap<object, number>();
   readonly #deadlines = new WeakMap<object, RunnerDeadline>();
-  /** The runner's timeout timers that each pending call, such as advance(), exempts from clock jumps. */
+  /**
+   * One list of the test runner's timeout timers for each pending call such as advance(). Skipped time does
+   * not count against those timers until the call ends.
+   */
   readonly #holds = new Set<readonly object[]>();
   /**
-   * The intervals that always stay in real time, because each tick would end a jump: the runner's progress
-   * display, and an HTTP server's connection check, whose timeouts count real time anyway.
+   * The setInterval() timers that always run in real time, because a clock jump would otherwise stop at each
+   * tick. One kind is the test runner's progress display. The other is an HTTP server's check for timed-out
+   * connections, which measures real time anyway.
    */
   #intervals: readonly object[] = [];
 
@@ -39,8 +43,8 @@ export class HeldTimeouts implements TimeoutHolder {
    */
   onTimer(timer: object, hook: (...args: never[]) => void): void {
     const { repeats, isOfAbortSignal } = new RunningTimeout(timer);
-    // AbortSignal timers are skipped, because node-redis creates one for each command and stacks are
-    // expensive.
+    // Capture no stack for the timer of AbortSignal.timeout(). node-redis creates one for each command, and
+    // capturing a stack is slow.
     if (isOfAbortSignal) return;
     const sites = captureCallSites(hook, FRAMES);
     if (!repeats) this.#stacks.set(timer, sites);
@@ -79,8 +83,8 @@ export class HeldTimeouts implements TimeoutHolder {
     this.#stacks.delete(timer);
     if (sites === undefined || !frames.startsTimeout(sites)) return this.#creditsMs.has(timer);
     this.#creditsMs.set(timer, 0);
-    // The skipped time is subtracted from the next clock reading, because vitest and Mocha measure a test's
-    // duration right after they clear its timer.
+    // Right after vitest and Mocha clear a test's timeout timer, they read the clock to check the test's
+    // duration. Subtract the skipped time from that one reading, so that the test does not seem too slow.
     const onCleared = (): void => {
       if (frames.checksDuration(captureCallSites(onCleared, FRAMES).slice(1)))
         this.#offset.reduceNextReading(this.#creditsMs.get(timer) ?? 0);

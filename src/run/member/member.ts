@@ -59,8 +59,8 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
   if (isMainThread) wrapNode(process.env, folder);
   // The control address is restored, because a task runner may have dropped that variable.
   if (token === '') process.env[CONTROL] ??= services.variables[CONTROL];
-  // The module loader thread (null token) does not connect, because it polls and so is never idle. Its parent
-  // reports when it is working.
+  // The token is null in the module loader thread of Node.js. That thread does not connect to the launcher,
+  // because it polls for requests and would never look idle. Its parent thread reports when it is working.
   const connection =
     token === null
       ? null
@@ -155,7 +155,8 @@ function nameOfThread(): string {
 function peerAt(address: Address, book: AddressBook): SocketEnd['peer'] {
   const ownership = book.own.stateOf(address);
   if (ownership === 'open') return 'inside';
-  // In the state `closed`, the suite has only checked that the port is free, so the peer may be any server.
+  // `closed` means that the suite has listened at this port only to check that it is free. Whatever listens
+  // there now need not be Redis.
   return ownership !== 'closed' && book.isMeantAsReal(address) ? 'redis' : 'unknown';
 }
 

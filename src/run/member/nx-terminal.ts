@@ -1,7 +1,7 @@
 /**
- * Keeps the wrapper scripts first on the PATH of Nx tasks. In a terminal, Nx starts them through an addon
- * with the folder of Node.js in front, which would hide the wrappers of node and of a redis-cli in that
- * folder.
+ * Keeps our wrapper scripts for node and redis-cli first on the PATH of Nx tasks. In a terminal, Nx starts
+ * tasks through a native addon and puts the folder of Node.js first. The real node, and any redis-cli in that
+ * folder, would then be found before the wrappers.
  */
 import type { Variables } from '../../kit/addresses/environment.js';
 import { withWrappersFirst } from '../../kit/processes/wrappers.js';

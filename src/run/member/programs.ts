@@ -18,7 +18,7 @@ const SYSTEM_QUERY =
 /** The browsers of end-to-end tests, with their drivers and video recorder. */
 const BROWSER =
   /^((google[- ])?chrom(e|ium)|headless_shell|firefox|geckodriver|msedge|microsoft[- ]edge|pw_run|ffmpeg)/i;
-/** Matches further shell built-ins, which start no program. */
+/** Matches shell built-ins such as `read` and `shift`, which start no program. */
 const BUILT_IN =
   /^(break|continue|declare|disown|getopts|hash|jobs|let|local|popd|pushd|read|readonly|return|shift|shopt|trap|type|ulimit|umask)$/;
 /** Matches a path in node_modules/.bin. Such a tool is assumed to run on Node.js. */
@@ -50,14 +50,16 @@ export function noteProgram(journal: Journal, program: Program): void {
 export function programOf(options: SpawnOptions): Program {
   const plan = planOf(options);
   const variables = variablesOf(options);
-  // `node --run` and nested shells are judged by the programs in their scripts.
+  // Collect the programs that the command runs directly. For `node --run` and `sh -c`, take the programs in
+  // the script instead of node or sh itself.
   const near = plan.steps.filter(
     ({ origin, words }) => (origin === 'command' || origin === 'inner') && words.length > 0,
   );
   const steps = near.filter((step) => !step.hasInner);
   const hasInner = steps.length < near.length;
   const others = plan.runsOnlyNode ? [] : steps.filter((step) => step.name !== 'cd' && !isNode(step));
-  // A command under `timeout` does not merely wait for Node.js, because `timeout` has a real timer.
+  // Check that the command just runs its programs one after another. The `timeout` program rules that out,
+  // because its own timer runs in real time while it waits.
   const isSequential =
     !hasInner &&
     !steps.some((step) => step.isInPipeline || step.isInBackground || step.prefixes.includes('timeout'));
@@ -70,14 +72,15 @@ export function programOf(options: SpawnOptions): Program {
     [...folders, ...(hasInner ? [join(folder, 'node_modules/.bin')] : [])].some((one) =>
       existsSync(join(one, name)),
     );
-  // Check that the shell process remains a shell that only waits for its children. If it execs its last
-  // program or sources a script, it may do other work while its Node.js child runs.
+  // Check that the shell only waits while its Node.js child runs. That is not certain if it sources a script.
+  // Nor is it certain if its last command is an unknown program, because a shell may exec() that program.
   const staysShell =
     plan.hasShell &&
     (process.platform === 'win32' ||
       others.every((step) => (step === steps.at(-1) ? isTool(step) : !INCLUDES.test(step.name))));
-  // No warning is needed if none of the script's programs is installed, because the shell reports that
-  // itself. A single installed program could install the others or change the PATH.
+  // If none of the script's programs is installed, do not warn that they could reach a real Redis. The shell
+  // will report them as not found. All must be missing, because one installed program could install the rest
+  // or change the PATH.
   const areMissing =
     process.platform !== 'win32' &&
     'PATH' in variables &&
@@ -96,7 +99,8 @@ export function programOf(options: SpawnOptions): Program {
       isWrappedClient(name)
     )
       return true;
-    // A Makefile or script file needs no warning about missing redirects if none of its programs does.
+    // For make or a script file, check the programs that it runs. If none of them could reach a real Redis,
+    // no warning is needed.
     const programs = descendants.filter((one) => one.words.length > 0 && !one.hasInner);
     return (
       programs.length > 0 &&
@@ -111,8 +115,8 @@ export function programOf(options: SpawnOptions): Program {
     waitsFor: isSequential && isOnlyNode ? 'any' : isSequential && staysShell ? 'child' : 'none',
     uncovered: (areMissing ? [] : others).filter((step) => !isCovered(step)).map(({ name }) => name),
     isNode: isOnlyNode,
-    // Only Linux's /proc shows every background program. A package manager's script is checked at its own
-    // spawn.
+    // Look for `&` and setsid in the command's text. Linux needs no such guess, because /proc shows every
+    // background program. A script of `npm run` is checked later, when npm spawns it.
     mayDetach:
       process.platform !== 'linux' &&
       !plan.runsOnlyNode &&

@@ -54,8 +54,8 @@ export interface Answer {
   /** The pending background work or database query for which this thread needs real time, or null. */
   readonly hold: Cause<'work' | 'database'> | null;
   /**
-   * The due time of the thread's next timer on the shared clock, or null. TimerOutlook describes this field,
-   * `goalMs` and `isAwaited`.
+   * When the thread's next timer is due, on the clock that all processes share. It is null without a timer.
+   * See the type TimerOutlook for details on this field and the next two.
    */
   readonly nextMs: number | null;
   readonly goalMs: number | null;
@@ -67,8 +67,8 @@ export interface Answer {
   /** The tokens of the thread's child processes and workers that are alive and may be working. */
   readonly offspring: readonly string[];
   /**
-   * Whether the thread is entering a synchronous spawn. It then reports unasked, and is silent until that
-   * ends.
+   * Whether the thread is about to block in a call such as spawnSync(). It then sends this status without
+   * being polled, and answers no polls until the call returns.
    */
   readonly isBlocked: boolean;
 }
@@ -78,7 +78,8 @@ export type Message =
   | Answer
   | { readonly kind: 'unblocked' }
   /**
-   * The thread has begun a connection, which may be gone before its next answer. `key` is as in SocketEnd.
+   * The thread has begun to connect a socket. This is reported at once, because the socket may be closed
+   * before the launcher's next poll. `key` identifies the socket, like SocketEnd.key.
    */
   | { readonly kind: 'connecting'; readonly key: string };
 
@@ -89,8 +90,10 @@ export interface Child {
   readonly pid: number | null;
   readonly name: string;
   /**
-   * Which Node.js descendant the process merely waits for, judging by its command line: `any` descendant,
-   * only a direct `child`, or `none`.
+   * Whether the process does nothing but wait for Node.js, judging by its command line.
+   * - `any`: it runs only Node.js, which may be the process itself or any descendant.
+   * - `child`: it is a shell, which only waits while Node.js runs as its direct child.
+   * - `none`: it may do work of its own.
    */
   readonly waitsFor: 'any' | 'child' | 'none';
 }
@@ -121,7 +124,8 @@ export type Entry =
   | SharedEntry
   | { readonly kind: 'child'; readonly parent: string; readonly child: Child }
   /**
-   * A process has joined the run. This is in the journal because it may exit before its socket is accepted.
+   * A Node.js process has started in the run. The `hello` message on the socket is not enough, because the
+   * process may exit before the launcher accepts its connection.
    */
   | { readonly kind: 'joined' }
   /**
@@ -135,12 +139,17 @@ export type Entry =
   | { readonly kind: 'refused'; readonly port: number }
   | { readonly kind: 'notice'; readonly text: string }
   /**
-   * For the summary: a script may have left a program in the `background`, or an address was `redirected`
-   * although a test may expect it to fail.
+   * Facts that may explain a slow or failed run in the summary at its end.
+   * - `background`: the command `name` may have left a program running in the background.
+   * - `redirected`: a connection to the remote address `name` went to the nodes, although no option lists
+   *   that address. A test may have expected this connection to fail.
    */
   | { readonly kind: 'background' | 'redirected'; readonly name: string }
   /**
-   * For the summary: a process has started nodes (`own-nodes`), used the launcher's (`shared-nodes`), used a
-   * `database`, or started a program without redirects (`uncovered`).
+   * Facts about a process, for the summary at the end of the run.
+   * - `own-nodes`: it has started nodes of its own.
+   * - `shared-nodes`: it has used the nodes that `redis-test-cluster run` has started.
+   * - `database`: it has used a database such as PostgreSQL.
+   * - `uncovered`: it has started a program whose connections cannot be redirected to the nodes.
    */
   | { readonly kind: 'own-nodes' | 'shared-nodes' | 'database' | 'uncovered'; readonly name: string };

@@ -12,8 +12,9 @@ import type { Services } from './protocol.js';
 
 export class Redirects {
   /**
-   * Whether this process lets unknown Redis addresses pass. It is set in the helper that rewrites the
-   * arguments of the emulated redis-cli, because that program refuses them itself.
+   * Whether this process allows unknown Redis addresses instead of refusing them. It is true only in the
+   * helper process that rewrites the arguments of our emulated redis-cli. That redis-cli refuses such
+   * addresses itself.
    */
   leavesRefusals = false;
   readonly #journal: Journal;
@@ -22,8 +23,9 @@ export class Redirects {
   readonly #member: JournalMember;
   #services: Services | undefined;
   /**
-   * The node:vm contexts that may be running the test file, as under Jest: the latest one with its own
-   * `process` object, and newer ones, which may still get one.
+   * The node:vm contexts in which a runner such as Jest may be running the test file, newest first. The test
+   * file's context is the newest one with its own `process` object. Newer contexts are kept too, because they
+   * may still get such an object.
    */
   #sandboxes: WeakRef<object>[] = [];
 
@@ -68,8 +70,8 @@ export class Redirects {
   }
 
   onSandbox(globals: object): void {
-    // Bound the list by dropping the vm contexts without a `process` object, which keeps that of the test
-    // file.
+    // Keep the list short by dropping the vm contexts that have no `process` object. The test file's context
+    // has one, so it stays.
     if (this.#sandboxes.length > 100)
       this.#sandboxes = this.#sandboxes.filter((one) => 'process' in (one.deref() ?? {}));
     this.#sandboxes.unshift(new WeakRef(globals));
@@ -82,8 +84,8 @@ export class Redirects {
 
   refusalOf(address: Address, expected?: Expectation): Error | null {
     if (this.leavesRefusals) return null;
-    // Allow a server that any process of the run has started. A test file's own address book does not list
-    // them all.
+    // Allow the connection if any process of the run has started a server at this address. This checks the
+    // run's table of addresses, because a test file's own table does not list all those servers.
     if (this.boundary.book.isMeantAsReal(address)) return null;
     return refuseUnlisted(address, expected, (text) => this.#journal.appendOnce({ kind: 'notice', text }));
   }

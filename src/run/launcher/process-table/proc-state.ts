@@ -36,8 +36,8 @@ const CALLS: Readonly<Record<string, SystemCall>> = {
 const NO_TIMEOUT = /^0x(0|f{8}|f{16})$/;
 
 /**
- * Classifies a process whose main thread is asleep. Only that thread's timeout counts, because idle pool
- * threads always have one.
+ * Finds out what a process waits for when its main thread is asleep. Only the main thread's system call is
+ * checked for a timeout, because the idle threads of a thread pool always wait with one.
  */
 export function stateOfSleeper(pid: number, name: string, hasThreads: boolean): ProcessState {
   if (hasThreads && !areThreadsAsleep(pid)) return 'running';

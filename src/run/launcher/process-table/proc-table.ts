@@ -12,8 +12,8 @@ import {
 } from './process-table.js';
 
 /**
- * How often /proc is scanned in a row. A process that ends during a scan may leave a child that the scan
- * missed.
+ * The most scans of /proc in one attempt to list the processes. A scan may need repeating, because a process
+ * that exits during it can leave a child that the scan missed.
  */
 const MAX_SEARCHES = 3;
 /** The positions of `num_threads`, `vsize` and `startcode` among the numbers after the state in /proc/PID/stat. */
@@ -69,8 +69,8 @@ export class ProcTable implements ProcessTable {
       else ours.delete(pid);
     }
     if (entries.length < pids.size) {
-      // A new scan is forced, because an ended process may have left a child that had a pid but no /proc
-      // entry yet.
+      // A process has exited, so force a new scan. It may have left a child that the last scan missed,
+      // because a new process gets its pid before it appears in /proc.
       this.#lastPid = 0;
       return 'changing';
     }
@@ -125,8 +125,8 @@ export class ProcTable implements ProcessTable {
 }
 
 function entryOf(pid: number, { parent, title, letter, threads }: Status): ProcessEntry {
-  // Node.js 24 shows as "MainThread", and a stand-in under the real program's name, so the executable
-  // decides.
+  // Two kinds of process names are misleading, so check the executable for them. Node.js 24 calls itself
+  // "MainThread". Our scripts that emulate programs such as redis-server use the real program's name.
   const name = /^(redis|valkey)-|MainThread$/.test(title)
     ? (interpreterOf(pid) ?? title.replace(/.*MainThread$/, 'node'))
     : title;

@@ -62,15 +62,16 @@ export class PsTable implements ProcessTable {
     for (const pid of [...accounted, ...started]) if (rows.has(pid)) ours.add(pid);
     const count = ours.size;
     for (const pids of [ours, this.#others]) for (const pid of pids) if (!rows.has(pid)) pids.delete(pid);
-    // A process that has just ended may have left a child that the list does not have yet.
+    // The output of `ps` counts as incomplete if one of the command's processes has just exited. That process
+    // may have left a child that `ps` has missed.
     const isComplete = ours.size === count && (await this.#adoptOrphans(rows));
     for (const pid of ours) for (const row of rows.values()) if (row.parent === pid) ours.add(row.pid);
     const isListed = (pid: number): boolean => ours.has(pid) && !accounted.has(pid);
     const entries = [...rows.values()].filter(
       (row) => isListed(row.pid) && (!row.isZombie || isListed(row.parent)),
     );
-    // A snapshot is trusted only when it repeats, because `ps` reads the states after the list of pids, and a
-    // shell may start a child in between.
+    // Trust the output of `ps` only if it is the same twice in a row. `ps` first lists the pids and then
+    // reads their states. A shell that starts a child in between looks idle, and the child is missing.
     const listed = entries.map(({ pid, state }) => [pid, state === 'passive']).join();
     const isStable = listed === this.#listed;
     this.#listed = listed;

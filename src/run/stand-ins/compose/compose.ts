@@ -33,7 +33,10 @@ export interface ServiceAddresses {
 export interface Composition {
   readonly options: Pick<SetupOptions, 'servers' | 'cluster' | 'sentinel' | 'unreachable'>;
   readonly seats: readonly ServiceAddresses[];
-  /** The topologies that the options may add, because a service was skipped and the others do not form them. */
+  /**
+   * The topologies that the project's options may start in addition to the Compose services. A topology is
+   * listed if a Redis service could not be emulated, and the emulated services do not form that topology.
+   */
   readonly missingTopologies: readonly ('cluster' | 'sentinel')[];
   /** The full report of which services are started and which are skipped. */
   readonly report: string;
@@ -79,7 +82,8 @@ export async function readCompose(files: readonly string[], environment = proces
     2 * KINDS.indexOf(kind) + Number(!nodes[0].published.includes(USUAL_PORT));
   const groups = groupsOf(reading.servers, reading.creations[0], reading.addedNodes, (server, why) => {
     reading.skip(server.service, why);
-    // In a shared network, another service has published the server's ports.
+    // With `network_mode: service:NAME`, the skipped server's ports are published by the service NAME. Make
+    // those addresses unreachable too.
     if (server.networkOwner !== server.service.name) reading.unreachable.push(...addressesOf(server));
   }).sort((one, other) => rank(one) - rank(other));
   if (groups.length === 0)
@@ -108,8 +112,9 @@ export async function readCompose(files: readonly string[], environment = proces
   const warnings = [...reading.skipped, ...warningsOf(groups), ...overrideNotesOf(files)];
   const notes = notesOf(groups, reading.creations.length > 0);
   if (!taken.has(USUAL_ADDRESS) && !unreachable.includes(USUAL_ADDRESS)) {
-    // localhost:6379 stays reachable if the file publishes no ports. Such a file is meant for tests in a
-    // container, which may share the network of a service.
+    // No service is published at localhost:6379, so refuse connections there, as under Docker. The exception
+    // is a file that publishes no ports at all. Its tests are meant to run in a container, where localhost
+    // may be the network of a Redis service.
     const publishes = reading.servers.some(({ service }) => service.isOnHost || service.ports.length > 0);
     if (publishes) unreachable.push(USUAL_ADDRESS);
     const result = publishes
@@ -175,8 +180,8 @@ class Reading {
       service.assertForms();
       this.addedNodes.push(...addedNodesIn(service));
       const creation = creationIn(service, image);
-      // The grokzen image clusters only its own nodes, so its cluster counts only if the service is not
-      // skipped.
+      // The image grokzen/redis-cluster forms a cluster from the nodes in its own container. Do not record
+      // that cluster yet, because the checks below may still skip the service.
       const joinsOwnNodes = image?.kind === 'grokzen' && creation?.by === null;
       if (creation !== null && !joinsOwnNodes) this.creations.push(creation);
       if (creation?.isAllItDoes) return void this.#causes.set(service.name, 'it only creates a cluster');

@@ -111,11 +111,12 @@ function clusterOf(
       ? hosts.includes(host) && ports.includes(port)
       : published.includes(port);
   const listed = addresses.map((address) => all.find((one) => isAt(one, address)));
-  // The cluster's node list is unknown if a script computes the hosts, so that several entries match one
-  // server.
+  // A script may compute the hosts for `--cluster create`, which leaves only the ports to match by. If
+  // several addresses then match the same server, it is unknown which servers form the cluster.
   const isRepeated = new Set(listed).size < listed.length && addresses.some(([host]) => host === '');
   const isKnown = listed.length > 1 && !listed.includes(undefined) && !isRepeated;
-  // For compatibility with 0.8.0, a cluster in a shared network has all nodes if they form equal shards.
+  // With `network_mode: service:NAME`, the cluster also gets the nodes that `--cluster create` does not list,
+  // provided that all nodes divide into equal shards. This keeps the behaviour of release 0.8.0.
   const takesAll =
     listed.some((one) => one !== undefined && one.networkOwner !== one.service.name) &&
     all.length % (1 + replicas) === 0;

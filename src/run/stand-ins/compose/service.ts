@@ -56,7 +56,9 @@ export class Service {
     return [...new Set(this.#layers.flatMap(({ fields }) => Object.keys(fields)))];
   }
 
-  /** The keys that have no effect, although a client may notice them under Docker. */
+  /**
+   * The service's Compose keys that the emulation ignores, although they could affect a client under Docker.
+   */
   get ignored(): string[] {
     const deploy = this.#layers.flatMap(({ fields }) => Object.keys(Object(fields['deploy'])));
     return [
@@ -80,7 +82,8 @@ export class Service {
   }
 
   /**
-   * The networks in which the service's hostnames resolve, or null if it may resolve names in another way.
+   * The names of the Docker networks that the service is in, which decide the hostnames that it can resolve.
+   * It is null if `extra_hosts` or `network_mode` may let it resolve further names.
    */
   get networks(): string[] | null {
     if (this.has('extra_hosts')) return null;

@@ -33,7 +33,10 @@ const WITHOUT_VALUE = /^(NOGC|NO_MEM_POOLS|SAFEMODE|CONCURRENT_WRITE_MODE)$|=/;
 /** The largest value of a `search-` directive. The 64-bit module arguments are clamped to it. */
 const UNLIMITED = 2 ** 31 - 1;
 
-/** The variables of the Redis Stack images, with the module's file and the arguments that an empty variable stands for. */
+/**
+ * The environment variables through which the Redis Stack images pass arguments to modules. Each row has the
+ * variable, the module's file name, and the default arguments.
+ */
 const STACK_VARIABLES = [
   ['REDISEARCH_ARGS', 'redisearch', ['MAXSEARCHRESULTS', '10000']],
   ['REDISTIMESERIES_ARGS', 'redistimeseries', []],

@@ -182,7 +182,10 @@ function assertExecutable(path: string, files: Files): void {
     throw new UnsupportedContainer(`its script ${show(path)} has Windows line endings`);
 }
 
-/** The command line if the container has a docker-entrypoint.sh of its own, which then runs like any other script. */
+/**
+ * Returns the container's command line if the user has supplied a custom docker-entrypoint.sh, and otherwise
+ * null. That file is then interpreted like any other script.
+ */
 function replacedEntrypoint(
   { image, entrypoint, command = [], folder }: ContainerStart,
   files: Files,

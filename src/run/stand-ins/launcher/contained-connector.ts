@@ -1,4 +1,7 @@
-/** The connections that a server within a container opens. Its loopback addresses are its own, and lead to no port of this machine. */
+/**
+ * Handles the outgoing connections of a server in an emulated container. As under Docker, 127.0.0.1 means the
+ * container itself, so it reaches no port of the host machine.
+ */
 import type { OutsideConnector } from '../../../server/virtual-network/node-process.js';
 
 const LOOPBACK = /^(localhost|127(\.\d+){3}|0\.0\.0\.0|::1)$/i;

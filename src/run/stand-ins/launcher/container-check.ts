@@ -82,8 +82,8 @@ export async function checkContainer(
   for (const one of [...scripts, (flag === '-c' ? script : program) ?? '']) shell.assertCanRun(one);
   const ignored = fields.map((name) => `${WITHOUT_EFFECT[name]}()`);
   try {
-    // A missing file counts as empty, because an archive may still bring it. If not, the server fails at its
-    // start.
+    // Treat a missing configuration file as empty, because Testcontainers may still copy it into the
+    // container in a tar archive. If the file never arrives, the server fails when it starts.
     const lines = configurationOf(command, image, files, () => '');
     const last = (name: string): string => lines.findLast((line) => line.name === name)?.args[0] ?? '';
     if (last('unixsocket') !== '') throw new UnsupportedContainer('its server listens on a Unix socket');

@@ -114,8 +114,8 @@ export class Container {
         // real network.
         host.network.reserve(ip, process.options.port, process.name);
         process.outside &&= containedConnector(process.outside);
-        // Apply protected mode to each new client. Images before Redis 7, where any `bind` directive turned
-        // that mode off, are checked only at their start.
+        // Check each new client against `protected-mode`. Images older than Redis 7 have a different rule:
+        // any `bind` directive turns the mode off. They are checked only once, when the container starts.
         const refusal = () => (image.older === undefined ? refusalOfRemoteClient(process) : null);
         this.#listeners = new ContainedListeners(host.pump, process, tls, refusal);
         return this.#listeners;

@@ -1,4 +1,7 @@
-/** Runs the servers that stand in for programs and containers. They have one clock, and reach each other in memory. */
+/**
+ * Runs the built-in servers that replace a suite's redis-server processes and Redis containers. These servers
+ * share one clock, and connect to each other in memory.
+ */
 
 import { resolveStrict } from '../../../base/strict.js';
 import type { HazardDetector } from '../../../kit/testkit/hazards/hazard-detector.js';
@@ -69,7 +72,10 @@ export class Host {
     return this.pump.clock.nowMs();
   }
 
-  /** Whether a server has ended, and its process or container does not know yet. */
+  /**
+   * Whether a built-in server has shut down, but the redis-server process or container that represents it has
+   * not been told yet.
+   */
   get isEnding(): boolean {
     return this.#ending.size > 0;
   }
@@ -100,7 +106,8 @@ export class Host {
     const { image, argv, source } = start;
     const { pump, network } = this;
     const { version } = image;
-    // All lazy code is loaded now, because these servers would otherwise load it in the middle of a command.
+    // Load all server code that is normally loaded on first use. It would otherwise be loaded in the middle
+    // of a client's command.
     warmUpFully(version);
     const sentinel = argv.includes('--sentinel')
       ? (await import('../../../server/sentinel/index.js')).sentinelMode
@@ -116,8 +123,8 @@ export class Host {
       });
     let server: Server;
     const onExit = (): void => {
-      // An exit counts as traffic, so that it ends a clock jump even if the server has no client and prints
-      // nothing.
+      // Count the server's exit as network traffic, because skipping time stops at traffic. It must stop at
+      // the exit even if the server has no client and prints nothing.
       pump.traffic++;
       if (this.#servers.has(server)) this.#ending.add(server);
     };

@@ -1,6 +1,8 @@
 /**
- * Runs the machine's lsof, fuser, ss or netstat, and names the spawned process of a server as the holder of its ports.
- * The true holder is the launcher, so a script that kills whatever has a port would end the whole run.
+ * Runs the real lsof, fuser, ss or netstat, and corrects the pids in its output. The ports of an emulated
+ * redis-server really belong to the `redis-test-cluster run` process. A script that kills a port's owner
+ * would therefore end the whole run. So the output shows the redis-server process that the suite has spawned
+ * instead.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

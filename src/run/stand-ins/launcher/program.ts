@@ -1,6 +1,7 @@
 /**
- * The process that a suite sees as redis-server or redis-cli. The server itself runs in the launcher, which has its code loaded and
- * has the common clock. This process passes on its output, its signals and its end.
+ * The program that runs when a suite spawns the emulated redis-server or redis-cli. The actual server runs in
+ * the `redis-test-cluster run` process, which has the server code loaded and controls the shared clock. This
+ * program prints the server's output, forwards signals to the server, and exits when the server does.
  */
 
 import { spawn } from 'node:child_process';
@@ -78,8 +79,8 @@ async function run(
     );
     return NOT_FOUND;
   }
-  // A daemon starts serving at once, because its parent has reported the use and handled options like
-  // --version.
+  // The background copy that `daemonize yes` starts can skip the steps below. Its parent has already told the
+  // launcher that the program is used, and has handled options such as --version.
   if (AS_DAEMON in process.env) return await serve(identity, argv);
   const version = await callLauncher(folder, 'release', { program, image }).result;
   if (program.endsWith('-cli')) return await redisCli(words, cliEnvironment(version));

@@ -19,8 +19,8 @@ export class PublishedPorts {
     beforeBind.add(this.#vacate);
     journal.onEntry((entry) => {
       if (entry.kind === 'published' && entry.state === 'wanted') this.#vacate(entry.port);
-      // All ports are released when Docker runs, because its arguments do not show which ports it will
-      // publish.
+      // When the suite runs docker or podman, stop listening at all ports of the Compose services. A real
+      // container may need one of them, and the command line does not show which.
       if (entry.kind === 'uncovered' && /^(docker|podman)/.test(entry.name)) this.close();
       else if (entry.kind === 'uncovered') this.#warnOfTaken();
     });

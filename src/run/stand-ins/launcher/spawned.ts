@@ -20,7 +20,10 @@ export interface Caller {
   readonly gone: Promise<void>;
   onSignal: ((signal: string) => void) | undefined;
   send(event: CallEvent): void;
-  /** Marks the request as merely waiting from now on, so that it no longer prevents clock jumps. */
+  /**
+   * Lets the launcher skip idle time again although this request is still open. Call it once the request only
+   * waits, for example for the server to exit.
+   */
   release(): void;
 }
 
@@ -55,7 +58,8 @@ export async function serveFor(
       printError: (stderr) => caller.send({ stderr }),
     },
     beforeRequest: () => follow(),
-    // The addresses are registered before the ports open, because a retrying client connects at once.
+    // Stop redirecting the server's addresses before it opens its ports. A client that is retrying connects
+    // as soon as they are open.
     onConfigured(values) {
       const former = addresses;
       for (const port of [values.port, values['tls-port']]) vacatePort(port);
@@ -117,8 +121,9 @@ function processTitleOf(values: ConfigValues, argv: readonly string[]): string {
 }
 
 /**
- * Returns the addresses at which a server will listen. A port in use is omitted: the start will fail, and
- * clients must not reach the other server.
+ * Returns the addresses at which a new server will listen, so that clients can be let through to them. A port
+ * that is already in use is left out. The new server will fail to bind it, and clients must not reach the
+ * program that listens there.
  */
 function freeAddressesIn(values: ConfigValues, folder: string, held: readonly string[]): string[] {
   const { port, 'tls-port': tlsPort, unixsocket, bind } = values;

@@ -37,7 +37,10 @@ export class StandIns implements StandInServers {
   readonly #notice: (text: string) => void;
   readonly #server = createServer((socket) => this.#accept(socket));
   readonly #sockets = new Set<Socket>();
-  /** The connections whose requests are being processed, which prevents clock jumps. */
+  /**
+   * The connections of test processes with a request in progress, such as the start of a container. No time
+   * is skipped while there are any.
+   */
   readonly #working = new Set<Socket>();
   readonly #uses = new Map<string, number>();
   #answers: Answers | undefined;
@@ -88,13 +91,15 @@ export class StandIns implements StandInServers {
   }
 
   /**
-   * Calls `start` with the stand-in scripts temporarily on the PATH. If the launcher's other children had
-   * that PATH, they would be mistaken for processes of the user's command.
+   * Calls `start` with our emulated programs, such as redis-server, on the PATH, and then restores the PATH.
+   * The processes of the user's command are recognised by the run's folder in their environment. So the
+   * launcher's own helper processes must not inherit this PATH.
    */
   async withPrograms<Result>(start: () => Promise<Result>): Promise<Result> {
     const list = process.env['PATH'];
     if (list === undefined) return await start();
-    // The stand-ins come last, so that a real program which a script puts on the PATH is preferred too.
+    // The emulated Redis programs go last on the PATH. A real redis-server then wins, even if a script
+    // installs it later.
     process.env['PATH'] = [this.#portTools ?? [], list, this.#programs ?? []].flat().join(delimiter);
     try {
       return await start();
@@ -128,8 +133,9 @@ export class StandIns implements StandInServers {
   }
 
   /**
-   * Writes a script for each Redis and Valkey program that the PATH `list` lacks. Its release is that of
-   * REDIS_TEST_CLUSTER_VERSION, or else of the launcher's nodes, or else the newest.
+   * Writes a script that emulates each Redis and Valkey program that is not on the PATH `list`. The emulated
+   * version is taken from REDIS_TEST_CLUSTER_VERSION, or else from the launcher's nodes. The default is the
+   * newest version.
    */
   #writePrograms(list: string): string[] {
     const ofNodes = this.#nodes.handles.map((handle) => this.#nodes.optionsOf(handle).version);

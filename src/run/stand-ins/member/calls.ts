@@ -54,8 +54,8 @@ export interface ServerRequest {
   readonly folder: string;
   readonly stdin: string;
   /**
-   * Whether the server logs that it reads standard input. It is false if `stdin` is unused or came from
-   * `<(…)`.
+   * Whether the server logs that it reads its configuration from standard input, as `redis-server -` does. It
+   * is false if the `stdin` field is unused, or holds the text of a shell's `<(…)` argument.
    */
   readonly announcesStdin: boolean;
   readonly pid: number;

@@ -51,8 +51,8 @@ export function joinStandIns(
 }
 
 /**
- * Whether this process is the helper (cli-address.cjs) that rewrites the address arguments of redis-cli, and
- * that redis-cli is the emulated one.
+ * Whether this process is preparing a call of our emulated redis-cli, as opposed to a real one. Such a
+ * process runs cli-address.cjs, which rewrites the address in the arguments of redis-cli.
  */
 function wrapsStandIn(folder: string): boolean {
   if (
@@ -121,8 +121,9 @@ function hook(target: Target, handler: Handler, root: object): void {
 }
 
 /**
- * Makes spawn() block, with timers paused, until a stand-in server is ready. Suites sleep only briefly,
- * because a real server starts within milliseconds, but a stand-in needs a start of Node.js.
+ * Makes spawn() of an emulated redis-server block until the server is ready. Timers are paused meanwhile. A
+ * real server starts within milliseconds, so suites sleep only briefly before they connect. The emulated one
+ * takes longer, because it has to start Node.js.
  */
 function awaitSpawnedServers(
   patches: Patches,
@@ -146,7 +147,8 @@ function awaitSpawnedServers(
       while (!withRealFiles(() => existsSync(file)) && machineMs() < endMs) wait(cell, 0, 0, 2);
       journal.catchUp();
     };
-    // A server that reads its configuration from standard input is awaited only after that has been written.
+    // `redis-server -` cannot start before it has read its configuration from standard input. So wait for
+    // such a server only after the caller has closed that stream.
     if (argv.includes('-') || argv[0] === '/dev/stdin') stdin?.once('finish', () => holdTimers(awaitReady));
     else holdTimers(awaitReady);
     return result;

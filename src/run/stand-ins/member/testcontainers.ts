@@ -1,6 +1,7 @@
 /**
- * Lets Testcontainers start a stand-in. All of its own code runs, with its hooks and wait strategies, but it talks to the launcher
- * in place of Docker. Other containers are left to Docker.
+ * Makes Testcontainers start built-in servers instead of Redis containers. The library runs as usual, with
+ * its hooks and wait strategies, but its Docker API calls go to `redis-test-cluster run`. Containers that are
+ * not emulated still go to Docker.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { resolve } from 'node:path';
@@ -73,12 +74,13 @@ export async function startContainer(
   if (isOffered && (await callLauncher(folder, 'accepts', requestOf(builder)).result)) {
     const client = clientOf(library);
     const standIn = await within(client, start);
-    // Reading the journal closes the connections that were redirected from the container's ports before its
-    // start.
+    // Read the launcher's updates, which now list the container's ports. A client that connected to those
+    // ports too early was redirected to the launcher's nodes, and this closes its connection.
     library.member.journal.catchUp();
     return scoped(client, standIn);
   }
-  // The fake Docker client is cleared, because a hook of an emulated container may be starting this real one.
+  // This container needs real Docker. A hook of an emulated container may be starting it, so make sure that
+  // it does not inherit that container's fake Docker client.
   const started = await (openScopes > 0 ? within(undefined, start) : start());
   const allowPorts = (): void => {
     const host = canonicalHost(started.getHost());
