@@ -287,7 +287,7 @@ class Exploration {
     for (let count = 0; isSuspect && count < CONTROL_RUNS && realNowMs() < deadlineMs; count++)
       await this.#runWithoutFaults(withoutFaults);
     if (late.size === 0) return confirmed;
-    // Regroup, because an error that first looked like a hang can belong to a confirmed finding.
+    // Merge the confirmed findings with the errors that first looked like hangs, since they can be the same.
     for (const group of confirmed) late.add(group, group);
     return late.groups;
   }

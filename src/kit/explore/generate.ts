@@ -23,8 +23,8 @@ const WAIT_MARGIN_MS = 50;
  */
 const SHORT_WAIT_MS = 1000;
 /**
- * The number of equal commands after which an overtaking client counts as looping, so that a `reorder` stops
- * waiting for more.
+ * The fault `reorder` delays a command until another client has sent its own commands. After this many equal
+ * commands, that client counts as being in a loop, and the delay ends.
  */
 const LOOP_ROUNDS = 3;
 

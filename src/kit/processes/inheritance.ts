@@ -26,7 +26,7 @@ const STARTING_HOST = 'redis-test-cluster-was-still-starting.invalid';
 /** A closed port, which is given to a program whose connection must be refused. */
 export const NOWHERE_ADDRESS = { host: '127.0.0.1', port: 1, isSecure: false };
 
-/** The parent's redirects at the time when it started the child. */
+/** What a child process gets from its parent at its start: which Redis addresses lead to which nodes. */
 export interface Inheritance {
   /** A copy of the parent's address book, which is used if the journal file is gone. */
   readonly book?: AddressBookData;

@@ -398,8 +398,7 @@ export class FileScope implements FileClockPolicy {
     await scope.closed;
   }
 
-  // The implementation of FileClockPolicy, which the scope calls
-
+  /** The reason why the file's clock has to run at real speed now, or null if it may jump. */
   get demandForRealSpeed(): SlowCause | null {
     if (!this.#areTestsRunning) return OUTSIDE_TESTS;
     if (this.#budgetLeftMs <= 0) return USED_UP_TIMEOUT;

@@ -4,8 +4,8 @@ import type { Work } from '../waiting/real-work.js';
 import type { SlowKind } from './speed/causes.js';
 
 /**
- * Real work no longer stops the clock after this many rounds of the driver's loop without any. Otherwise an
- * endless loop around setImmediate() would make unrelated operations share one `maxHold`.
+ * A series of I/O operations counts as ended after this many rounds of the clock's loop without I/O. Otherwise,
+ * beside an endless loop of setImmediate(), unrelated operations would count against the same `maxHold`.
  */
 const GAP_ROUNDS = 20;
 /**

@@ -29,9 +29,9 @@ type PlainStep = readonly [
 
 interface Texts {
   readonly argvs: (readonly ByteString[])[];
-  /** The writes of each script, by the script's index in the page. */
+  /** The writes of each script, by the script's index in `argvs`. */
   readonly steps: Record<number, readonly PlainStep[]>;
-  /** The elements that each pop command returned, by the command's index in the page. */
+  /** The elements that each pop command returned, by the command's index in `argvs`. */
   readonly popped: Record<number, readonly ByteString[]>;
 }
 

@@ -117,7 +117,7 @@ export class NodeAddresses {
     return this.areOwn ? new Map() : nodesByPort(this.#kit, (name) => this.#addressesOf(name).includes(ip));
   }
 
-  /** Whether this port of the node's made-up address leads other nodes to its client port. */
+  /** Whether the node accepts commands at this port of its simulated IP address, such as 6379. */
   isClientPort(node: TestNode, port: number): boolean {
     if (!this.areOwn || port === node.port) return true;
     return port === STANDARD_PORTS[node.process.options.sentinel === undefined ? 'data' : 'sentinel'];

@@ -65,8 +65,8 @@ export class TwoClocks {
       this.endOutage();
       return await fastForward();
     }
-    // Collect clients' commands for one more turn of the event loop, because node-redis creates a command
-    // some ticks after the user's call. No fast-forward ends before that turn.
+    // Note the commands that were sent during the outage for one more turn of the event loop, because node-redis
+    // creates a command some ticks after the user's call. Every fast-forward takes at least that turn.
     nextTurn(() => this.#requests.stopCollecting());
     const wasDown = this.#isDown;
     const leadMs = this.#leadMs;
