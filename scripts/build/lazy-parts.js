@@ -73,6 +73,8 @@ export const LAZY_PARTS = {
     ...within('server/virtual-network', 'blocking-connection silent-target'),
   ],
   'outside-streams': within('server/io', 'neighbour-wire outside-stream socket-wire'),
+  // Linux never needs it.
+  'loopback-marker': ['server/io/loopback-marker'],
   // Every import would load it, with the formatting of numbers.
   grisu: ['server/resp/grisu'],
   'long-double': ['server/resp/long-double'],

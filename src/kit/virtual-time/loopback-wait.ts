@@ -6,7 +6,8 @@ import type { Socket } from 'node:net';
 import { wireStateOf } from '../../runtime/internals/sockets.js';
 import { markerSockets, outsideVirtualTime } from '../../runtime/natives.js';
 import { Patches } from '../../runtime/patches.js';
-import { LoopbackMarker } from '../../server/io/loopback-marker.js';
+import { acquireMarkerIfLate } from '../../server/io/late-loopback.js';
+import type { LoopbackMarker } from '../../server/io/loopback-marker.js';
 import { joinRouter } from '../routing/router.js';
 import { type ApplicationParts, inside } from './context.js';
 import type { NodeClocks } from './node-clocks.js';
@@ -37,7 +38,7 @@ export class LoopbackWait {
 
   /** Watches the sockets of this thread until stop(). @returns null if the loopback delivers at once. */
   static start(nodes: NodeClocks, application: ApplicationParts): LoopbackWait | null {
-    const marker = LoopbackMarker.acquire();
+    const marker = acquireMarkerIfLate();
     return marker && new LoopbackWait(marker, nodes, application);
   }
 

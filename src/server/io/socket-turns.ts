@@ -1,6 +1,7 @@
 /** Turns of the event loop that deliver what was sent over the loopback interface, on any system. */
 import { nextLoopTurn } from '../../runtime/natives.js';
-import { LoopbackMarker } from './loopback-marker.js';
+import { acquireMarkerIfLate } from './late-loopback.js';
+import type { LoopbackMarker } from './loopback-marker.js';
 
 interface Pump {
   readonly hasOwner: boolean;
@@ -51,7 +52,7 @@ export class SocketTurns {
   #neededMarker(): LoopbackMarker | null {
     // Clients in virtual time connect in memory, and their seeded runs must be the same on every system.
     if (this.#pump.hasOwner && this.realClients === 0) return null;
-    if (this.#marker === undefined) this.#marker = LoopbackMarker.acquire();
+    if (this.#marker === undefined) this.#marker = acquireMarkerIfLate();
     return this.#marker;
   }
 

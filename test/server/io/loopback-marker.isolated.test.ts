@@ -1,7 +1,8 @@
 /** When the private connection for a late loopback is used, and what happens if it cannot work. */
 import { Server, Socket } from 'node:net';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { LoopbackMarker } from '../../../src/server/io/loopback-marker.js';
+import { acquireMarkerIfLate } from '../../../src/server/io/late-loopback.js';
+import type { LoopbackMarker } from '../../../src/server/io/loopback-marker.js';
 import { watchOpenResources } from '../../clients/open-resources.js';
 import { SLOW } from '../../support/slow.js';
 
@@ -11,7 +12,7 @@ afterEach(() => void vi.unstubAllEnvs());
 
 function acquire(): LoopbackMarker {
   vi.stubEnv(SWITCH, '1');
-  return LoopbackMarker.acquire()!;
+  return acquireMarkerIfLate()!;
 }
 
 /** Waits for a marker, and returns the number of turns of the event loop that this took. */
@@ -35,7 +36,7 @@ it.each([
 ] as const)('on %s, with the variable set to %j, its use is %s', (platform, value, isUsed) => {
   vi.stubEnv(SWITCH, value);
   using _ = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
-  const marker = LoopbackMarker.acquire();
+  const marker = acquireMarkerIfLate();
   marker?.release();
   expect(marker !== null).toBe(isUsed);
 });
