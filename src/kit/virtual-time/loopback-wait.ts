@@ -85,7 +85,10 @@ export class LoopbackWait {
     this.#markersInRow++;
     this.#hasSent = false;
     this.#hasOpenedOrClosed = false;
-    outsideVirtualTime(() => this.#marker.afterDelivery(() => inside(this.#application, retry)));
+    const application = this.#application;
+    // Keep inspecting the sockets, because a short connection can open and close before the marker is back.
+    const inspect = (): void => void application.sockets.inspect();
+    outsideVirtualTime(() => this.#marker.afterDelivery(() => inside(application, retry), inspect));
     return true;
   }
 
