@@ -102,7 +102,7 @@ describe('readSnapshot() refuses', () => {
     ['an AOF with an RDB preamble', Buffer.concat([rdb(''), ping]), 'is an append-only file'],
     ['concatenated dumps', Buffer.concat([rdb(''), rdb('')]), 'holds several RDB files'],
     ['a gzip file', gzipSync(rdb('')), 'is compressed with gzip'],
-    ['a Git LFS pointer', 'version https://git-lfs.github.com/spec/v1\n', 'is a Git LFS pointer'],
+    ['a Git LFS pointer', 'version https://git-lfs.github.com/spec/v1\n', 'is neither an RDB file'],
     ['other JSON', '{"name":"app"}', 'is not a valid snapshot'],
     ['truncated JSON', '{"format":', 'is truncated'],
     ['a future format', rdb('', 'REDIS0079'), 'cannot be loaded: .*version 79. The newest known'],

@@ -50,6 +50,5 @@ function refuseKind(file: InputFile): never {
   if (/^(?:\*|#TS:)\d+\r\n/.test(head)) refuseAof(file);
   if (head.startsWith('\x1f\x8b'))
     refuse(`${name} is compressed with gzip. Pass gunzipSync(readFileSync(path))`);
-  if (head.startsWith('version https://git-lfs')) refuse(`${name} is a Git LFS pointer. Run git lfs pull`);
   return refuse(`${name} is neither an RDB file nor the JSON of a snapshot`);
 }
