@@ -2,23 +2,23 @@
 import type { Deployment } from '../index.js';
 import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 
-/** A node by its place in its deployment. */
-type Seat = (handle: Deployment) => TestNode | undefined;
+/** Finds the corresponding node in a deployment, by its role or its index. */
+type NodeLookup = (handle: Deployment) => TestNode | undefined;
 
 export class StandIns {
   /** Null: there is no run at the moment, and connections are refused. */
   handle: Deployment | null = null;
   #replaced: Deployment | null = null;
   /** Clients learn real ports from CLUSTER SLOTS, from a Sentinel or from a handle, and keep them beyond the run. */
-  readonly #ports = new Map<number, { readonly own: Deployment; readonly seat: Seat }>();
+  readonly #ports = new Map<number, { readonly own: Deployment; readonly findNode: NodeLookup }>();
 
   replace(own: Deployment, handle: Deployment | null): void {
     this.#replaced = own;
     this.handle = handle;
     const { members, topology } = (handle ?? own).parts;
-    for (const node of members) this.#ports.set(node.port, { own, seat: seatOf(handle ?? own, node) });
+    for (const node of members) this.#ports.set(node.port, { own, findNode: lookupOf(handle ?? own, node) });
     if (topology.kind === 'standalone' && topology.endpoint !== null)
-      this.#ports.set(topology.endpoint.port, { own, seat: primaryOf });
+      this.#ports.set(topology.endpoint.port, { own, findNode: primaryOf });
   }
 
   restore(): void {
@@ -30,21 +30,21 @@ export class StandIns {
   inPlaceOf(node: TestNode): TestNode | 'refused' {
     const own = this.#replaced;
     if (own === null || !own.parts.members.includes(node)) return node;
-    const seat = node === primaryOf(own) ? primaryOf : seatOf(own, node);
-    return (this.handle && seat(this.handle)) ?? 'refused';
+    const findNode = node === primaryOf(own) ? primaryOf : lookupOf(own, node);
+    return (this.handle && findNode(this.handle)) ?? 'refused';
   }
 
   /** @param isListening whether something in this process has the port now. @returns undefined if it is to be left alone. */
   atPort(port: number, isListening: boolean): TestNode | 'refused' | undefined {
     const known = this.#ports.get(port);
     if (known === undefined) return undefined;
-    const { own, seat } = known;
-    if (own !== this.#replaced) return isListening ? undefined : seat(own);
+    const { own, findNode } = known;
+    if (own !== this.#replaced) return isListening ? undefined : findNode(own);
     const isOwn =
       own.parts.members.some((node) => node.port === port) || own.parts.topology.endpoint?.port === port;
     if (!isOwn && (isListening || this.handle?.parts.members.some((node) => node.port === port)))
       return undefined;
-    return (this.handle && seat(this.handle)) ?? 'refused';
+    return (this.handle && findNode(this.handle)) ?? 'refused';
   }
 }
 
@@ -52,7 +52,7 @@ function primaryOf({ parts }: Deployment): TestNode | undefined {
   return parts.topology.endpoint?.primary;
 }
 
-function seatOf(handle: Deployment, node: TestNode): Seat {
+function lookupOf(handle: Deployment, node: TestNode): NodeLookup {
   const isData = handle.nodes.includes(node);
   const peersIn = ({ nodes, parts }: Deployment): readonly TestNode[] =>
     parts.members.filter((member) => nodes.includes(member) === isData);
