@@ -4,7 +4,6 @@
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { EventEmitter } from 'node:events';
-import { vitestWorker } from '../../runners/vitest-worker.js';
 import type { Target } from '../../runtime/catalogue.js';
 import { handleOf, isLoaderThread, keepsProcessAlive } from '../../runtime/internals/handles.js';
 import type { Patches } from '../../runtime/patches.js';
@@ -129,30 +128,4 @@ function countReplies(patches: Patches): void {
     for (const replies of awaited.values()) replies.count = 0;
     awaited.clear();
   });
-}
-
-/**
- * Holds the clock during vitest's RPC calls. vi.importActual(), file snapshots and annotations wait for
- * vitest's main process, which no async resource shows.
- */
-export function patchVitest(patches: Patches): void {
-  const worker = vitestWorker();
-  if (worker?.rpc === undefined) return;
-  const held = (method: object): object =>
-    new Proxy(method, {
-      apply(target, self, args) {
-        const result: unknown = Reflect.apply(target as () => unknown, self, args);
-        current()
-          ?.work.hold(result, 'a call to vitest')
-          .catch(() => undefined);
-        return result;
-      },
-    });
-  const rpc = new Proxy(worker.rpc, {
-    get(target, name) {
-      const member: unknown = Reflect.get(target, name);
-      return typeof member === 'function' ? held(member) : member;
-    },
-  });
-  patches.replace('__vitest_worker__.rpc', { value: rpc, writable: true });
 }
