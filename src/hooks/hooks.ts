@@ -1,5 +1,16 @@
 /** `redis-test-cluster/hooks`: clusters for any test runner with before and after hooks, and matchers for Jest and vitest. */
 
+export {
+  hashTagForSlot,
+  type KeyOptions,
+  keyForNode,
+  keyForSlot,
+  keysForNode,
+  keysForSlot,
+  keysOnDistinctNodes,
+  keysOnSameNode,
+  slotForKey,
+} from '../index.js';
 export type { SetupAddresses, SetupOptions } from '../project/options.js';
 export type { FileTimeOptions } from '../session/file-time.js';
 export type { BetweenTests, TestHooks } from '../session/test-hooks.js';

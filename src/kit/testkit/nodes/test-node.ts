@@ -258,6 +258,9 @@ export class TestNode extends ShownNode {
   /**
    * Starts the node again on the same ports and disk. A running node is killed first. Unless persistence is
    * configured or `data` is `'kept'`, it starts empty.
+   *
+   * A master that has been replaced starts as a master again. Await `waitFor('ok')` until it has rejoined as
+   * a replica, because `waitFor('in-sync')` does not wait for that.
    * @throws RedisTestClusterError INVALID_ARGUMENT; PORT_IN_USE when its port has been taken; START_FAILED when its files are invalid. The
    *   node then stays stopped.
    * @example
