@@ -35,7 +35,7 @@ export interface ElectionState {
   votes: number;
   sent: boolean;
   rank: number;
-  /** Place of my master among all that failed (Valkey 8.1). */
+  /** The rank of this replica's master among all failed masters (Valkey 8.1). */
   failedMasterRank: number;
   epoch: number;
   /** Why the replica could not fail over when it last tried; logged now and then. */

@@ -1,12 +1,18 @@
-/** The gossip section of one ping. Between preconfigured nodes an entry is a row number and its times; full entries are built on demand. */
+/**
+ * The gossip section of one ping, in a compact form for preconfigured nodes. A pick names one node, usually
+ * by its row (see membership/node-rows.ts). Full entries are built only when a receiver needs them.
+ */
 
 import { startOfSecond, wholeSeconds } from '../../time/seconds.js';
 import type { Kin, NodeRows } from '../membership/node-rows.js';
 import type { Gossip, GossipEntry } from './message.js';
 
-/** Numbers of a pick: the flags and the row (or a special entry: -1 - its index), the second of the last pong, and that of the ping which waits for one. */
+/**
+ * A pick is three numbers: the node's flags and row, the second of its last pong, and the second of its
+ * pending ping. For a full entry, the first number is -1 minus that entry's index in `#specials`.
+ */
 const PICK_LENGTH = 3;
-/** A pick has its row in that many bits, and the flags above them: there are fewer than 15 flags. */
+/** The first number of a pick has the row in its low bits. The flags above them need at most 15 bits. */
 const ROW_BITS = 16;
 const ROW_MASK = 0xffff;
 
@@ -20,8 +26,8 @@ export class GossipPicks implements Gossip {
   #entries: readonly GossipEntry[] | null = null;
 
   /**
-   * @param size about how many there will be.
-   * @param tls the TLS port is the first one.
+   * @param size the expected number of picks.
+   * @param tls whether an entry's primary port is the TLS port.
    */
   constructor(kin: Kin, size: number, tls: boolean, phaseMs: number) {
     this.#phaseMs = phaseMs;

@@ -39,6 +39,7 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
     if (candidates <= 0 || chosen >= wanted) break;
     const place = random.below(list.length);
     const row = rowAt[place] as number;
+    // A healthy, preconfigured node is named by its row alone (see membership/node-rows.ts).
     if (picks !== null && gossiped !== null && row !== -1 && rows.isGossipedAsRow(row)) {
       if (place === sparedPlace || !gossiped.add(row)) continue;
       picks.addRow(rows, row);

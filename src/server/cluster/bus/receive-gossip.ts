@@ -40,6 +40,7 @@ const levelOfReports = perRelease<'verbose' | 'notice'>('verbose', [
 
 /** @param sender null for an unknown node, whose gossip updates known nodes but adds none. */
 export function processGossip(state: ClusterState, sender: ClusterNode | null, gossip: Gossip): void {
+  // Nodes that started together agree on every row, so most entries need no lookup by ID.
   if (gossip instanceof GossipPicks && gossip.kin === state.nodes.rows.kin) {
     const latestMs = state.host.nowMs() + CLOCK_TOLERANCE_MS;
     gossip.hear(state.nodes.rows, latestMs, (entry) => processEntry(state, sender, entry));

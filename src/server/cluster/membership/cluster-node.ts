@@ -21,10 +21,10 @@ const NO_REPLICAS: readonly ClusterNode[] = [];
 // A thousand nodes hold a million of these, so common fields are shared and rare ones are allocated on demand.
 export class ClusterNode {
   id: string;
-  /** Index in the node table. */
+  /** This node's index in `NodeTable.list`. node-rows.ts defines "place", "row" and "kin". */
   place = -1;
   watcher: NodeWatcher | null = null;
-  /** The columns that hold the fields which heartbeats change. */
+  /** The typed arrays that hold this node's heartbeat fields, at the index `row`. */
   readonly rows: NodeRows;
   readonly row: number;
   #description: NodeDescription;
@@ -35,9 +35,12 @@ export class ClusterNode {
   /** The master of this node; null for masters and for replicas whose master is unknown. */
   replicaOf: ClusterNode | null = null;
   replicationOffset = 0;
-  /** Number of the last ping this node was gossiped in, so that no ping names it twice; of kin `Kin.gossiped` keeps it. */
+  /**
+   * The number of the last ping with a full gossip entry for this node, so that no ping names it twice.
+   * `Kin.gossiped` does the same for the nodes that a ping names by their row.
+   */
   gossipedInPing = 0;
-  /** Place among the members of its shard: a greater number joined later. */
+  /** Orders the members of a shard: a node with a greater number joined later. */
   shardOrder = 0;
   #link: BusLink | 'late' | null = null;
   #inboundLink: BusLink | 'late' | null = null;
@@ -46,7 +49,7 @@ export class ClusterNode {
 
   /**
    * @param description or its shard id, when nothing else is known yet.
-   * @param rows those of its kin, whose next row is this node's.
+   * @param rows the arrays for the heartbeat fields. This node takes their next free row.
    */
   constructor(
     id: string,

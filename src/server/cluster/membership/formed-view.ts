@@ -36,7 +36,7 @@ export class FormedView implements Kin {
   readonly gossiped: GossipedRows;
   readonly ids: readonly string[];
   readonly descriptions: readonly NodeDescription[];
-  /** For each slot the place of its owner among the nodes, from 1 on. */
+  /** For each slot, 1 plus the index of its owner in `#nodes`. */
   readonly #owners = new Uint16Array(SLOT_COUNT);
 
   constructor(nodes: readonly FormedNode[]) {

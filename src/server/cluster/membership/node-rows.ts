@@ -1,20 +1,29 @@
 /**
- * What changes of nodes with every heartbeat, in columns with a row for each node: a thousand nodes know a million, and pick
- * and hear of thousands of them in a virtual second. As fields, each time would be an object, and each node a place in memory
- * that no cache holds.
+ * The node fields that each heartbeat updates, stored in typed arrays. In a cluster of a thousand nodes, the
+ * node tables have a million entries, and gossip touches thousands of them in a virtual second. As ordinary
+ * fields, each timestamp would be a heap object, and each entry a cache miss.
+ *
+ * The cron and the gossip use three terms for this optimization, which Redis does not have:
+ *
+ * - A node's **row** is its index in the typed arrays of a `NodeRows`. It never changes.
+ * - The **kin** are the nodes that started together as one preconfigured cluster. Each of them has the same
+ *   row in the tables of all of them, so their gossip can name a node by its row instead of its ID and
+ *   address. A node that joins later is not among the kin, and gets its row from `rowsWithRoom()`.
+ * - A node's **place** is its index in `NodeTable.list`. It differs between tables, and can change whenever a
+ *   node is added, removed or renamed. `NodeTable.rowAt` gives the row for a place.
  */
 import type { NodeDescription } from './node-description.js';
 import { NodeFlag } from './node-flags.js';
 
-/** The nodes of a preconfigured cluster. Each has the same row number in every view. */
+/** The IDs and initial descriptions of the nodes that started together, indexed by row. */
 export interface Kin {
   readonly ids: readonly string[];
   readonly descriptions: readonly NodeDescription[];
-  /** For the gossip that is being put together. */
+  /** The nodes that are already in the gossip section that is being built. */
   readonly gossiped: GossipedRows;
 }
 
-/** The rows in the gossip section that is being built, to avoid duplicates. Shared by the cluster's nodes. */
+/** Keeps a gossip section from naming a node twice. The nodes of one cluster share an instance. */
 export class GossipedRows {
   readonly #inPing: Float64Array;
   #ping = 0;
@@ -27,7 +36,7 @@ export class GossipedRows {
     this.#ping++;
   }
 
-  /** @returns false when it was there. */
+  /** @returns false if the current gossip section already names the node in this row. */
   add(row: number): boolean {
     if (this.#inPing[row] === this.#ping) return false;
     this.#inPing[row] = this.#ping;
@@ -58,12 +67,12 @@ export const Mark = {
 const FAILING = NodeFlag.PFAIL | NodeFlag.FAIL;
 const UNUSUAL = NodeFlag.MYSELF | NodeFlag.HANDSHAKE | NodeFlag.NOADDR;
 
-/** Marks that follow from flags. */
+/** Returns the marks that follow from a node's flags. */
 export function marksOf(flags: number): number {
   return ((flags & FAILING) === 0 ? 0 : Mark.FAILING) | ((flags & UNUSUAL) === 0 ? 0 : Mark.UNUSUAL);
 }
 
-/** Offsets in a row of `times`, for the timestamps that are never scanned across nodes. */
+/** The offsets in a node's part of `NodeRows.times`. No loop over all nodes reads these timestamps. */
 export const Time = {
   CREATED: 0,
   DATA_RECEIVED: 1,
@@ -100,12 +109,12 @@ export class NodeRows {
     return this.#taken === this.marks.length;
   }
 
-  /** @returns the number of the next free row; all in it is 0. */
+  /** Reserves the next free row, whose fields are all 0, and returns its index. */
   take(): number {
     return this.#taken++;
   }
 
-  /** True if the row number and the times describe the node completely. */
+  /** True if gossip can name the node by its row, because it is healthy and still as it was preconfigured. */
   isGossipedAsRow(row: number): boolean {
     return ((this.marks[row] as number) & ~Mark.PINGED) === 0;
   }
@@ -123,7 +132,7 @@ export class NodeRows {
 const ROWS = 64;
 let rows = new NodeRows(ROWS);
 
-/** Shared rows for nodes that were not preconfigured. */
+/** Returns arrays with a free row, for a node that was not preconfigured. All node tables share them. */
 export function rowsWithRoom(): NodeRows {
   if (rows.isFull) rows = new NodeRows(ROWS);
   return rows;

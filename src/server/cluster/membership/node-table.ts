@@ -8,16 +8,16 @@ import type { NodeRows } from './node-rows.js';
 
 export class NodeTable implements NodeWatcher {
   readonly #host: Pick<ClusterHost, 'nowMs' | 'secondPhaseMs'>;
-  /** The rows of the preconfigured nodes. */
+  /** The heartbeat fields of the preconfigured nodes. node-rows.ts defines "row", "place" and "kin". */
   readonly rows: NodeRows;
   readonly #byId = new Map<string, ClusterNode>();
   /** All nodes as an array, for random picks; rebuilt after a change. */
   #list: ClusterNode[] | null = null;
   readonly #schedule = new CheckSchedule();
   #rowAt = new Int16Array(0);
-  /** Those of `rows`, by row. */
+  /** The preconfigured nodes, indexed by their row in `rows`. */
   readonly #kin: ClusterNode[] = [];
-  /** How many have no link, myself not counted, and the one that lost or had none last. */
+  /** The number of other nodes without an outbound link, and the last node that was counted as one. */
   #unlinkedCount = 0;
   #lastUnlinked: ClusterNode | null = null;
   #suspects: { readonly at: number; readonly nodes: readonly ClusterNode[] } | null = null;
@@ -45,7 +45,7 @@ export class NodeTable implements NodeWatcher {
   /** This table's entry for a node of another table. */
   counterpart(node: ClusterNode): ClusterNode | undefined {
     const { kin } = this.rows;
-    // By its row it is found without a look at its id.
+    // A preconfigured node has the same row in both tables, which saves the lookup by ID.
     const own = kin !== null && kin === node.rows.kin ? this.#kin[node.row] : undefined;
     return own !== undefined && own.id === node.id && !own.isGone ? own : this.get(node.id);
   }
@@ -65,19 +65,19 @@ export class NodeTable implements NodeWatcher {
     return this.#list;
   }
 
-  /** For each place in `list` the row in `rows` of the node there; -1 = it has none. */
+  /** Maps an index in `list` to that node's row in `rows`, or to -1 if its fields are stored elsewhere. */
   get rowAt(): Int16Array {
     return this.#rowAt;
   }
 
-  /** Those that are possibly failing, in the order of `list`: every ping names them. */
+  /** The nodes that are flagged PFAIL, in the order of `list`. Every ping names them. */
   get suspects(): readonly ClusterNode[] {
     if (this.#suspects?.at !== this.changes)
       this.#suspects = { at: this.changes, nodes: this.list.filter((node) => node.isPossiblyFailing) };
     return this.#suspects.nodes;
   }
 
-  /** Those without a link, in the order of `list`. */
+  /** The other nodes that have no outbound link, in the order of `list`. */
   get unlinked(): readonly ClusterNode[] {
     if (this.#unlinkedCount === 0) return [];
     const last = this.#lastUnlinked;
@@ -124,17 +124,17 @@ export class NodeTable implements NodeWatcher {
     if (this.#list !== null && this.#list[node.place] === node) this.#schedule.set(node.place, 0);
   }
 
-  /** The cron has to look at every node. */
+  /** Makes the cron check every node on its next tick. */
   checkAll(): void {
     this.#schedule.begin(this.list.length);
   }
 
-  /** Indexes in `list` that the cron must check now. It reschedules each with checkAgainAt(). */
+  /** Returns the indexes in `list` that the cron must check now. It reschedules each with checkAgainAt(). */
   takeDuePlaces(nowMs: number): readonly number[] {
     return this.#schedule.take(nowMs);
   }
 
-  /** @param timeMs 0 = the next time. */
+  /** Schedules the cron's next check of the node at this index in `list`. A time of 0 means the next tick. */
   checkAgainAt(place: number, timeMs: number): void {
     this.#schedule.set(place, timeMs);
   }

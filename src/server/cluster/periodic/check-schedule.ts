@@ -1,13 +1,16 @@
-/** When the cron checks each node: on every tick while a ping is pending, otherwise when the next ping is due. */
+/**
+ * When the cron checks each node: on every tick while a ping is pending, otherwise when the next ping is due.
+ * A node is identified by its place, which is its index in `NodeTable.list`.
+ */
 export class CheckSchedule {
-  /** For each place, Unix ms; 0 = each time. */
+  /** The Unix time of each node's next check, in ms. 0 means on every tick. */
   #atMs = new Float64Array(0);
-  /** Every index that is due on each tick. It may hold outdated ones. */
+  /** The nodes that are due on every tick. An entry is outdated if its time is no longer 0. */
   #everyTick: number[] = [];
-  /** Nothing else is due before. */
+  /** No node outside `#everyTick` is due before this time. */
   #nextMs = 0;
 
-  /** All places are due. */
+  /** Starts over with this number of nodes, which are all due. */
   begin(places: number): void {
     if (this.#atMs.length === places) this.#atMs.fill(0);
     else this.#atMs = new Float64Array(places);
@@ -15,17 +18,17 @@ export class CheckSchedule {
     this.#nextMs = Number.POSITIVE_INFINITY;
   }
 
-  /** @param timeMs 0 = each time. */
+  /** Schedules a node's next check. A time of 0 means the next tick. */
   set(place: number, timeMs: number): void {
     if (timeMs > 0) this.#nextMs = Math.min(this.#nextMs, timeMs);
     else if (this.#atMs[place] !== 0) this.#everyTick.push(place);
     this.#atMs[place] = timeMs;
   }
 
-  /** Places that are due, in ascending order; each has to be set again. */
+  /** Returns the nodes that are due, in ascending order. The caller must schedule each again with set(). */
   take(nowMs: number): readonly number[] {
     const due = this.#nextMs > nowMs ? this.#takeEveryTick() : this.#takeAll(nowMs);
-    // So that set(place, 0) adds the index again.
+    // A time other than 0 makes set(place, 0) add the node to `#everyTick` again.
     for (const place of due) this.#atMs[place] = TAKEN;
     return due;
   }

@@ -138,7 +138,13 @@ function pingRandomNode(state: ClusterState): void {
   if (oldest?.link) sendPing(state, oldest.link, 'ping');
 }
 
-/** Pings nodes that were not heard of for long, drops silent links, suspects silent nodes. @returns true for a new suspect. */
+/**
+ * Pings the nodes whose last pong is old, drops silent links, and flags silent nodes as PFAIL.
+ *
+ * Redis visits every node on every tick. This has the same result, but visits only the nodes whose check is
+ * due, and reads a healthy node's pong time from its row. membership/node-rows.ts defines "row" and "place".
+ * @returns true if a node was newly flagged as PFAIL.
+ */
 function watchNodes(state: ClusterState): boolean {
   const { host, myself, manualFailover, nodes } = state;
   const nowMs = host.nowMs();
@@ -154,7 +160,7 @@ function watchNodes(state: ClusterState): boolean {
   let foundSuspect = false;
   for (const place of nodes.takeDuePlaces(nowMs)) {
     const row = rowAt[place] as number;
-    // Gossip may have refreshed its pong time since it was scheduled.
+    // A healthy node needs no ping yet if gossip has refreshed its pong time since this check was scheduled.
     if (row !== -1 && pausedFor === null && rows.isGossipedAsRow(row) && !rows.isPinged(row)) {
       const pongMs = rows.pongReceivedMs[row] as number;
       if (nowMs - pongMs <= pingIntervalMs) {
@@ -165,7 +171,7 @@ function watchNodes(state: ClusterState): boolean {
     const node = list[place] as ClusterNode;
     if (watch(state, node, { nowMs, timeoutMs, halfTimeoutMs, pingIntervalMs, pausedFor }))
       foundSuspect = true;
-    // While it is known to live, there is nothing to do before the next ping.
+    // A linked node without a pending ping needs no check before its next ping is due.
     if (node.pingSentMs === 0 && node.hasLink)
       nodes.checkAgainAt(place, Math.min(node.pongReceivedMs, nowMs) + restMs);
     else nodes.checkAgainAt(place, node.isMyself ? Number.POSITIVE_INFINITY : 0);
@@ -182,7 +188,7 @@ interface Watch {
   readonly pausedFor: ClusterNode | null;
 }
 
-/** @returns true when the node is a suspect from now on. */
+/** Checks one node as clusterCron does. @returns true if it was newly flagged as PFAIL. */
 function watch(state: ClusterState, node: ClusterNode, when: Watch): boolean {
   const { nowMs, timeoutMs, halfTimeoutMs } = when;
   const { host } = state;

@@ -40,7 +40,7 @@ export class SlotTable {
 
   /**
    * All slots of an empty table get their owners, who hold them in their bitmaps already. The table shares `owners`.
-   * @param owners for each slot the place of its owner in `nodes`, from 1 on; 0 = nobody's.
+   * @param owners for each slot, 1 plus the index of its owner in `nodes`, or 0 if it has no owner.
    */
   begin(owners: Uint16Array<ArrayBuffer>, nodes: readonly ClusterNode[]): void {
     this.#ownerIndex = owners;
