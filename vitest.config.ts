@@ -5,6 +5,7 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type ProjectConfig, type TestSpecification } from 'vitest/node';
 import { buildTestedSources, testedSources } from './scripts/build/tested-sources.js';
 import { RETRIES } from './test/support/needs.js';
+import { progressReporter } from './test/support/progress-reporter.js';
 import { setCertificatesAside } from './test/support/registry.js';
 import { SEED_ENV } from './test/support/seed.js';
 import { skippedReporter } from './test/support/skipped-reporter.js';
@@ -159,7 +160,8 @@ export default defineConfig(({ mode }) => {
       maxWorkers: tiers.includes('slow') ? processes + 1 : processes,
       ...(tiers.includes('package') && { sequence: { sequencer: LongestFirst } }),
       reporters: [
-        'default',
+        // The quick tests have hundreds of files, so only those that fail are listed.
+        ...(mode === 'quick' && isBundled ? ['minimal', progressReporter()] : ['default']),
         ...(outputFile ? ['json'] : []),
         skippedReporter(others.map((tier) => (tier === 'quick' ? 'test' : `test:${tier}`))),
       ],

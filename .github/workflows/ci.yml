@@ -63,7 +63,6 @@ jobs:
         with:
           node-version: 24
           cache: npm
-      - run: npm ci --no-audit --no-fund
       - run: npm test
       - name: Test redis-test-cluster run
         if: ${{ !cancelled() }}

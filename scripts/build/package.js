@@ -1,4 +1,4 @@
 /** Builds dist/: the code, the Lua interpreter, the web pages, the licence notices and the declarations. */
-import { writePackage } from './parts.js';
+import { explainFailedBuild } from './dependencies.js';
 
-await writePackage();
+await import('./parts.js').then(({ writePackage }) => writePackage()).catch(explainFailedBuild);
