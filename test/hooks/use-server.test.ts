@@ -52,3 +52,15 @@ describe('useSharedServer()', () => {
     await expect(server).not.toBeClusterSafe();
   });
 });
+
+test("hazards imitate Azure's Enterprise policy, and reveal a script's undeclared keys", async () => {
+  const server = await startServer({ hazards: true });
+  const accept = ['DEL', 'UNLINK', 'EXISTS', 'TOUCH', 'MGET', 'MSET'].map((command) => ({ command }));
+  const redis = clientOf(server);
+  await redis.mget('a', 'b');
+  expect(server).toBeClusterSafe({ accept });
+  await redis.multi().incr('a').incr('b').exec();
+  expect(server).not.toBeClusterSafe({ accept });
+  await redis.eval("return redis.call('GET', 'b')", 1, 'a');
+  expect(server.clusterHazards()).toContainEqual(expect.objectContaining({ kind: 'undeclared-key' }));
+});

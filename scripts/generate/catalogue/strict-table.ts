@@ -1,7 +1,7 @@
 /** The table of what `strict` changes, in the manual. */
 import { STRICT_EFFECTS } from '../../../src/base/strict.js';
 
-export const STRICT_PAGE = 'docs/getting-started.md';
+export const STRICT_PAGE = 'docs/strict.md';
 const MARK = '<!-- npm run catalogue:generate writes this table from src/base/strict.ts. -->\n\n';
 
 export function withStrictTable(page: string): string {
