@@ -37,6 +37,8 @@ export const selected = signal<string | null>(null);
 export const notice = signal<Notice | null>(null);
 /** A call is in progress. */
 export const isBusy = signal(false);
+/** The last request for the state failed, so `picture` may be outdated. */
+export const isDisconnected = signal(false);
 export const move = signal<SlotMove | null>(null);
 
 export const isAlive = computed(() => source.value?.isAlive === true);
@@ -88,8 +90,10 @@ export async function refresh(): Promise<void> {
       const nowMs = performance.now();
       restUntilMs = nowMs + (nowMs - beginMs) * (1 / LARGEST_SHARE - 1);
     } while (refreshesAgain);
+    isDisconnected.value = false;
     if (notice.value?.text.startsWith('The cluster does not answer') === true) notice.value = null;
   } catch (error) {
+    isDisconnected.value = true;
     notice.value = { text: (error as Error).message, isError: true };
   } finally {
     isRefreshing = false;

@@ -1,6 +1,6 @@
 /** The page at a control address, in a real browser. */
 import { expect, it, onTestFinished } from 'vitest';
-import { type Cluster, startServer } from '../../src/index.js';
+import { type Cluster, keyForSlot, startServer } from '../../src/index.js';
 import { startStill } from '../kit/testkit/testkit.js';
 import { describeWithBrowser, openPage } from './browser.js';
 
@@ -40,6 +40,52 @@ describeWithBrowser('the page', () => {
       expect(await advance.boundingBox()).toEqual(before);
     },
   );
+
+  it.each([1366, 1000])('keeps the status on one line during an outage, at a width of %i', async (width) => {
+    const { cluster, page } = await open();
+    await page.setViewportSize({ width, height: 768 });
+    const before = await page.locator('header').boundingBox();
+    for (const master of cluster.masters.slice(0, 2)) await master.kill();
+    await cluster.advance('30s');
+    await page.getByText('+30.000 s').first().waitFor();
+    await expect.poll(() => page.locator('.badge.bad').getAttribute('title')).toBe(cluster.problem('ok'));
+    expect(await page.locator('header').boundingBox()).toEqual(before);
+  });
+
+  it('replaces the status "ok" when the cluster no longer answers', async () => {
+    const { cluster, page } = await open();
+    await page.getByText('✓ ok').waitFor();
+    await cluster.stop();
+    await page.locator('.badge.bad', { hasText: 'disconnected' }).waitFor();
+  });
+
+  it('explains the circles, and that a click offers Kill', async () => {
+    const { page } = await open();
+    expect(await page.locator('figcaption').textContent()).toMatch(
+      /hollow circles are replicas.*offers Kill/,
+    );
+  });
+
+  it('follows MOVED and ASK in the shell once the checkbox is checked', async () => {
+    const { cluster, page } = await open();
+    const [owner, target, other] = cluster.masters;
+    const key = keyForSlot(0);
+    await owner!.command('SET', key, 'book');
+    await page.getByRole('tab', { name: 'Shell' }).click();
+    await page.getByLabel('Node', { exact: true }).selectOption(other!.name);
+    const replyTo = async (command: string) => {
+      const count = await page.locator('.shell pre').count();
+      await page.getByLabel('Command').fill(command);
+      await page.getByLabel('Command').press('Enter');
+      return await page.locator('.shell pre').nth(count).textContent();
+    };
+    expect(await replyTo(`GET ${key}`)).toBe(`MOVED 0 ${owner!.name}`);
+    await page.getByLabel('Follow MOVED and ASK').check();
+    expect(await replyTo(`GET ${key}`)).toBe('book');
+    await cluster.migrateSlot({ slot: 0, to: target!, pauseAt: 'migrating' });
+    expect(await replyTo(`SET {${key}}new pen`)).toBe('OK');
+    expect(await target!.command('CLUSTER', 'GETKEYSINSLOT', 0, 9)).toEqual([`{${key}}new`]);
+  });
 
   it.each(['master', 'replica'])(
     'fails a standalone server over from the card of its %s, and shows no slots or epochs',

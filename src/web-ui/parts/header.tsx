@@ -1,7 +1,7 @@
 /** The header: the cluster's health, the virtual time and its controls. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { act, isAlive, isBusy, picture } from '../store.js';
+import { act, isAlive, isBusy, isDisconnected, picture, shortName } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
 import { ThemeButton } from './theme-button.js';
 
@@ -13,7 +13,7 @@ export function Header({
   readonly children?: preact.ComponentChildren;
 }): JSX.Element {
   const now = picture.value;
-  const problem = hasFailed ? 'Failed' : now?.problem;
+  const problem = hasFailed ? 'Failed' : isDisconnected.value ? 'disconnected' : (now?.problem ?? null);
   return (
     <header>
       <div class="title">
@@ -31,8 +31,8 @@ export function Header({
       </div>
       {now !== null && (
         <div class="state">
-          <output class={problem === null ? 'badge good' : 'badge bad'}>
-            {problem === null ? '✓ ok' : `✕ ${problem}`}
+          <output class={problem === null ? 'badge good' : 'badge bad'} title={problem ?? undefined}>
+            {problem === null ? '✓ ok' : `✕ ${problem.replace(/[\w.-]+:\d+/g, shortName)}`}
           </output>
           <span class="clock" title={clockTime(now.nowMs)}>
             {sinceStart(now.nowMs, now.startMs)}

@@ -99,18 +99,17 @@ export function Ring(): JSX.Element | null {
           <line class="cut" x1={line.from.x} y1={line.from.y} x2={line.to.x} y2={line.to.y} />
         )}
       </svg>
-      {(isAlive.value || now.group !== undefined) && (
-        <figcaption>
-          {now.group !== undefined &&
-            'An arrow points at the node that a Sentinel gives to clients. A plain line is replication. '}
-          {now.nodes.some(
-            (node) =>
-              now.group !== undefined && node.state === 'running' && captionOf(node, now) === OLD_PRIMARY,
-          ) && 'An old primary still accepts writes, and loses them when a Sentinel makes it a replica. '}
-          {isAlive.value &&
-            'To create a network partition, drag a line across the diagram, or from one node to another.'}
-        </figcaption>
-      )}
+      <figcaption>
+        {`Filled circles are ${now.group === undefined ? 'masters' : 'primaries'}, and hollow circles are replicas. `}
+        {now.group !== undefined &&
+          'An arrow points at the node that a Sentinel gives to clients. A plain line is replication. '}
+        {now.nodes.some(
+          (node) =>
+            now.group !== undefined && node.state === 'running' && captionOf(node, now) === OLD_PRIMARY,
+        ) && 'An old primary still accepts writes, and loses them when a Sentinel makes it a replica. '}
+        {isAlive.value &&
+          'A click on a node offers Kill, Pause and more. To create a network partition, drag a line across the diagram, or from one node to another.'}
+      </figcaption>
     </figure>
   );
 }

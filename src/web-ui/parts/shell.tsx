@@ -1,4 +1,4 @@
-/** A command line for any node, like redis-cli without -c. */
+/** A command line for any node, like redis-cli. A checkbox stands for its option -c. */
 
 import { signal, useSignal } from '@preact/signals';
 import type { JSX, TargetedKeyboardEvent } from 'preact';
@@ -17,6 +17,7 @@ interface Line {
 
 const MAX_LINES = 200;
 const lines = signal<readonly Line[]>([]);
+const followsRedirects = signal(false);
 
 export function Shell(): JSX.Element {
   const input = useSignal('');
@@ -37,7 +38,8 @@ export function Shell(): JSX.Element {
     let output: string;
     let isError = false;
     try {
-      output = replyText(await source.value?.call('command', { node, args: splitWords(text) }));
+      const params = { node, args: splitWords(text), follow: followsRedirects.value };
+      output = replyText(await source.value?.call('command', params));
     } catch (error) {
       output = (error as Error).message;
       isError = true;
@@ -109,6 +111,18 @@ export function Shell(): JSX.Element {
           Run
         </button>
       </form>
+      {!isStandalone.value && (
+        <label class="checkbox">
+          <input
+            type="checkbox"
+            checked={followsRedirects.value}
+            onChange={(event) => {
+              followsRedirects.value = event.currentTarget.checked;
+            }}
+          />
+          Follow MOVED and ASK redirects
+        </label>
+      )}
     </div>
   );
 }
