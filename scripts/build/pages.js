@@ -28,7 +28,7 @@ async function scriptOf(entry, options) {
 async function buildPage(entries, target, options = {}, files = []) {
   const scripts = files.map(fileIn);
   for (const entry of entries) scripts.push(await scriptOf(entry, options));
-  const style = ['style.css', 'exploration/style.css']
+  const style = ['style.css', 'parts/keys.css', 'exploration/style.css']
     .map((file) => readFileSync(join(folder, file), 'utf8'))
     .join('');
   const html = `<!doctype html>

@@ -5,6 +5,7 @@ import type { Source } from './source.js';
 export function httpSource(token: string): Source {
   return {
     isAlive: true,
+    hasKeys: true,
     async call<T>(method: string, params: object = {}): Promise<T> {
       const response = await fetch(`/v1/${method}`, {
         method: 'POST',

@@ -10,6 +10,7 @@ export function recordedIn(document: Document): Recorded | null {
 export function recordedSource({ picture, events }: Recorded): Source {
   return {
     isAlive: false,
+    hasKeys: false,
     call: <T>(method: string) =>
       method === 'pictureChanges'
         ? Promise.resolve({ ...picture, number: 1, names: picture.nodes.map(({ name }) => name) } as T)

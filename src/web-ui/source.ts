@@ -4,6 +4,8 @@ import type { ApiEvent } from '../kit/report/api-event.js';
 export interface Source {
   /** False if the state is read-only, as in a report. */
   readonly isAlive: boolean;
+  /** False for a report, which has no names or values of keys. */
+  readonly hasKeys: boolean;
   /** Calls a method of the HTTP API. @throws Error with the cluster's message. */
   call<T>(method: string, params?: object): Promise<T>;
   /** Reports the events in the log, and then each new one. */

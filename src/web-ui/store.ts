@@ -64,6 +64,11 @@ export function shortName(name: string | null): string {
   return name === null ? 'none' : (shortNames.value.get(name) ?? name);
 }
 
+/** Replaces the names of nodes in a message by their labels. */
+export function withShortNames(text: string): string {
+  return text.replace(/[\w.-]+:\d+/g, shortName);
+}
+
 let isRefreshing = false;
 let refreshesAgain = false;
 /** The number of the last state received. */

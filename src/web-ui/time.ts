@@ -17,6 +17,26 @@ export function sinceStart(atMs: number, startMs: number): string {
   return `${sign}${[...parts.filter((part) => part !== ''), `${seconds} s`].join(' ')}`;
 }
 
+const TTL_UNITS = [
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['min', 60_000],
+  ['s', 1000],
+] as const;
+
+/** A TTL in its two largest units: `29 min 30 s`, `2 d`, `250 ms`. */
+export function ttlText(ms: number): string {
+  const largest = TTL_UNITS.findIndex(([, unitMs]) => ms >= unitMs);
+  if (largest < 0) return `${ms} ms`;
+  let restMs = ms;
+  const parts = TTL_UNITS.slice(largest, largest + 2).map(([unit, unitMs]) => {
+    const count = Math.floor(restMs / unitMs);
+    restMs %= unitMs;
+    return count === 0 ? '' : `${count} ${unit}`;
+  });
+  return parts.join(' ').trim();
+}
+
 export function clockTime(atMs: number): string {
   return new Date(atMs).toISOString().replace('T', ' ').replace('Z', ' UTC');
 }

@@ -13,6 +13,7 @@ import {
   oneOrMore,
   optional,
   pair,
+  slot,
   text,
   time,
 } from '../schema.js';
@@ -168,6 +169,36 @@ export const EVENT_METHODS = {
           }),
         ),
       ),
+    effect: 'none',
+    only: 'http',
+  },
+  searchKeys: {
+    summary: 'Returns 50 keys as the web UI lists them, sorted by name, and the masters that did not answer.',
+    options: () => ({
+      pattern: optional(text(), 'A pattern as for KEYS. Default: all keys.'),
+      slot: optional(slot(), 'Only the keys of this hash slot.'),
+      db: optional(count(), 'The database. Default: 0.'),
+      offset: optional(count(), 'The number of keys to skip. Beyond the end, the last page is returned.'),
+    }),
+    result: () =>
+      v.looseObject({
+        total: count(),
+        offset: count(),
+        keys: list(v.looseObject({ id: text(), master: text() })),
+        missing: list(v.looseObject({ master: text(), reason: text() })),
+      }),
+    effect: 'none',
+    only: 'http',
+  },
+  viewKey: {
+    summary:
+      'Returns a value as the web UI shows it: 50 elements of up to 1 KiB each, or 64 KiB of a text. Takes the master and id that searchKeys lists.',
+    params: () => ({ on: node(), id: text() }),
+    options: () => ({
+      db: optional(count(), 'The database. Default: 0.'),
+      offset: optional(count(), 'The number of elements to skip. Beyond the end, the last page is returned.'),
+    }),
+    result: () => v.nullable(v.looseObject({ type: text(), ttlMs: v.nullable(v.number()) })),
     effect: 'none',
     only: 'http',
   },

@@ -45,6 +45,8 @@ type OwnName = {
   [Name in MethodName]: (typeof METHODS)[Name] extends { only: 'control' | 'rpc' | 'http' } ? Name : never;
 }[MethodName];
 
+const keyBrowser = () => import('../report/keys/browse-keys.js');
+
 export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implementations> = {
   state: () => null,
   // The HTTP server stops the cluster once it has sent the reply.
@@ -99,6 +101,8 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   pictureChanges: async ({ cluster, handles }, { since = 0 }) =>
     changesOf(cluster, await uiStateOf(cluster, handles), since),
   view: ({ cluster }, { of }) => viewOf(cluster, of),
+  searchKeys: async ({ cluster }, params) => (await keyBrowser()).searchKeys(cluster, params),
+  viewKey: async ({ cluster }, params) => (await keyBrowser()).viewKey(cluster, params),
 };
 
 /** The addresses to give a client. */

@@ -1,15 +1,16 @@
 /** The whole page. */
 import type { ComponentChildren, JSX } from 'preact';
-import { isAlive, isStandalone, notice, picture } from '../store.js';
+import { isAlive, isStandalone, notice, picture, source } from '../store.js';
 import { Clients } from './clients.js';
 import { Header } from './header.js';
-import { Keys, PausedMove } from './keys.js';
+import { Keys } from './keys.js';
 import { Faults, Messages } from './messages.js';
 import { NodeCard } from './node-card.js';
 import { NodesTable } from './nodes-table.js';
 import { Ring } from './ring.js';
 import { SentinelsTable } from './sentinels.js';
 import { Shell } from './shell.js';
+import { PausedMove } from './slots.js';
 import { Tabs } from './tabs.js';
 import { Timeline } from './timeline.js';
 import { ViewsTable } from './views-table.js';
@@ -33,7 +34,7 @@ export function App({
     ...(isStandalone.value ? [] : [{ name: 'Views', Content: ViewsTable }]),
     { name: 'Messages', Content: Messages, count: now?.messageCount ?? 0 },
     { name: 'Clients', Content: Clients, count: now?.clientCount ?? 0 },
-    ...(isStandalone.value ? [] : [{ name: 'Keys', Content: Keys }]),
+    ...(isStandalone.value && source.value?.hasKeys !== true ? [] : [{ name: 'Keys', Content: Keys }]),
     ...(isAlive.value ? [{ name: 'Shell', Content: Shell }] : []),
   ];
   return (

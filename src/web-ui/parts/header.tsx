@@ -1,7 +1,7 @@
 /** The header: the cluster's health, the virtual time and its controls. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { act, isAlive, isBusy, isDisconnected, picture, shortName } from '../store.js';
+import { act, isAlive, isBusy, isDisconnected, picture, withShortNames } from '../store.js';
 import { clockTime, sinceStart } from '../time.js';
 import { ThemeButton } from './theme-button.js';
 
@@ -32,7 +32,7 @@ export function Header({
       {now !== null && (
         <div class="state">
           <output class={problem === null ? 'badge good' : 'badge bad'} title={problem ?? undefined}>
-            {problem === null ? '✓ ok' : `✕ ${problem.replace(/[\w.-]+:\d+/g, shortName)}`}
+            {problem === null ? '✓ ok' : `✕ ${withShortNames(problem)}`}
           </output>
           <span class="clock" title={clockTime(now.nowMs)}>
             {sinceStart(now.nowMs, now.startMs)}

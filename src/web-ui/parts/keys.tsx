@@ -1,176 +1,200 @@
-/** Keys by slot, and a slot that moves to another master. */
-import { useSignal } from '@preact/signals';
+/** The Keys tab: searches the keys of all masters by pattern or by slot. */
+import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { slotForKey } from '../../../fixtures/keys.js';
-import type { UiNode } from '../../kit/report/ui-state.js';
-import { act, isAlive, move, picture, type SlotMove, shortName, source } from '../store.js';
-import { Choice } from './timeline.js';
+import type { UiKey, UiKeyPage, UiMissing } from '../../kit/report/keys/browse-keys.js';
+import { isStandalone, shortName, source, withShortNames } from '../store.js';
+import { ttlText } from '../time.js';
+import { useLive } from '../use-live.js';
+import { KeyValue, Text } from './key-value.js';
+import { slotsText } from './node-card.js';
+import { amount, Pager } from './pager.js';
+import { FindSlot, Fullest, Slot } from './slots.js';
 
-interface Found {
-  readonly slot: number;
-  readonly keys: readonly string[];
+interface Search {
+  readonly pattern?: string;
+  readonly slot?: number;
+  readonly db: number;
+  readonly offset: number;
 }
 
-const MAX_KEYS = 100;
+// These signals outlive the tab, so that a visit to the Shell does not lose the search.
+const typed = signal('');
+const search = signal<Search>({ db: 0, offset: 0 });
+/** The row whose value is shown. */
+const opened = signal<string | null>(null);
+
+function find(what: Pick<Search, 'pattern' | 'slot'>): void {
+  typed.value = what.pattern ?? '';
+  search.value = { ...what, db: search.value.db, offset: 0 };
+}
+
+const findSlot = (slot: number): void => find({ slot });
 
 export function Keys(): JSX.Element {
-  const asked = useSignal('');
-  const found = useSignal<Found | null>(null);
-  const open = async (slot: number): Promise<void> => {
-    const owner = ownerOf(slot);
-    const keys =
-      owner === undefined || owner.state !== 'running'
-        ? []
-        : ((await source.value
-            ?.call<readonly string[]>('command', {
-              node: owner.name,
-              args: ['CLUSTER', 'GETKEYSINSLOT', slot, MAX_KEYS],
-            })
-            .catch(() => [])) ?? []);
-    found.value = { slot, keys };
-  };
+  const { slot } = search.value;
+  const hasKeys = source.value?.hasKeys === true;
   return (
-    <div>
-      <form
-        class="controls filters"
-        onSubmit={(event) => {
-          event.preventDefault();
-          const text = asked.value.trim();
-          if (text !== '')
-            void open(/^\d+$/.test(text) && Number(text) < 16_384 ? Number(text) : slotForKey(text));
-        }}
-      >
-        <input
-          aria-label="A key or a slot"
-          placeholder="A key, or a slot"
-          value={asked.value}
-          onInput={(event) => {
-            asked.value = event.currentTarget.value;
-          }}
-        />
-        <button type="submit">Find</button>
-      </form>
-      {found.value !== null && <Slot found={found.value} />}
-      <Fullest open={(slot) => void open(slot)} />
+    <div class="key-browser">
+      <div class="controls">
+        {hasKeys && <FindPattern />}
+        {!isStandalone.value && <FindSlot open={findSlot} />}
+      </div>
+      {slot !== undefined && <Slot slot={slot} />}
+      {hasKeys ? <KeyList /> : <p class="hint">A report has the number of keys, but not their names.</p>}
+      {!isStandalone.value && <Fullest open={findSlot} />}
     </div>
   );
 }
 
-function ownerOf(slot: number): UiNode | undefined {
-  return picture.value?.nodes.find(({ slots }) =>
-    slots.some(([first, last]) => slot >= first && slot <= last),
-  );
-}
-
-function Fullest({ open }: { readonly open: (slot: number) => void }): JSX.Element {
-  const { fullest = [], total = 0 } = picture.value?.keys ?? {};
-  if (total === 0) return <p class="empty">There are no keys.</p>;
-  const most = fullest[0]?.[1] ?? 1;
+function FindPattern(): JSX.Element {
   return (
-    <table>
-      <caption>The slots with the most keys</caption>
-      <thead>
-        <tr>
-          <th>Slot</th>
-          <th>Master</th>
-          <th>Keys</th>
-        </tr>
-      </thead>
-      <tbody>
-        {fullest.map(([slot, keys]) => (
-          <tr key={slot}>
-            <td>
-              <button type="button" class="link-button" onClick={() => open(slot)}>
-                {slot}
-              </button>
-            </td>
-            <td>{shortName(ownerOf(slot)?.name ?? null)}</td>
-            <td>
-              <span class="bar" style={`--share: ${keys / most}`}>
-                {keys}
-              </span>
-            </td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+    <form
+      class="joined pattern"
+      onSubmit={(event) => {
+        event.preventDefault();
+        find(typed.value === '' ? {} : { pattern: typed.value });
+      }}
+    >
+      <input
+        aria-label="Key pattern"
+        placeholder="A pattern, such as user:*"
+        autocomplete="off"
+        spellcheck={false}
+        value={typed.value}
+        onInput={(event) => {
+          typed.value = event.currentTarget.value;
+        }}
+      />
+      <button type="submit" class="primary">
+        Search
+      </button>
+    </form>
   );
 }
 
-function Slot({ found }: { readonly found: Found }): JSX.Element {
-  const target = useSignal('');
-  const pauseAt = useSignal('');
-  const owner = ownerOf(found.slot);
-  const others = (picture.value?.nodes ?? []).filter(
-    (node) => node.role === 'master' && node.state === 'running' && node !== owner,
-  );
-  const begin = async (): Promise<void> => {
-    const params = {
-      slot: found.slot,
-      to: target.value === '' ? others[0]?.name : target.value,
-      ...(pauseAt.value === '' ? {} : { pauseAt: pauseAt.value }),
-    };
-    const made = await act<SlotMove>('migrateSlot', params, `Started the migration of slot ${found.slot}.`);
-    move.value = made === undefined || pauseAt.value === '' ? null : made;
+function KeyList(): JSX.Element {
+  const { result, error, isLoading } = useLive<UiKeyPage>('searchKeys', search.value);
+  if (error !== undefined) return <p class="missing">{error}</p>;
+  if (result === undefined) return <p class="empty">Loading…</p>;
+  const { total, offset, keys, missing, databases } = result;
+  const go = (to: number): void => {
+    search.value = { ...search.value, offset: to };
   };
   return (
-    <section class="card">
-      <h2>{`Slot ${found.slot}: ${owner === undefined ? 'not served' : shortName(owner.name)}`}</h2>
-      <p class="keys-found">
-        {found.keys.length === 0 ? 'No keys.' : found.keys.map((key) => <code key={key}>{key}</code>)}
-      </p>
-      {isAlive.value && others.length > 0 && (
-        <div class="controls">
-          <Choice
-            label="New master"
-            all={`to ${shortName(others[0]?.name ?? null)}`}
-            value={target}
-            options={others.slice(1).map(({ name }) => name)}
-          />
-          <Choice
-            label="Pause at"
-            all="without a pause"
-            value={pauseAt}
-            options={['importing', 'migrating', 'node-dst', 'node-src']}
-          />
-          <button type="button" onClick={() => void begin()}>
-            Migrate slot
-          </button>
-        </div>
+    <div class="key-list" aria-busy={isLoading}>
+      <Databases filled={databases} />
+      {missing.map((one) => (
+        <p key={one.master} class="missing">
+          {missingText(one)}
+        </p>
+      ))}
+      {total === 0 ? (
+        <p class="empty">{isLoading ? 'Loading…' : emptyText(missing.length > 0)}</p>
+      ) : (
+        <>
+          <Pager label="keys" summary={amount(total, 'key')} offset={offset} total={total} go={go} />
+          <table class="keys-found" aria-label="Keys">
+            <thead>
+              <tr>
+                <th>Name</th>
+                <th>Type</th>
+                <th>TTL</th>
+                {!isStandalone.value && <th>Slot</th>}
+                <th>Master</th>
+              </tr>
+            </thead>
+            <tbody>
+              {keys.map((key) => (
+                <KeyRow key={rowId(key)} of={key} />
+              ))}
+            </tbody>
+          </table>
+        </>
       )}
-    </section>
+    </div>
   );
 }
 
-/** A paused slot migration, with its controls. */
-export function PausedMove(): JSX.Element | null {
-  const paused = move.value;
-  if (paused === null) return null;
-  const go = async (method: string): Promise<void> => {
-    const progress = await act<Partial<SlotMove>>(method, { handle: paused.handle });
-    const isOver = method !== 'step' || progress === undefined;
-    move.value = isOver ? null : { ...paused, ...progress };
-  };
+/** Offers the other databases, if any has keys. */
+function Databases({ filled }: { readonly filled: readonly number[] }): JSX.Element | null {
+  const { db } = search.value;
+  const all = [...new Set([0, db, ...filled])].sort((one, other) => one - other);
+  if (all.length === 1) return null;
   return (
-    <section class="faults" aria-label="Paused slot migration">
-      <ul>
-        <li>
-          <span>
-            {`Slot ${paused.slot} is migrating from ${shortName(paused.source)} to ${shortName(paused.target)}: ${paused.state}, ${paused.left} keys left`}
-          </span>
-          <span class="actions">
-            <button type="button" onClick={() => void go('step')}>
-              Step
-            </button>
-            <button type="button" onClick={() => void go('continue')}>
-              Finish
-            </button>
-            <button type="button" onClick={() => void go('abort')}>
-              Abort
-            </button>
-          </span>
-        </li>
-      </ul>
-    </section>
+    <select
+      aria-label="Database"
+      value={db}
+      onChange={(event) => {
+        search.value = { ...search.value, db: Number(event.currentTarget.value), offset: 0 };
+        opened.value = null;
+      }}
+    >
+      {all.map((index) => (
+        <option key={index} value={index}>{`Database ${index}`}</option>
+      ))}
+    </select>
   );
+}
+
+function KeyRow({ of }: { readonly of: UiKey }): JSX.Element {
+  const { name, type, ttlMs, slot, master, isStale } = of;
+  const isOpen = opened.value === rowId(of);
+  return (
+    <>
+      <tr class={isOpen ? 'key open' : 'key'}>
+        <td>
+          <button
+            type="button"
+            class="link-button"
+            aria-expanded={isOpen}
+            onClick={() => {
+              opened.value = isOpen ? null : rowId(of);
+            }}
+          >
+            <Text of={name} />
+          </button>
+        </td>
+        <td>{type ?? '?'}</td>
+        <td>{type === null ? '?' : ttlMs === null ? 'none' : ttlText(ttlMs)}</td>
+        {slot !== null && (
+          <td>
+            <button type="button" class="link-button" onClick={() => findSlot(slot)}>
+              {slot}
+            </button>
+          </td>
+        )}
+        <td>
+          {shortName(master)}
+          {isStale && <small title="Another master has taken over. This copy will be lost."> (stale)</small>}
+        </td>
+      </tr>
+      {isOpen && (
+        <tr>
+          <td colSpan={slot === null ? 4 : 5}>
+            <KeyValue of={of} db={search.value.db} />
+          </td>
+        </tr>
+      )}
+    </>
+  );
+}
+
+/** Two masters can have the same key, so its id alone does not identify a row. */
+function rowId({ master, id }: UiKey): string {
+  return `${master} ${id}`;
+}
+
+function missingText({ master, what, reason, slots }: UiMissing): string {
+  const subject = what === 'keys' ? 'The keys' : 'The types, TTLs and values';
+  const where = slots.length === 0 ? '' : ` (slots ${slotsText({ slots })})`;
+  return `${subject} of ${shortName(master)}${where} are missing: ${withShortNames(reason).replace(/\.?$/, '.')}`;
+}
+
+function emptyText(isIncomplete: boolean): string {
+  const { pattern, slot } = search.value;
+  const where = isIncomplete ? ' on the masters that answered' : '';
+  if (slot !== undefined) return `Slot ${slot} has no keys${where}.`;
+  if (pattern === undefined) return `There are no keys${where}.`;
+  const hint = /[*?[]/.test(pattern) ? '' : ` To find a part of a name, search for *${pattern}*.`;
+  return `No key matches ${pattern}${where}.${hint}`;
 }

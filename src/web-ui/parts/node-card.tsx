@@ -95,7 +95,7 @@ export function roleText({ role, master }: UiNode): string {
   return { master: 'master', sentinel: 'Sentinel', replica: `replica of ${shortName(master)}` }[role];
 }
 
-export function slotsText({ slots }: UiNode): string {
+export function slotsText({ slots }: Pick<UiNode, 'slots'>): string {
   if (slots.length === 0) return 'none';
   const shown = slots.slice(0, 6).map(([first, last]) => (first === last ? `${first}` : `${first}–${last}`));
   return `${shown.join(', ')}${slots.length > 6 ? `, and ${slots.length - 6} more ranges` : ''}`;

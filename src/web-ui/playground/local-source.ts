@@ -10,6 +10,7 @@ export function localSource(cluster: Cluster, isAlive = true): Source {
   const session = new ApiSession(cluster);
   return {
     isAlive,
+    hasKeys: true,
     call: async <T>(method: string, params: object = {}) => (await session.call(method, params)) as T,
     listen(onEvents) {
       let waiting: ApiEvent[] = [];

@@ -93,6 +93,21 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
       ),
   ],
   [
+    'searchKeys',
+    async ({ call, cluster }) => {
+      await cluster.nodeForKey('a').command('SET', 'a', 'value');
+      expect(await call('searchKeys', { pattern: '?' })).toMatchObject({ total: 1, keys: [{ id: 'YQ==' }] });
+    },
+  ],
+  [
+    'viewKey',
+    async ({ call, cluster }) => {
+      const on = cluster.nodeForKey('a').port;
+      expect(await call('viewKey', { on, id: 'YQ==' })).toMatchObject({ text: { text: 'value' } });
+      await cluster.flush();
+    },
+  ],
+  [
     'nodeForKey',
     async ({ call, cluster }) => expect(await call('nodeForKey', { key })).toBe(cluster.nodeForKey(key).name),
   ],

@@ -1,0 +1,116 @@
+/** Reads the keyspace of a built-in node directly, so that no counter, idle time or event shows the read. */
+import { RedisTestClusterError } from '../../../base/error.js';
+import type { Database } from '../../../server/keyspace/database.js';
+import { isStringValue, type StoredValue, typeNameOf } from '../../../server/keyspace/values/stored-value.js';
+import type { JsonValue } from '../../../server/modules/json/json-value.js';
+import type { Node } from '../../../server/node/node.js';
+import type { ByteString } from '../../../server/resp/byte-string.js';
+import { LOADING } from '../../../server/resp/errors/index.js';
+import { formatDouble } from '../../../server/resp/number-format.js';
+import { globMatches } from '../../../server/structures/glob.js';
+import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../../../server/structures/stream-id.js';
+import {
+  JSON_TYPE,
+  type KeyFacts,
+  type KeyReader,
+  LONGEST_VALUE,
+  PAGE_SIZE,
+  pageOffset,
+  type ValuePart,
+} from './key-reader.js';
+
+export class BuiltInReader implements KeyReader {
+  readonly #node: Node;
+  readonly #database: Database;
+
+  constructor(node: Node, db: number) {
+    const database = node.keyspace.databases[db];
+    if (node.loading) throw new RedisTestClusterError('COMMAND_FAILED', LOADING.text);
+    if (database === undefined)
+      throw new RedisTestClusterError('COMMAND_FAILED', 'ERR DB index is out of range');
+    this.#node = node;
+    this.#database = database;
+  }
+
+  names(pattern: ByteString): Promise<ByteString[]> {
+    const names: ByteString[] = [];
+    for (const name of this.#database.keys())
+      if ((pattern === '*' || globMatches(pattern, name)) && this.#isVisible(name)) names.push(name);
+    return Promise.resolve(names);
+  }
+
+  facts(name: ByteString): Promise<KeyFacts | null> {
+    const value = this.#valueOf(name);
+    if (value === undefined) return Promise.resolve(null);
+    const atMs = this.#database.expiresAtMs(name);
+    const ttlMs = atMs === null ? null : atMs - this.#node.clock.nowMs();
+    return Promise.resolve({ type: typeNameOf(value), ttlMs });
+  }
+
+  async part(name: ByteString, _type: string, offset: number): Promise<ValuePart | null> {
+    const value = this.#valueOf(name);
+    if (value === undefined) return null;
+    if (isStringValue(value)) {
+      const { length } = value;
+      const whole = typeof value === 'string' || 'slice' in value ? value : value.toString();
+      return { size: length, text: whole.slice(0, Math.min(length, LONGEST_VALUE)) as ByteString };
+    }
+    if (typeNameOf(value) !== JSON_TYPE) return this.#rowsOf(value, offset);
+    const { printJson } = await import('../../../server/modules/json/print-json.js');
+    const text = printJson((value as JsonValue).root);
+    return { size: text.length, text };
+  }
+
+  close(): void {
+    // It has no connection.
+  }
+
+  #rowsOf(value: Exclude<StoredValue, string>, offset: number): ValuePart | null {
+    switch (value.type) {
+      case 'list':
+      case 'zset': {
+        const { size } = value;
+        const first = pageOffset(offset, size);
+        const count = Math.min(PAGE_SIZE, size - first);
+        if (value.type === 'list') return { size, rows: value.slice(first, count).map((item) => [item]) };
+        const entries = value.slice(first, first + count);
+        const { version } = this.#node;
+        return { size, rows: entries.map(({ member, score }) => [member, formatDouble(score, version)]) };
+      }
+      case 'set':
+        return pageOf(value.members(), value.size, offset, (member) => [member]);
+      case 'hash': {
+        const hash = value.withoutExpired(this.#node.clock.nowMs());
+        return pageOf(hash.entries(), hash.size, offset, (entry) => entry);
+      }
+      case 'stream':
+        return pageOf(value.range(MIN_STREAM_ID, MAX_STREAM_ID), value.length, offset, (entry) => [
+          formatStreamId(entry.id),
+          ...entry.fields.flatMap((field, index) => [field, entry.values[index] as ByteString]),
+        ]);
+      default:
+        return null;
+    }
+  }
+
+  #valueOf(name: ByteString): StoredValue | undefined {
+    return this.#isVisible(name) ? this.#database.peekStored(name) : undefined;
+  }
+
+  #isVisible(name: ByteString): boolean {
+    return !this.#database.isExpired(name) && !this.#node.keyspace.hidden.hides(name);
+  }
+}
+
+/** Takes one page from a collection that has no access by index. */
+function pageOf<Item>(
+  items: Iterable<Item>,
+  size: number,
+  offset: number,
+  rowOf: (item: Item) => readonly ByteString[],
+): ValuePart {
+  const rows: (readonly ByteString[])[] = [];
+  let toSkip = pageOffset(offset, size);
+  for (const item of items) if (toSkip-- <= 0 && rows.push(rowOf(item)) === PAGE_SIZE) break;
+  return { size, rows };
+}

@@ -1,0 +1,148 @@
+/** Finds a slot, and migrates it to another master. */
+import { useSignal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { slotForKey } from '../../../fixtures/keys.js';
+import type { UiNode } from '../../kit/report/ui-state.js';
+import { act, isAlive, move, picture, type SlotMove, shortName } from '../store.js';
+import { Choice } from './timeline.js';
+
+export function FindSlot({ open }: { readonly open: (slot: number) => void }): JSX.Element {
+  const asked = useSignal('');
+  return (
+    <form
+      class="joined"
+      onSubmit={(event) => {
+        event.preventDefault();
+        const text = asked.value.trim();
+        if (text !== '') open(/^\d+$/.test(text) && Number(text) < 16_384 ? Number(text) : slotForKey(text));
+      }}
+    >
+      <input
+        aria-label="A key or a slot"
+        placeholder="A key, or a slot"
+        size={12}
+        value={asked.value}
+        onInput={(event) => {
+          asked.value = event.currentTarget.value;
+        }}
+      />
+      <button type="submit">Find slot</button>
+    </form>
+  );
+}
+
+function ownerOf(slot: number): UiNode | undefined {
+  return picture.value?.nodes.find(({ slots }) =>
+    slots.some(([first, last]) => slot >= first && slot <= last),
+  );
+}
+
+export function Fullest({ open }: { readonly open: (slot: number) => void }): JSX.Element | null {
+  const fullest = picture.value?.keys.fullest ?? [];
+  if (fullest.length === 0) return null;
+  const most = fullest[0]?.[1] ?? 1;
+  return (
+    <table>
+      <caption>The slots with the most keys</caption>
+      <thead>
+        <tr>
+          <th>Slot</th>
+          <th>Master</th>
+          <th>Keys</th>
+        </tr>
+      </thead>
+      <tbody>
+        {fullest.map(([slot, keys]) => (
+          <tr key={slot}>
+            <td>
+              <button type="button" class="link-button" onClick={() => open(slot)}>
+                {slot}
+              </button>
+            </td>
+            <td>{shortName(ownerOf(slot)?.name ?? null)}</td>
+            <td>
+              <span class="bar" style={`--share: ${keys / most}`}>
+                {keys}
+              </span>
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+export function Slot({ slot }: { readonly slot: number }): JSX.Element {
+  const target = useSignal('');
+  const pauseAt = useSignal('');
+  const owner = ownerOf(slot);
+  const others = (picture.value?.nodes ?? []).filter(
+    (node) => node.role === 'master' && node.state === 'running' && node !== owner,
+  );
+  const begin = async (): Promise<void> => {
+    const params = {
+      slot,
+      to: target.value === '' ? others[0]?.name : target.value,
+      ...(pauseAt.value === '' ? {} : { pauseAt: pauseAt.value }),
+    };
+    const made = await act<SlotMove>('migrateSlot', params, `Started the migration of slot ${slot}.`);
+    move.value = made === undefined || pauseAt.value === '' ? null : made;
+  };
+  return (
+    <section class="card">
+      <h2>{`Slot ${slot}: ${owner === undefined ? 'not served' : shortName(owner.name)}`}</h2>
+      {isAlive.value && others.length > 0 && (
+        <div class="controls">
+          <Choice
+            label="New master"
+            all={`to ${shortName(others[0]?.name ?? null)}`}
+            value={target}
+            options={others.slice(1).map(({ name }) => name)}
+          />
+          <Choice
+            label="Pause at"
+            all="without a pause"
+            value={pauseAt}
+            options={['importing', 'migrating', 'node-dst', 'node-src']}
+          />
+          <button type="button" onClick={() => void begin()}>
+            Migrate slot
+          </button>
+        </div>
+      )}
+    </section>
+  );
+}
+
+/** A paused slot migration, with its controls. */
+export function PausedMove(): JSX.Element | null {
+  const paused = move.value;
+  if (paused === null) return null;
+  const go = async (method: string): Promise<void> => {
+    const progress = await act<Partial<SlotMove>>(method, { handle: paused.handle });
+    const isOver = method !== 'step' || progress === undefined;
+    move.value = isOver ? null : { ...paused, ...progress };
+  };
+  return (
+    <section class="faults" aria-label="Paused slot migration">
+      <ul>
+        <li>
+          <span>
+            {`Slot ${paused.slot} is migrating from ${shortName(paused.source)} to ${shortName(paused.target)}: ${paused.state}, ${paused.left} keys left`}
+          </span>
+          <span class="actions">
+            <button type="button" onClick={() => void go('step')}>
+              Step
+            </button>
+            <button type="button" onClick={() => void go('continue')}>
+              Finish
+            </button>
+            <button type="button" onClick={() => void go('abort')}>
+              Abort
+            </button>
+          </span>
+        </li>
+      </ul>
+    </section>
+  );
+}

@@ -1,0 +1,47 @@
+/** Keeps the result of a read-only call up to date while a component is shown. */
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { source } from './store.js';
+
+export interface Live<Result> {
+  /** Undefined before the first reply, and after an error. */
+  readonly result?: Result;
+  readonly error?: string;
+  /** The result still belongs to the previous parameters. */
+  readonly isLoading: boolean;
+}
+
+const SHORTEST_REST_MS = 1000;
+const LONGEST_REST_MS = 20_000;
+/** A search of many keys holds up the test's process, so repeating it takes at most this share of the time. */
+const LARGEST_SHARE = 0.05;
+
+export function useLive<Result>(method: string, params: object): Live<Result> {
+  const request = JSON.stringify(params);
+  const from = source.value;
+  const last = useSignal<{ request?: string; result?: Result; error?: string }>({});
+  useEffect(() => {
+    if (from === null) return;
+    let isCurrent = true;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const load = async (): Promise<void> => {
+      const beginMs = performance.now();
+      if (document.visibilityState === 'visible' || last.peek().request !== request) {
+        const outcome = await from.call<Result>(method, JSON.parse(request) as object).then(
+          (result) => ({ result }),
+          (error: Error) => ({ error: error.message }),
+        );
+        if (!isCurrent) return;
+        last.value = { request, ...outcome };
+      }
+      const restMs = (performance.now() - beginMs) / LARGEST_SHARE;
+      timer = setTimeout(() => void load(), Math.min(LONGEST_REST_MS, Math.max(SHORTEST_REST_MS, restMs)));
+    };
+    void load();
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [from, method, request, last]);
+  return { ...last.value, isLoading: last.value.request !== request };
+}

@@ -1,0 +1,91 @@
+/** The routes behind the web UI's Keys tab, on built-in nodes. */
+import { describe, expect, it } from 'vitest';
+import { startServer } from '../../../src/index.js';
+import { openStill } from '../control/http/control-client.js';
+import { startStill } from '../testkit/testkit.js';
+import { browse, browsesKeys } from './key-browsing.js';
+
+const DEBUG = { 'enable-debug-command': 'yes' };
+
+describe('browsing keys', () => {
+  browsesKeys({ clock: 'manual' });
+
+  it('changes no statistic, idle time, event or clock', async () => {
+    const cluster = await startStill({ config: DEBUG });
+    const node = cluster.nodeForKey('a');
+    await node.command('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
+    await node.command('SET', '{a}string', 'x');
+    await node.command('SET', '{a}expired', 'x', 'EX', 1);
+    await node.command('RPUSH', '{a}list', 'x');
+    await node.command('HSET', '{a}hash', 'f', 'x');
+    await cluster.advance('30s');
+    cluster.record({ commands: true });
+    const statistics = async () =>
+      String(await node.command('INFO', 'everything')).match(
+        /^(keyspace_\w+|expired_keys|total_connections_received|db0|cmdstat_(?!info)\w+):.*/gm,
+      );
+    const before = [await statistics(), cluster.now(), cluster.events.length];
+    const { search, view } = browse(cluster);
+    const { keys } = await search();
+    expect(keys.map(({ type }) => type)).toEqual(['hash', 'list', 'string']);
+    for (const key of keys) await view(key);
+    expect(await view({ ...keys[0]!, id: btoa('{a}expired') })).toBeNull();
+    expect([await statistics(), cluster.now(), cluster.events.length]).toEqual(before);
+    expect(cluster.counters.commands()).toBe(0);
+    for (const { name } of keys) expect(await node.command('OBJECT', 'IDLETIME', name.text)).toBe(30);
+  });
+
+  it('reads values while the cluster is down, and misses nothing after a failover', async () => {
+    const cluster = await startStill();
+    for (const key of ['a', 'b']) await cluster.nodeForKey(key).command('SET', key, 'x');
+    await cluster.failover(cluster.nodeForKey('b'), { mode: 'crash' });
+    const { search, open } = browse(cluster);
+    expect(await search()).toMatchObject({ total: 2, missing: [] });
+    await cluster.nodeForKey('b').kill();
+    await cluster.advance('30s');
+    await expect(cluster.nodeForKey('a').command('GET', 'a')).rejects.toThrow('CLUSTERDOWN');
+    expect((await open('a')).text).toEqual({ text: 'x' });
+    expect((await search()).missing).toHaveLength(1);
+    for (const node of cluster.nodes) if (node.isRunning) await node.kill();
+    expect((await search()).missing).not.toEqual([]);
+  });
+
+  it('marks the copy on a master that has been replaced as stale', async () => {
+    const cluster = await startStill();
+    const old = cluster.nodeForKey('a');
+    const [replica] = old.replicas;
+    await old.command('SET', 'a', 'x');
+    await cluster.advance('1s');
+    cluster.partition([old]);
+    await cluster.advance('30s');
+    expect((await browse(cluster).search()).keys).toMatchObject([
+      { master: old.name, isStale: true },
+      { master: replica?.name, isStale: false },
+    ]);
+  });
+
+  it('leaves out the hash fields that have expired', async () => {
+    await using server = await startServer({ clock: 'manual', version: '7.4', config: DEBUG });
+    await server.primary.command('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
+    await server.primary.command('HSET', 'hash', 'gone', 1, 'kept', 2);
+    await server.primary.command('HEXPIRE', 'hash', 1, 'FIELDS', 1, 'gone');
+    await server.advance('2s');
+    expect(await browse(server).open('hash')).toMatchObject({
+      size: 1,
+      rows: [{ cells: [{ text: 'kept' }, { text: '2' }] }],
+    });
+  });
+
+  it('needs the token, and refuses bad parameters', async () => {
+    const { cluster, url, get, post } = await openStill();
+    const on = cluster.nodeForKey('a').port;
+    for (const path of ['/v1/searchKeys', `/v1/viewKey?on=${on}&id=YQ`]) {
+      expect((await get(path)).status).toBe(200);
+      expect((await fetch(new URL(path, url))).status).toBe((await fetch(new URL('/v1/now', url))).status);
+      expect((await fetch(new URL(path, url))).ok).toBe(false);
+    }
+    for (const params of [{ offset: -1 }, { slot: 16_384 }, { pattern: 5 }, { db: 0.5 }])
+      expect((await post('searchKeys', params)).status).toBe(400);
+    expect(await post('viewKey', { on, id: '?!.' })).toEqual({ status: 200, body: null });
+  });
+});
