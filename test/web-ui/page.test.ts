@@ -50,6 +50,9 @@ describeWithBrowser('the page', () => {
     await page.getByText('+30.000 s').first().waitFor();
     await expect.poll(() => page.locator('.badge.bad').getAttribute('title')).toBe(cluster.problem('ok'));
     expect(await page.locator('header').boundingBox()).toEqual(before);
+    expect(await page.locator('.problem').textContent()).toContain(
+      cluster.problem('ok')?.replaceAll('127.0.0.1:', ''),
+    );
   });
 
   it('replaces the status "ok" when the cluster no longer answers', async () => {

@@ -8,6 +8,7 @@ import {
   list,
   named,
   node,
+  noted,
   nullish,
   oneOf,
   oneOrMore,
@@ -175,7 +176,10 @@ export const EVENT_METHODS = {
   searchKeys: {
     summary: 'Returns 50 keys as the web UI lists them, sorted by name, and the masters that did not answer.',
     options: () => ({
-      pattern: optional(text(), 'A pattern as for KEYS. Default: all keys.'),
+      pattern: optional(
+        noted(v.pipe(v.string(), v.maxLength(2000)), { expects: 'a string of at most 2000 characters' }),
+        'A pattern as for KEYS. Default: all keys.',
+      ),
       slot: optional(slot(), 'Only the keys of this hash slot.'),
       db: optional(count(), 'The database. Default: 0.'),
       offset: optional(count(), 'The number of keys to skip. Beyond the end, the last page is returned.'),

@@ -1,6 +1,6 @@
 /** The whole page. */
 import type { ComponentChildren, JSX } from 'preact';
-import { isAlive, isStandalone, notice, picture, source } from '../store.js';
+import { isAlive, isDisconnected, isStandalone, notice, picture, source, withShortNames } from '../store.js';
 import { Clients } from './clients.js';
 import { Header } from './header.js';
 import { Keys } from './keys.js';
@@ -47,6 +47,7 @@ export function App({
           <Ring />
           <Faults />
           <PausedMove />
+          <Problem />
         </div>
         <div class="right">
           {side}
@@ -57,6 +58,13 @@ export function App({
       </main>
     </>
   );
+}
+
+/** Why the cluster is not ok, in full. The header has room only for the beginning. */
+function Problem(): JSX.Element | null {
+  const problem = picture.value?.problem ?? null;
+  if (problem === null || !isAlive.value || isDisconnected.value) return null;
+  return <p class="problem">{`Not ok: ${withShortNames(problem)}`}</p>;
 }
 
 function Notice(): JSX.Element {

@@ -108,7 +108,7 @@ export function Ring(): JSX.Element | null {
             now.group !== undefined && node.state === 'running' && captionOf(node, now) === OLD_PRIMARY,
         ) && 'An old primary still accepts writes, and loses them when a Sentinel makes it a replica. '}
         {isAlive.value &&
-          'A click on a node offers Kill, Pause and more. To create a network partition, drag a line across the diagram, or from one node to another.'}
+          'A click on a node offers Kill and Pause. To create a network partition, drag a line across the diagram or between two nodes.'}
       </figcaption>
     </figure>
   );

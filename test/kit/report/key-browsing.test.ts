@@ -84,7 +84,13 @@ describe('browsing keys', () => {
       expect((await fetch(new URL(path, url))).status).toBe((await fetch(new URL('/v1/now', url))).status);
       expect((await fetch(new URL(path, url))).ok).toBe(false);
     }
-    for (const params of [{ offset: -1 }, { slot: 16_384 }, { pattern: 5 }, { db: 0.5 }])
+    for (const params of [
+      { offset: -1 },
+      { slot: 16_384 },
+      { pattern: 5 },
+      { pattern: '*a'.repeat(20_000) },
+      { db: 0.5 },
+    ])
       expect((await post('searchKeys', params)).status).toBe(400);
     expect(await post('viewKey', { on, id: '?!.' })).toEqual({ status: 200, body: null });
   });
