@@ -1,7 +1,7 @@
 /** Keeps the result of a read-only call up to date while a component is shown. */
-import { useSignal } from '@preact/signals';
+import { computed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { source } from './store.js';
+import { picture, source } from './store.js';
 
 export interface Live<Result> {
   /** Undefined before the first reply, and after an error. */
@@ -16,6 +16,11 @@ const LONGEST_REST_MS = 20_000;
 /** A search of many keys holds up the test's process, so repeating it takes at most this share of the time. */
 const LARGEST_SHARE = 0.05;
 
+/** Changes with an outage or a failover, which must show without waiting for the next repetition. */
+const health = computed(() =>
+  picture.value?.nodes.map(({ role, state, isOk }) => `${role} ${state} ${isOk}`).join(),
+);
+
 export function useLive<Result>(method: string, params: object): Live<Result> {
   const request = JSON.stringify(params);
   const from = source.value;
@@ -29,7 +34,7 @@ export function useLive<Result>(method: string, params: object): Live<Result> {
       if (document.visibilityState === 'visible' || last.peek().request !== request) {
         const outcome = await from.call<Result>(method, JSON.parse(request) as object).then(
           (result) => ({ result }),
-          (error: Error) => ({ error: error.message }),
+          (error: Error) => ({ error: error.message.replace(`${method}(): `, '') }),
         );
         if (!isCurrent) return;
         last.value = { request, ...outcome };
@@ -42,6 +47,6 @@ export function useLive<Result>(method: string, params: object): Live<Result> {
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [from, method, request, last]);
+  }, [from, method, request, last, health.value]);
   return { ...last.value, isLoading: last.value.request !== request };
 }

@@ -41,11 +41,13 @@ describe('browsing keys', () => {
     await cluster.failover(cluster.nodeForKey('b'), { mode: 'crash' });
     const { search, open } = browse(cluster);
     expect(await search()).toMatchObject({ total: 2, missing: [] });
-    await cluster.nodeForKey('b').kill();
+    const down = cluster.nodeForKey('c');
+    await down.kill();
+    for (const replica of down.replicas) await replica.kill();
     await cluster.advance('30s');
     await expect(cluster.nodeForKey('a').command('GET', 'a')).rejects.toThrow('CLUSTERDOWN');
     expect((await open('a')).text).toEqual({ text: 'x' });
-    expect((await search()).missing).toHaveLength(1);
+    expect((await search()).missing).toMatchObject([{ master: down.name, slots: [[5461, 10_922]] }]);
     for (const node of cluster.nodes) if (node.isRunning) await node.kill();
     expect((await search()).missing).not.toEqual([]);
   });

@@ -1,6 +1,8 @@
 /** The keys and values that the web UI shows, one page at a time. Loaded on first use. */
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
+import { TOPOLOGIES } from '../../../api/topologies.js';
 import { RedisTestClusterError } from '../../../base/error.js';
+import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
 import {
   type ByteString,
@@ -72,6 +74,8 @@ interface Search {
   readonly offset?: number;
 }
 
+type Failure = Pick<UiMissing, 'what' | 'reason'>;
+
 interface Match {
   readonly name: ByteString;
   readonly master: TestNode;
@@ -92,19 +96,16 @@ export async function searchKeys(
   cluster.parts.pump.sync();
   const masters = cluster.nodes.filter(({ role }) => role === 'master');
   const readers: KeyReader[] = [];
-  const missing = new Map<TestNode, UiMissing>();
-  const noteMissing = (master: TestNode, what: UiMissing['what'], error: unknown): void => {
+  const failures = new Map<TestNode, Failure>();
+  const noteMissing = (master: TestNode, what: Failure['what'], error: unknown): void => {
     if (!(error instanceof RedisTestClusterError)) throw error;
-    if (what === 'types' || isNeeded(cluster, master, slot))
-      missing.set(master, { master: master.name, what, reason: error.message, slots: master.slots });
+    failures.set(master, { what, reason: error.message });
   };
   const matchesOn = async (master: TestNode): Promise<Match[]> => {
     try {
       const reader = readerOf(cluster, master, db);
       readers.push(reader);
-      return (await reader.names(toByteString(pattern)))
-        .filter((name) => slot === undefined || hashSlotOfBytes(name) === slot)
-        .map((name) => ({ name, master, reader }));
+      return (await reader.names(toByteString(pattern), slot)).map((name) => ({ name, master, reader }));
     } catch (error) {
       noteMissing(master, 'keys', error);
       return [];
@@ -127,7 +128,7 @@ export async function searchKeys(
       total: matches.length,
       offset: first,
       keys: keys.flat(),
-      missing: masters.flatMap((master) => missing.get(master) ?? []),
+      missing: missingOf(cluster, failures, slot),
       databases: [...new Set(masters.flatMap(filledDatabasesOf))].sort((one, other) => one - other),
     };
   } finally {
@@ -181,11 +182,30 @@ function filledDatabasesOf({ isRunning, instance }: TestNode): readonly number[]
   return databases?.flatMap(({ index, size }) => (size > 0 ? index : [])) ?? instance.filledDatabases ?? [];
 }
 
-/** Whether a search is incomplete without this master. It is not once a replica has taken over. */
-function isNeeded(cluster: Deployment, master: TestNode, slot: number | undefined): boolean {
-  if (!cluster.nodes.some(({ isRunning }) => isRunning)) return true;
-  const slots = slot === undefined ? [0, ...master.slots.map(([first]) => first)] : [slot];
-  return slots.some((one) => ownerOf(cluster, one) === master);
+/** The masters whose failure makes a search incomplete. One that a replica has replaced is not among them. */
+function missingOf(
+  cluster: Deployment,
+  failures: ReadonlyMap<TestNode, Failure>,
+  slot?: number,
+): UiMissing[] {
+  if (failures.size === 0) return [];
+  const isAllStopped = !cluster.nodes.some(({ isRunning }) => isRunning);
+  const { hasClusterMode } = TOPOLOGIES[cluster.parts.topology.kind];
+  // `node.slots` does not help here: it is empty for a stopped master while the cluster is down.
+  const owned = new Map<TestNode | null, [number, number][]>();
+  for (let one = slot ?? 0; one <= (slot ?? SLOT_COUNT - 1) && !isAllStopped; one++) {
+    const owner = ownerOf(cluster, one);
+    const ranges = owned.get(owner) ?? [];
+    const last = ranges.at(-1);
+    if (last?.[1] === one - 1) last[1] = one;
+    else ranges.push([one, one]);
+    owned.set(owner, ranges);
+  }
+  return cluster.nodes.flatMap((node) => {
+    const failure = failures.get(node);
+    if (failure === undefined || !(owned.has(node) || failure.what === 'types' || isAllStopped)) return [];
+    return { master: node.name, ...failure, slots: hasClusterMode ? (owned.get(node) ?? []) : [] };
+  });
 }
 
 /** The master that serves a slot. Without cluster mode, that is the primary. */

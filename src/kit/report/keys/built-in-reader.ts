@@ -32,9 +32,11 @@ export class BuiltInReader implements KeyReader {
     this.#database = database;
   }
 
-  names(pattern: ByteString): Promise<ByteString[]> {
+  names(pattern: ByteString, slot?: number): Promise<ByteString[]> {
     const names: ByteString[] = [];
-    for (const name of this.#database.keys())
+    for (const name of slot === undefined
+      ? this.#database.keys()
+      : this.#database.keysInSlot(slot, Number.POSITIVE_INFINITY))
       if ((pattern === '*' || globMatches(pattern, name)) && this.#isVisible(name)) names.push(name);
     return Promise.resolve(names);
   }

@@ -25,7 +25,7 @@ export type ValuePart =
 
 /** The methods throw a RedisTestClusterError if the node refuses to answer. */
 export interface KeyReader {
-  names(pattern: ByteString): Promise<readonly ByteString[]>;
+  names(pattern: ByteString, slot?: number): Promise<readonly ByteString[]>;
   /** Returns null if the key does not exist. */
   facts(name: ByteString): Promise<KeyFacts | null>;
   /** Reads one page of elements, or the beginning of a text. Returns null for a type that is not shown. */

@@ -4,6 +4,7 @@ import type { BufferReply, CommandArgument } from '../../../api/types/nodes.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
 import { type ByteString, byteStringToBytes, bytesToByteString } from '../../../server/resp/byte-string.js';
+import { globMatches } from '../../../server/structures/glob.js';
 import { within } from '../../backends/process/real-time.js';
 import { CommandClient } from '../../testkit/nodes/command-client.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -47,18 +48,19 @@ export class ServerReader implements KeyReader {
     this.#db = db;
   }
 
-  async names(pattern: ByteString): Promise<ByteString[]> {
+  async names(pattern: ByteString, slot?: number): Promise<ByteString[]> {
+    if (slot !== undefined) {
+      const inSlot = stringsOf(await this.#run(['CLUSTER', 'GETKEYSINSLOT', slot, MAX_NAMES + 1]));
+      checkCount(inSlot.length);
+      return pattern === '*' ? inSlot : inSlot.filter((name) => globMatches(pattern, name));
+    }
     const names = new Set<ByteString>();
     let cursor = '0';
     do {
       const reply = await this.#run(['SCAN', cursor, 'MATCH', byteStringToBytes(pattern), 'COUNT', BATCH]);
       const [next, found] = reply as [Buffer, Buffer[]];
       for (const name of stringsOf(found)) names.add(name);
-      if (names.size > MAX_NAMES)
-        throw new RedisTestClusterError(
-          'UNSUPPORTED',
-          'it has more than a million matching keys; use a narrower pattern',
-        );
+      checkCount(names.size);
       cursor = String(next);
     } while (cursor !== '0');
     return [...names];
@@ -136,6 +138,14 @@ export class ServerReader implements KeyReader {
       throw new RedisTestClusterError('TIMEOUT', `it did not reply within ${REPLY_TIMEOUT_MS} ms`);
     return replies.at(-1) as BufferReply;
   }
+}
+
+function checkCount(names: number): void {
+  if (names > MAX_NAMES)
+    throw new RedisTestClusterError(
+      'UNSUPPORTED',
+      'it has more than a million matching keys; use a narrower pattern',
+    );
 }
 
 /** All strings of a reply, at any depth. */
