@@ -37,15 +37,49 @@ interface IoredisCluster {
 interface NodeRedisSlots {
   readonly isOpen?: boolean;
   readonly masters?: readonly NodeRedisMaster[];
-  nodeClient?(master: NodeRedisMaster | undefined): unknown;
+  nodeClient?(master: NodeRedisMaster | undefined): NodeRedisConnection | Promise<NodeRedisConnection>;
+}
+
+interface NodeRedisConnection {
+  readonly isReady?: boolean;
+  readonly options?: { readonly socket?: SocketOptions };
+}
+
+interface SocketOptions extends Address {
+  reconnectStrategy?: unknown;
 }
 
 interface NodeRedisMaster extends Address {
   /** With the option `minimizeConnections`, a master has no connection until its first command. */
-  readonly client?: { readonly isReady?: boolean; readonly options?: { readonly socket?: Address } };
+  readonly client?: NodeRedisConnection;
 }
 
 type Method = (argument: unknown) => unknown;
+
+/**
+ * After a MOVED reply, node-redis writes `reconnectStrategy: false` into the options of the connection that
+ * got the reply. Version 4 then stays closed once that connection is lost. Later versions are affected through
+ * `nodeAddressMap`, whose entries are those options. A test sees this as production would, but the next test
+ * must not inherit it.
+ */
+export class ReconnectStrategies {
+  readonly #saved = new Map<SocketOptions, unknown>();
+
+  /** Remembers the strategy of a connection before node-redis overwrites it. */
+  save(connection: NodeRedisConnection | undefined): void {
+    const socket = connection?.options?.socket;
+    if (socket !== undefined && !this.#saved.has(socket)) this.#saved.set(socket, socket.reconnectStrategy);
+  }
+
+  restore(): void {
+    for (const [socket, strategy] of this.#saved) {
+      if (socket.reconnectStrategy !== false) continue;
+      if (strategy === undefined) Reflect.deleteProperty(socket, 'reconnectStrategy');
+      else Reflect.set(socket, 'reconnectStrategy', strategy);
+    }
+    this.#saved.clear();
+  }
+}
 
 /**
  * Wraps the client classes that are loaded now, except those whose methods a test has replaced.
@@ -53,6 +87,7 @@ type Method = (argument: unknown) => unknown;
  */
 export function watchClusterClients(
   patches: Patches,
+  strategies: ReconnectStrategies,
   onChange: (identity: object, client: ClusterClient) => void,
 ): void {
   for (const Class of loadedClusterClasses()) {
@@ -70,6 +105,7 @@ export function watchClusterClients(
       const onDiscovery: Handler = (discover, self, args) => {
         const slots = self as NodeRedisSlots;
         onChange(slots, nodeRedisClient(slots, rediscover));
+        strategies.save(args[0] as NodeRedisConnection | undefined);
         return discover.apply(self, args);
       };
       patches.intercept('RedisClusterSlots.prototype.connect', onDiscovery, Class);
@@ -116,6 +152,10 @@ function nodeRedisClient(slots: NodeRedisSlots, rediscover: Method): ClusterClie
       slots.isOpen === true &&
       slots.nodeClient !== undefined &&
       reachableMaster(isNode) !== undefined,
-    reload: async (isNode) => rediscover.call(slots, await slots.nodeClient?.(reachableMaster(isNode))),
+    async reload(isNode) {
+      const options = (await slots.nodeClient?.(reachableMaster(isNode)))?.options;
+      // rediscover() uses only the options of the connection. It changes them, so it gets a copy.
+      return rediscover.call(slots, { options: { ...options, socket: { ...options?.socket } } });
+    },
   };
 }

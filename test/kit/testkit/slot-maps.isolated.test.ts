@@ -69,6 +69,33 @@ describe('a reset that waits for clients', () => {
     expect(portsOf(redis.masters)).toEqual(portsOf(cluster.masters));
   });
 
+  it.for([undefined, 50])('keeps the options of node-redis with reconnectStrategy %s', async (strategy) => {
+    const cluster = await start();
+    const own = strategy === undefined ? {} : { reconnectStrategy: strategy };
+    const entries = () => cluster.nodes.map(({ name, address }) => [name, { ...address, ...own }] as const);
+    const nodeAddressMap = Object.fromEntries(entries());
+    const redis = await nodeRedis(cluster, { nodeAddressMap });
+    await cluster.migrateSlot({ key: 'a', to: cluster.nodeForKey('b') });
+    await redis.get('a');
+    // The test itself sees what node-redis does after MOVED.
+    expect(Object.values(nodeAddressMap)).toContainEqual(
+      expect.objectContaining({ reconnectStrategy: false }),
+    );
+    await cluster.reset(WAITING);
+    expect(nodeAddressMap).toStrictEqual(Object.fromEntries(entries()));
+  });
+
+  it('changes no option of a connection when it reloads the map of node-redis', async () => {
+    const cluster = await start();
+    await failOver(cluster);
+    const redis = await nodeRedis(cluster);
+    const options = redis.masters.map(({ client }) => client?.options);
+    const before = options.map((one) => ({ ...one, socket: { ...one?.socket } }));
+    await cluster.reset(WAITING);
+    expect(portsOf(redis.masters)).toEqual(portsOf(cluster.masters));
+    expect(options).toStrictEqual(before);
+  });
+
   it('corrects the map that a plain reset has left stale', async () => {
     const cluster = await start();
     const redis = await nodeRedis(cluster);
