@@ -1,5 +1,5 @@
 /** When the private connection for a late loopback is used, and what happens if it cannot work. */
-import { Server, Socket } from 'node:net';
+import { type AddressInfo, Server, Socket } from 'node:net';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { acquireMarkerIfLate } from '../../../src/server/io/late-loopback.js';
 import type { LoopbackMarker } from '../../../src/server/io/loopback-marker.js';
@@ -63,6 +63,37 @@ it('ends a pending wait and leaves nothing open if it is released while it opens
   marker.release();
   expect(await turns).toBe(1);
   expect(await open.countAtEnd()).toEqual({});
+});
+
+it('works if its client does not know its port, as under nock and MSW', async () => {
+  const marker = acquire();
+  onTestFinished(() => marker.release());
+  const { connect } = Socket.prototype;
+  vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket, ...args) {
+    return connect.apply(Object.defineProperty(this, 'localPort', { value: undefined }), args);
+  });
+  await turnsOf(marker);
+  const write = vi.spyOn(Socket.prototype, 'write');
+  await turnsOf(marker);
+  expect(write).toHaveBeenCalledTimes(3);
+});
+
+it.each(['', 'GET / HTTP/1.1\r\n\r\n'])('closes an earlier connection that sends %j', async (text) => {
+  const marker = acquire();
+  onTestFinished(() => marker.release());
+  const { listen } = Server.prototype;
+  const stranger = new Socket().on('error', () => undefined);
+  const closing = new Promise((resolve) => stranger.resume().on('close', resolve));
+  vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, ...args) {
+    this.once('listening', () =>
+      stranger.connect((this.address() as AddressInfo).port, '127.0.0.1').write(text),
+    );
+    return listen.apply(this, args);
+  });
+  await Promise.all([turnsOf(marker), closing]);
+  const write = vi.spyOn(Socket.prototype, 'write');
+  await turnsOf(marker);
+  expect(write).toHaveBeenCalledTimes(3);
 });
 
 function forbid(): never {
