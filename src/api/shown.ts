@@ -1,8 +1,9 @@
 /** How clusters and nodes are printed and compared: in failed assertions, console.log and snapshots. */
+import { originalOfCopy, supportCopies } from './diff-copies.js';
 import type { SlotRanges } from './types/nodes.js';
 
 /** The symbol that Node.js and assertion libraries use to format an object. */
-const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom');
+export const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom');
 
 /** A node in JSON and in snapshots. */
 export interface NodeSummary {
@@ -36,6 +37,7 @@ export abstract class ShownNode {
       host: { enumerable: true, get: () => address().host },
       port: { enumerable: true, get: () => address().port },
     });
+    supportCopies(this);
   }
 
   /** A short description: `127.0.0.1:7000 (master)`. Assertion libraries truncate after 40 characters. */
@@ -44,9 +46,9 @@ export abstract class ShownNode {
   }
 
   toJSON(): NodeSummary {
-    const { name, id, role, state } = this;
-    const slots = this.slots.map(([first, last]) => (first === last ? `${first}` : `${first}-${last}`));
-    return { name, id, role, state, slots: slots.join(' '), master: this.master?.name ?? null };
+    const { name, id, role, state, slots: ranges, master } = originalOfCopy(this);
+    const slots = ranges.map(([first, last]) => (first === last ? `${first}` : `${first}-${last}`));
+    return { name, id, role, state, slots: slots.join(' '), master: master?.name ?? null };
   }
 
   [INSPECT](): string {
@@ -64,6 +66,10 @@ export abstract class ShownCluster {
   abstract get seed(): number;
   abstract get nodes(): readonly ShownNode[];
 
+  constructor() {
+    supportCopies(this);
+  }
+
   /** One line for each node: `127.0.0.1:7000  master of 0-5460`. */
   toString(): string {
     const { seed, nodes } = this.toJSON();
@@ -71,7 +77,8 @@ export abstract class ShownCluster {
   }
 
   toJSON(): ClusterSummary {
-    return { seed: this.seed, nodes: this.nodes.map((node) => node.toJSON()) };
+    const { seed, nodes } = originalOfCopy(this);
+    return { seed, nodes: nodes.map((node) => node.toJSON()) };
   }
 
   [INSPECT](): string {

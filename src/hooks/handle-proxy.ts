@@ -1,4 +1,5 @@
 /** The proxy that the hooks return before there is a cluster. */
+import { ORIGINAL } from '../api/diff-copies.js';
 import { RedisTestClusterError } from '../index.js';
 
 /**
@@ -10,13 +11,14 @@ export function handleProxy<C extends object>(call: string, prototype: C, curren
     const running = current();
     if (running !== null) return running;
     // Runners and consoles read these properties on every value.
-    if (typeof property === 'symbol' || property === 'then' || property === 'toJSON') return {};
+    if (typeof property === 'symbol' || ['then', 'toJSON', ORIGINAL].includes(property)) return {};
     throw new RedisTestClusterError(
       'NOT_STARTED',
       `${call}: '${property}' was read while nothing is running. Use the handle only in tests, and in hooks after beforeAll. If your application needs its address on import, see "Test your application" in node_modules/redis-test-cluster/docs/applications.md.`,
     );
   };
-  return new Proxy(Object.create(prototype) as C, {
+  // The own property makes vitest's copy for a diff refer to the current cluster.
+  return new Proxy(Object.create(prototype, { [ORIGINAL]: { configurable: true } }) as C, {
     get: (_target, property) => {
       const running = cluster(property);
       const value: unknown = Reflect.get(running, property, running);

@@ -1,4 +1,6 @@
 /** Counts of clients' commands, connections and redirects on a shared cluster. */
+import { supportCopies } from '../../api/diff-copies.js';
+import { INSPECT } from '../../api/shown.js';
 import type { ConnectionCounts, RedirectCounts } from '../../api/types/clients.js';
 import type { Call } from './forward.js';
 
@@ -11,6 +13,7 @@ export class RemoteCounters {
   constructor(call: Call, node?: object) {
     this.#call = call;
     this.#node = node;
+    supportCopies(this);
   }
 
   /** How many commands clients sent: all, or those of one name. See Counters.commands(). */
@@ -32,6 +35,11 @@ export class RemoteCounters {
 
   get redirects(): Promise<RedirectCounts> {
     return this.#count('redirects');
+  }
+
+  /** @internal The message of a failed assertion would otherwise show the property for copies. */
+  [INSPECT](): string {
+    return 'RemoteCounters {}';
   }
 
   #count<T>(count: string, name?: string): Promise<T> {

@@ -1,4 +1,5 @@
 /** Faults and migrations in another process. remote-node.ts has their public types. */
+import { supportCopies } from '../../api/diff-copies.js';
 import type { HandleType } from '../../api/protocol.js';
 import { type Call, forward } from './forward.js';
 
@@ -9,6 +10,7 @@ class Handle implements AsyncDisposable {
   constructor(call: Call, id: number) {
     this.#call = call;
     this.#id = id;
+    supportCopies(this);
   }
 
   send<T>(name: string, params: object = {}): Promise<T> {

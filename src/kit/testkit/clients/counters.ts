@@ -1,5 +1,7 @@
 /** Counts the commands, connections and redirections of a node's clients. The counts survive restarts. */
 
+import { supportCopies } from '../../../api/diff-copies.js';
+import { INSPECT } from '../../../api/shown.js';
 import type { ConnectionCounts, RedirectCounts } from '../../../api/types/clients.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
 import { type ByteString, fromByteString } from '../../../server/resp/byte-string.js';
@@ -61,6 +63,7 @@ export class Counters {
   /** @hidden */
   constructor(parts: () => readonly ClientCounters[]) {
     this.#parts = parts;
+    supportCopies(this);
   }
 
   /**
@@ -99,6 +102,11 @@ export class Counters {
   /** The number of MOVED and ASK replies, including injected ones. */
   get redirects(): RedirectCounts {
     return { moved: this.#sum('moved'), ask: this.#sum('ask') };
+  }
+
+  /** @internal The message of a failed assertion would otherwise show the property for copies. */
+  [INSPECT](): string {
+    return 'Counters {}';
   }
 
   #all(): (readonly [command: string, times: number])[] {

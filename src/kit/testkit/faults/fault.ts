@@ -2,6 +2,7 @@
 
 import type { PendingCalls } from '../../../api/calls/pending-calls.js';
 import { checkCalls } from '../../../api/check-calls.js';
+import { supportCopies } from '../../../api/diff-copies.js';
 import { BoundedLog } from '../../../base/bounded-log.js';
 import { type LimitOptions, limitOf } from '../../../base/limit.js';
 import { counted } from '../../../base/words.js';
@@ -41,6 +42,7 @@ export class Fault<Hit = unknown> implements Disposable {
     this.#registry = registry;
     this.description = description;
     this.#end = end;
+    supportCopies(this);
     registry.begin(this);
   }
 

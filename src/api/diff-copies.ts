@@ -1,0 +1,64 @@
+/**
+ * Makes handles, nodes, faults, migrations and counters work in the diff of a failed assertion. For that diff,
+ * vitest copies the own properties of an object, and then reads the expected properties from the copy. A copy
+ * has no private fields, so an inherited getter would throw.
+ */
+
+/** An own property that is not enumerable. Its value is a function, because a copy shares functions. */
+export const ORIGINAL = '_original';
+
+interface Copyable {
+  readonly [ORIGINAL]?: () => object;
+}
+
+const preparedPrototypes = new WeakSet<object>();
+
+/** Makes the getters of an object work on its copies. Call it in the constructor. */
+export function supportCopies(original: object): void {
+  Object.defineProperty(original, ORIGINAL, { value: () => original });
+  let prototype: object = Object.getPrototypeOf(original);
+  while (prototype !== Object.prototype && !preparedPrototypes.has(prototype)) {
+    preparedPrototypes.add(prototype);
+    wrapGetters(prototype);
+    prototype = Object.getPrototypeOf(prototype);
+  }
+}
+
+/** Returns the object from which this copy was made, or the object itself if it is no copy. */
+export function originalOfCopy<Given extends object>(given: Given): Given {
+  return ((given as Copyable)[ORIGINAL]?.() as Given | undefined) ?? given;
+}
+
+function wrapGetters(prototype: object): void {
+  for (const [name, { get }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
+    if (get === undefined) continue;
+    Object.defineProperty(prototype, name, {
+      get(this: object): unknown {
+        const original = originalOfCopy(this);
+        return original === this ? get.call(this) : showIn(this, name, get.call(original));
+      },
+    });
+  }
+}
+
+/** Adds a property to a copy, so that the diff prints it in place of the summary of toJSON(). */
+function showIn(copy: object, name: string, given: unknown): unknown {
+  const value = copyOf(given);
+  Object.defineProperties(copy, {
+    [name]: { value, enumerable: true, writable: true, configurable: true },
+    toJSON: { value: undefined, configurable: true },
+  });
+  return value;
+}
+
+/** Copies the result of a getter, because vitest writes into the objects that it compares. */
+function copyOf(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyOf);
+  const prototype: object | null = Object.getPrototypeOf(value);
+  const original = (value as Copyable)[ORIGINAL];
+  if (original === undefined && prototype !== Object.prototype) return value;
+  const copy = Object.fromEntries(Object.entries(value).map(([name, part]) => [name, copyOf(part)]));
+  if (original === undefined) return copy;
+  return Object.setPrototypeOf(Object.defineProperty(copy, ORIGINAL, { value: original }), prototype);
+}
