@@ -13,6 +13,7 @@ import {
   reportVitestFailure,
   vitestTestOf,
 } from '../runners/vitest-adapter.js';
+import { ensureTeardown } from '../runners/vitest-suites.js';
 import { useInTest } from '../session/failure-report.js';
 import { afterHooksOf, currentTask, internals } from './vitest-internals.js';
 
@@ -67,14 +68,16 @@ function possibleCallers(file: RunnerTestFile): RunnerTestCase[] {
  */
 async function stopWithTests(callers: readonly RunnerTestCase[], started: Started): Promise<boolean> {
   let left = 0;
-  const onFinished = async ({ task }: TestContext): Promise<void> => {
+  const onFinished = async (task: object): Promise<void> => {
     await reportVitestFailure(task);
     if (--left === 0) await stop(started);
   };
   const tests = callers.flatMap(({ context }) => {
     try {
       const test = vitestTestOf(context);
-      context.onTestFinished(onFinished);
+      // This comes first, because no teardown must be left behind if it throws.
+      context.onTestFinished(() => finish());
+      const finish = ensureTeardown(context.task, () => onFinished(context.task));
       left++;
       return [test];
     } catch {

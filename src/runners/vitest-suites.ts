@@ -29,7 +29,7 @@ export interface TaskInFile extends VitestSuite {
 }
 
 const watchedFiles = new WeakSet<object>();
-/** By suite, our teardowns that have not run yet. */
+/** By suite or test, our teardowns that have not run yet. */
 const teardowns = new WeakMap<object, Set<() => Promise<void>>>();
 
 /** Makes the hooks of a file's suites wait for `beforeSuiteHook`. */
@@ -65,23 +65,29 @@ function isUsers(hook: Hook): boolean {
 }
 
 /**
- * Makes sure that a teardown runs when the suite ends. After an `afterAll` hook has thrown, vitest skips the
- * other hooks, the cleanups and the teardowns of the file's fixtures.
+ * Makes sure that a teardown runs when a suite or a test ends. After an `afterAll` hook has thrown, vitest
+ * skips the other hooks, the cleanups and the teardowns of the file's fixtures. It skips a test's hooks if it
+ * cannot format the test's error.
  * @returns the function to call in place of `teardown`.
  */
-export function ensureTeardown(suite: object, teardown: () => Promise<void>): () => Promise<void> {
-  const pending = teardowns.get(suite) ?? new Set();
+export function ensureTeardown(task: object, teardown: () => Promise<void>): () => Promise<void> {
+  const pending = teardowns.get(task) ?? new Set();
   const run = async (): Promise<void> => {
     if (pending.delete(run)) await teardown();
   };
-  teardowns.set(suite, pending.add(run));
+  teardowns.set(task, pending.add(run));
   return run;
 }
 
 /**
- * Runs our teardowns that vitest has skipped, once the suite has ended. Errors are ignored, because vitest
- * has its result by now.
+ * Runs our teardowns that vitest has skipped, once these suites or tests have ended. Errors are ignored,
+ * because vitest has their results by now.
+ * @returns undefined if there are none.
  */
-export async function runSkippedTeardowns(suite: object): Promise<void> {
-  for (const run of [...(teardowns.get(suite) ?? [])].reverse()) await run().catch(() => undefined);
+export function runSkippedTeardowns(tasks: readonly object[]): Promise<void> | undefined {
+  const skipped = tasks.flatMap((task) => [...(teardowns.get(task) ?? [])].reverse());
+  const runAll = async (): Promise<void> => {
+    for (const run of skipped) await run().catch(() => undefined);
+  };
+  return skipped.length === 0 ? undefined : runAll();
 }

@@ -39,23 +39,3 @@ export function isVitestImporting(): boolean {
   for (const module of worker?.moduleCache?.values() ?? []) if (module.resolving === true) return true;
   return false;
 }
-
-/** The fields of a file, a suite or a test that tell what it is waiting for. */
-interface WaitingTask {
-  readonly file?: WaitingTask;
-  readonly tasks?: readonly WaitingTask[];
-  readonly result?: { readonly state: string };
-  /** The test's pending annotations and asynchronous assertions. */
-  readonly promises?: readonly unknown[];
-}
-
-/**
- * Whether a running test may be in annotate(), which waits until the main process has answered all progress
- * reports.
- */
-export function mayVitestAwaitReports(): boolean {
-  const isWaiting = ({ result, tasks, promises = [] }: WaitingTask): boolean =>
-    tasks === undefined ? promises.length > 0 : result?.state === 'run' && tasks.some(isWaiting);
-  const task = vitestWorker()?.current as WaitingTask | undefined;
-  return task?.file !== undefined && isWaiting(task.file);
-}

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterTests } from './after-tests-runners.js';
+import { failedAssertions } from './failed-assertion-runners.js';
 import { JEST, type Runner, VITEST } from './runners.js';
 
 const FOLDER = join(import.meta.dirname, 'scenarios');
@@ -135,6 +136,7 @@ const IN_ONE_WORKER = [...VITEST, '--no-isolate', '--maxWorkers=1'];
 /** What only one runner can do. */
 export const runnerSpecific: readonly Runner[] = [
   ...afterTests,
+  ...failedAssertions,
   rollbackInFiles(
     'Mocha with the setup entry',
     'mocha',
