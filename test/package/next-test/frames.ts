@@ -120,16 +120,31 @@ function commandOf({ runner, way, isShuffled, seed }: PlainFrame): string[] {
   }[runner];
 }
 
+/** Whether a runner's output tells of so many failed tests, and of no failure outside of the tests. */
+function hasFailures({ runner }: PlainFrame, output: string, count: number): boolean {
+  const summary = {
+    vitest: `Tests +${count} failed`,
+    jest: `Tests: +${count} failed`,
+    mocha: ` ${count} failing`,
+    'node:test': ` fail ${count}\n`,
+  }[runner];
+  const outside = /Failed Suites|Unhandled Errors|Test suite failed to run|" hook|failed running \w+ hook/;
+  return new RegExp(summary).test(output) && !outside.test(output);
+}
+
 /**
  * Runs a test file in a project of its own.
- * @returns the JSON lines that it has appended to trace.jsonl, and the runner's output as a problem if it has failed.
+ * @param failures how many of its tests fail on purpose.
+ * @returns the JSON lines that it has appended to trace.jsonl, and the runner's output as a problem if anything
+ *   else has failed.
  */
 export async function runFile<Line>(
   frame: PlainFrame,
   folder: string,
   source: string,
   modules: Readonly<Record<string, string>>,
-): Promise<{ trace: Line[]; problems: string[] }> {
+  failures = 0,
+): Promise<{ trace: Line[]; problems: string[]; output: string }> {
   const { runner, way, topology, replicas, seed, options } = frame;
   const cwd = join(folder, String(seed));
   const name = runner === 'vitest' ? 'file.test.mjs' : 'file.test.cjs';
@@ -153,8 +168,10 @@ export async function runFile<Line>(
   };
   const { hasPassed, output } = await runNode(cwd, files, [...commandOf(frame), name]);
   const lines = readFileSync(join(cwd, 'trace.jsonl'), 'utf8').split('\n').filter(Boolean);
+  const isRight = failures === 0 ? hasPassed : hasFailures(frame, output, failures);
   return {
+    output,
     trace: lines.map((line) => JSON.parse(line)),
-    problems: hasPassed ? [] : [`the runner fails: ${output.replaceAll(/\n +at .*/g, '')}`],
+    problems: isRight ? [] : [`the runner fails: ${output.replaceAll(/\n +at .*/g, '')}`],
   };
 }

@@ -18,7 +18,8 @@ async function ioredis({ Cluster }, { seeds }) {
 }
 
 async function nodeRedis({ createCluster }, { rootNodes }) {
-  const redis = await createCluster({ rootNodes }).on('error', ignore).connect();
+  const redis = createCluster({ rootNodes }).on('error', ignore);
+  await redis.connect();
   return {
     get: (key) => redis.get(key),
     masters: () =>
@@ -27,7 +28,8 @@ async function nodeRedis({ createCluster }, { rootNodes }) {
         keys: async () => (await redis.nodeClient(node)).keys('*'),
       })),
     pipeline: (keys) => keys.reduce((batch, key) => batch.get(key), redis.multi()).execAsPipeline(),
-    close: () => redis.destroy(),
+    // node-redis 4 has only disconnect().
+    close: () => (redis.destroy ? redis.destroy() : redis.disconnect()),
   };
 }
 

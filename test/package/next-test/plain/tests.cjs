@@ -1,5 +1,6 @@
 // @ts-nocheck: it runs in a project that has the installed package.
-/** Each test compares the kept clients with new ones, and then changes the topology for the next test. */
+/** Each test compares the kept clients with new ones, then changes the topology, and may fail on purpose. */
+const assert = require('node:assert/strict');
 const { appendFileSync } = require('node:fs');
 const { keyForSlot } = require('redis-test-cluster');
 // biome-ignore lint/correctness/useImportExtensions: the generated files share this CommonJS module.
@@ -45,6 +46,31 @@ const CHANGES = {
   'remove a replica': ({ cluster, master, use }) => cluster.removeNode(master.replicas[0]).then(use),
 };
 
+class Cart {
+  #total = 1;
+  get total() {
+    return this.#total;
+  }
+}
+
+/** Each gives the arguments of an assertion that fails. vitest throws while it formats that of the last. */
+const FAILURES = {
+  'an error': () => assert.fail('This test fails on purpose.'),
+  'a cluster': (cluster) => [cluster, { url: 'none' }],
+  'a node': (cluster) => [cluster.masters[0], { role: 'replica' }],
+  'a fault': (cluster) => [cluster.inject({ error: 'TRYAGAIN' }), { isActive: false }],
+  async 'a migration'(cluster) {
+    await Promise.all(cluster.nodes.map((node) => node.isRunning || node.restart()));
+    await cluster.waitFor('ok');
+    const [, slot] = SLOTS[0];
+    const source = cluster.nodeForSlot(slot);
+    const to = cluster.masters.find((node) => node !== source);
+    return [await cluster.migrateSlot({ slot, to, pauseAt: 'migrating' }), { state: 'done' }];
+  },
+  counters: (cluster) => [cluster.counters, { redirects: { moved: -1 } }],
+  'a private getter': () => [new Cart(), { total: 2 }],
+};
+
 let kept;
 let lastChange = 'the start';
 
@@ -75,22 +101,27 @@ exports.connect = async (cluster) => {
   kept ??= await Promise.all(libraries.map((library) => clientOf(library, cluster)));
 };
 
-exports.close = () => {
-  for (const client of kept ?? []) client.close();
-};
+exports.close = () => Promise.all((kept ?? []).map((client) => client.close()));
 
-exports.run = async (cluster, number) => {
+/** @param expect that of vitest or Jest. */
+exports.run = async (cluster, number, expect) => {
   await exports.connect(cluster);
+  const [key] = KEYS[0];
+  const isReset = (await cluster.nodeForKey(key).command('GET', key)) === null;
+  const problems = isReset ? [] : [`after "${lastChange}", the nodes have the last test's data`];
   await Promise.all(KEYS.flat().map((key) => cluster.nodeForKey(key).command('SET', key, key)));
-  const problems = [];
   for (const index of kept.keys()) problems.push(...(await problemsOf(cluster, index)));
   appendFileSync('trace.jsonl', `${JSON.stringify(problems)}\n`);
 
-  const { change, shard, usesClients } = plan.tests[number];
+  const { change, shard, usesClients, failure } = plan.tests[number];
   const [slot] = SLOTS[shard];
   const master = cluster.nodeForSlot(slot);
   const other = cluster.masters.find((node) => node !== master);
   const use = () => Promise.all(usesClients ? kept.map((client) => client.get(KEYS[shard][0])) : []);
-  lastChange = change;
+  lastChange = failure === null ? change : `${change}, and a failure with ${failure}`;
   await CHANGES[change]({ cluster, master, other, slot, use });
+  if (failure === null) return;
+  const [actual, expected] = await FAILURES[failure](cluster);
+  if (expect === undefined) assert.deepEqual(actual, expected);
+  else expect(actual).toMatchObject(expected);
 };
