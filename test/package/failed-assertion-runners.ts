@@ -122,7 +122,7 @@ const errorsThatVitestCannotFormat: Runner = {
       test('has found empty nodes each time', () => expect(new Set(seen)).toEqual(new Set([1])));`,
   },
   command: VITEST,
-  success: /^(?!.*RedisTestClusterWarning).*Tests +4 failed \| 4 passed/s,
+  success: /^(?!.*RedisTestClusterWarning).* 4 passed \(8\)/s,
   status: 1,
 };
 
