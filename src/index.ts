@@ -19,6 +19,16 @@ export type { ClusterSummary, NodeSummary } from './api/shown.js';
 export type { HandlerReply, RefuseOptions } from './api/types/client-faults.js';
 export type { CallingClient, ClientFilter, ConnectionFilter, LossReason } from './api/types/clients.js';
 export type { Control, ControlOptions } from './api/types/control.js';
+export type {
+  DataInput,
+  DataOptions,
+  DataValue,
+  JsonData,
+  OtherData,
+  SetDataOptions,
+  StreamData,
+  StringInput,
+} from './api/types/data.js';
 export type { ClusterLogEntry, EventFilter, EventKind, KitEvent, LogLine } from './api/types/events.js';
 export type { Delay, HitOptions, LinkScope, MessageType, PartitionOptions } from './api/types/faults.js';
 export type { AcceptedHazard, ClusterHazard, HazardKind } from './api/types/hazards.js';

@@ -7,6 +7,7 @@ import { benchAdvance } from './parts/advance.js';
 import { benchCalls } from './parts/calls.js';
 import { benchClusterSuite, benchTraffic } from './parts/cluster-suite.js';
 import { benchCurves } from './parts/curves.js';
+import { benchData } from './parts/data.js';
 import { benchEngines } from './parts/engines.js';
 import { benchExplore } from './parts/explore.js';
 import { benchFailover } from './parts/failover.js';
@@ -54,6 +55,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   start: benchStart,
   failover: benchFailover,
   memory: benchMemory,
+  data: benchData,
   snapshots: benchSnapshots,
   'read-snapshot': benchReadSnapshot,
   rollback: benchRollback,

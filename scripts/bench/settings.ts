@@ -13,6 +13,7 @@ export const PARTS = [
   'start',
   'failover',
   'memory',
+  'data',
   'snapshots',
   'read-snapshot',
   'rollback',

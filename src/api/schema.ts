@@ -16,7 +16,7 @@ export type Entries = Readonly<Record<string, Schema>>;
 export type Kind =
   | ('node' | 'place' | 'reporter' | 'weights' | 'handle' | 'snapshot' | 'version' | 'address')
   | ('duration' | 'signed-duration' | 'time' | 'slot' | 'key' | 'pattern' | 'command' | 'argument')
-  | ('reply' | 'bytes-reply' | 'function' | 'timers');
+  | ('reply' | 'bytes-reply' | 'function' | 'timers' | 'data' | 'entries');
 
 export type Notes = {
   readonly kind?: Kind;

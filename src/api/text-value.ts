@@ -35,8 +35,12 @@ export function fromTexts(call: string, name: string, schema: Schema, texts: rea
   return items.length === 1 && forms.includes(item) ? items[0] : items;
 }
 
-/** Whether it describes command arguments or push items: arbitrary data, whose integers keep all their digits. */
+/**
+ * Whether it describes command arguments, push items or the values of keys: arbitrary data, whose integers
+ * keep all their digits.
+ */
 export function isDataList(schema: Schema): boolean {
+  if (notesOf(schema).kind === 'data') return true;
   return formsOf(schema).some(
     ({ item }) => item !== undefined && (item.type === 'unknown' || notesOf(item).kind === 'argument'),
   );
@@ -51,6 +55,7 @@ function fromText(call: string, name: string, schema: Schema, text: string): unk
   const forms = formsOf(schema);
   const accepts = (...types: string[]): boolean =>
     forms.some((form) => types.includes(form.type) || types.includes(notesOf(form).kind ?? ''));
+  if (isJson(text) && accepts('data')) return parseJson(call, name, tagLongIntegers(text));
   if (isJson(text) && accepts('strict_object', 'loose_object', 'weights', 'unknown'))
     return parseJson(call, name, text);
   if (/^\{\s*"\$(?:bytes|regexp)"/.test(text) && accepts('key', 'pattern'))

@@ -22,15 +22,16 @@ export function parseJson(call: string, what: string, text: string): unknown {
 /**
  * Rewrites each integer that a number would round as `{"$bigint": "digits"}`.
  * @param json a valid JSON array or object.
+ * @param tag another name to use in place of `$bigint`.
  */
-export function tagLongIntegers(json: string): string {
+export function tagLongIntegers(json: string, tag = '$bigint'): string {
   let result = '';
   let copied = 0;
   let isInString = false;
   for (const { 0: token, index } of json.matchAll(/"|\\.|(?<=[\s,:[])-?\d{16}\d*(?![\d.eE])/g)) {
     if (token === '"') isInString = !isInString;
     else if (!isInString && !Number.isSafeInteger(Number(token))) {
-      result += `${json.slice(copied, index)}{"$bigint":"${token}"}`;
+      result += `${json.slice(copied, index)}{"${tag}":"${token}"}`;
       copied = index + token.length;
     }
   }

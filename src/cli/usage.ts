@@ -19,6 +19,7 @@ const AS_TYPED: Partial<Record<Kind, string>> = {
   pattern: 'a string',
   argument: 'a string',
   weights: 'JSON such as {"7000": 2}',
+  data: 'JSON such as {"visits": 5, "cart": ["book"]}',
   snapshot: 'a file with the output of snapshot, or - for standard input',
 };
 

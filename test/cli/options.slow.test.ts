@@ -71,6 +71,8 @@ it('sends and prints bytes, follows redirects, and restores a file', { timeout: 
   ask(['restore', file]);
   ask(['migrate-slot', other, '--key', 'a', '--pause-at', '{"keys": 1}']);
   expect(ask(['command-buffer', other, 'GET', 'a', '--raw', '--follow'])).toEqual(bytes);
+  ask(['set-data', '{"{a}cart": ["book"]}', '--ttl', '1h']);
+  expect(JSON.parse(String(ask(['keys', '{a}*'])))).toEqual(['{a}cart']);
 });
 
 it('fails a Sentinel group over', async () => {

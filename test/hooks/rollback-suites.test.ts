@@ -82,6 +82,23 @@ describe('the commands of an afterAll hook', IN_ORDER, () => {
   });
 });
 
+describe('the keys of setData()', IN_ORDER, () => {
+  const cluster = useCluster(3, 1, options);
+  beforeAll(() => cluster.setData({ cart: ['book'], visits: 1 }));
+
+  describe('in a test', () => {
+    afterAll(() => cluster.setData({ tags: new Set(['new']), visits: 2 }));
+    it.for([1, 2])('are rolled back, in test %i', async () => {
+      expect(await cluster.getData()).toEqual({ cart: ['book'], visits: '1' });
+      await cluster.setData({ cart: { other: 'type' }, added: 1 });
+    });
+  });
+
+  it('stay if a suite hook has written them', async () => {
+    expect(await cluster.getData()).toEqual({ cart: ['book'], tags: new Set(['new']), visits: '2' });
+  });
+});
+
 describe('the writes of a worker between the blocks', () => {
   const server = useServer(options);
   beforeAll(async () => {

@@ -28,6 +28,8 @@ const BY_KIND: Record<Kind, fc.Arbitrary<unknown>> = {
   pattern: fc.constantFrom('{a}string', '{b}hash'),
   command: fc.constantFrom('SET', 'AUTH', 'CONFIG SET', 'CLUSTER SLOTS'),
   argument: fc.constantFrom('PING', 'DBSIZE', 'GET', 'a', 1),
+  data: fc.constantFrom({ '{a}string': 1, '{b}hash': { field: 'value' } }, { '{a}list': ['item'] }, {}),
+  entries: fc.constant(undefined),
   timers: fc.constant(undefined),
   handle: fc.constant(undefined),
   reply: fc.constant(undefined),

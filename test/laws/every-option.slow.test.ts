@@ -213,6 +213,12 @@ async function data(call, cluster) {
   expect(Buffer.from(await call('node.commandBuffer', { node, args: ['GET', bytes] }), 'base64')).toEqual(
     bytes,
   );
+  await call('setData', { data: { visits: 5 }, ttl: '1m', db: 0 });
+  expect(await cluster.nodeForKey('visits').command('TTL', 'visits')).toBe(60);
+  expect(await call('keys', { pattern: 'v*', db: 0 })).toEqual(['visits']);
+  expect([{ visits: '5' }, [{ key: 'visits', type: 'string', value: '5' }]]).toContainEqual(
+    await call('getData', { pattern: 'v*', db: 0 }),
+  );
   await call('node.jumpClock', { node, by: '-2s' });
   expect(await node.command('TTL', bytes)).toBe(102);
   for (const [name, state] of [

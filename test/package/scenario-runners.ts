@@ -10,7 +10,7 @@ export const SCENARIO_FILES = Object.fromEntries(
   readdirSync(FOLDER).map((name) => [name, readFileSync(join(FOLDER, name), 'utf8')]),
 );
 const SCENARIOS = Object.keys(SCENARIO_FILES).filter((name) => name.endsWith('.scenario.cjs'));
-const TESTS = 22;
+const TESTS = 23;
 const WARNING = 'RedisTestClusterWarning: useServer\\(\\): concurrent tests';
 
 function scenarios(name: string, needs: string[], command: string[], success: string): Runner {

@@ -24,6 +24,16 @@ const PARAMETERS: Partial<Record<Kind, string>> = {
   argument: 'str | bytes | float',
   pattern: 'str | Pattern[str]',
   weights: 'Mapping[Any, float]',
+  data: 'Mapping[Any, Any]',
+  entries: 'dict[Any, Any]',
+};
+
+/** The Python functions that convert a parameter to JSON, or a result from JSON. For a list, its items decide. */
+const ENCODERS: Partial<Record<Kind, string>> = { data: 'to_entries' };
+const DECODERS: Partial<Record<Kind, string>> = {
+  'bytes-reply': 'decode_bytes',
+  entries: 'from_entries',
+  key: 'from_names',
 };
 
 export function writePythonClient(folder: string, version: string): void {
@@ -55,6 +65,7 @@ from typing import Any, Literal
 
 from . import results
 from ._client import Client, decode_bytes, endpoint
+from ._data import from_entries, from_names, to_entries
 
 
 class Deployment(Client):
@@ -139,14 +150,20 @@ function methodOf(
     .join('');
   const result = method.result?.();
   const type = result === undefined ? 'None' : typeOf(result, results);
-  const send = `self._send("${short}", {${all.map(([key]) => `"${key}": ${snakeCase(key)}`).join(', ')}})`;
-  const returned = notesOf(result ?? {}).kind === 'bytes-reply' ? 'decode_bytes(result)' : 'result';
+  const sent = all.map(([key, schema]) => `"${key}": ${converted(ENCODERS, schema, snakeCase(key))}`);
+  const send = `self._send("${short}", {${sent.join(', ')}})`;
   return `
     @endpoint
     def ${snakeCase(short)}(${parameters.join(', ')}) -> ${type}:
         """${summary}${notes && `\n\n${notes}        `}"""
-        ${result === undefined ? send : `result: ${type} = ${send}\n        return ${returned}`}
+        ${result === undefined ? send : `result: ${type} = ${converted(DECODERS, result, send)}\n        return result`}
 `;
+}
+
+function converted(functions: Partial<Record<Kind, string>>, schema: Structure, code: string): string {
+  const { kind } = notesOf(schema.item ?? schema);
+  const name = kind && functions[kind];
+  return name === undefined ? code : `${name}(${code})`;
 }
 
 /** @param results given for a result; receives a TypedDict for each named object. */

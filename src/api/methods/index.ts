@@ -2,6 +2,7 @@
 import type { TopologyKind } from '../capabilities.js';
 import type { Method, Methods } from '../method.js';
 import { CLIENT_METHODS } from './clients.js';
+import { DATA_METHODS } from './data.js';
 import { EVENT_METHODS } from './events.js';
 import { FAULT_METHODS } from './faults.js';
 import { HOSTNAME_METHODS } from './hostnames.js';
@@ -12,6 +13,7 @@ import { SENTINEL_METHODS, STANDALONE_METHODS, TOPOLOGY_METHODS } from './topolo
 export const METHODS = {
   ...TIME_METHODS,
   ...NODE_METHODS,
+  ...DATA_METHODS,
   ...FAULT_METHODS,
   ...HOSTNAME_METHODS,
   ...CLIENT_METHODS,

@@ -1,5 +1,6 @@
 /** The control protocol methods that need more than a call of the cluster's method of the same name. */
 import { planOf } from '../../api/between-tests-plan.js';
+import { tagBytes } from '../../api/data/tagged-bytes.js';
 import type { ParamsOf } from '../../api/method.js';
 import type { METHODS, MethodName } from '../../api/methods/index.js';
 import type { NodeLike } from '../../api/schema.js';
@@ -96,6 +97,11 @@ export const CONTROL_METHODS: Pick<Implementations, OwnName> & Partial<Implement
   },
   'node.command': ({ cluster, signal }, params) => runCommand(cluster, 'command', params, signal),
   'node.commandBuffer': ({ cluster, signal }, params) => runCommand(cluster, 'commandBuffer', params, signal),
+  keys: async ({ cluster }, { pattern, ...options }) => tagBytes(await cluster.keys(pattern, options)),
+  getData: async ({ cluster }, { pattern, ...options }) => {
+    const { readEntries } = await import('../testkit/data/values/read-values.js');
+    return tagBytes(await readEntries(cluster.parts, pattern, options));
+  },
   writeReport: ({ cluster }, { failure }) => writeReport(cluster, failure),
   picture: ({ cluster, handles }) => uiStateOf(cluster, handles),
   pictureChanges: async ({ cluster, handles }, { since = 0 }) =>

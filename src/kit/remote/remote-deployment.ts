@@ -3,8 +3,11 @@
 import type { BetweenTestsPlan } from '../../api/between-tests-plan.js';
 import type { PendingCalls } from '../../api/calls/pending-calls.js';
 import { checkCalls } from '../../api/check-calls.js';
+import type { Entry } from '../../api/data/entry.js';
+import { untagBytes } from '../../api/data/tagged-bytes.js';
 import type { HandoverMode, LeaseKind, Welcome } from '../../api/protocol.js';
 import { ShownCluster } from '../../api/shown.js';
+import type { DataInput, DataOptions, DataValue, SetDataOptions } from '../../api/types/data.js';
 import type { ClusterLogEntry, EventFilter } from '../../api/types/events.js';
 import type { MessageFilterOf } from '../../api/types/faults.js';
 import type { AdvanceOptions, NamedMomentOf, WaitCondition, WhenOptions } from '../../api/types/time.js';
@@ -40,6 +43,7 @@ export interface ClusterLease extends AsyncDisposable {
  */
 type NotDerived =
   | (keyof ShownCluster | keyof AsyncDisposable | 'node' | 'advance' | 'waitFor' | 'runUntil' | 'when')
+  | ('setData' | 'getData' | 'keys')
   | ('Connector' | 'connect' | 'openControl' | 'inVirtualTime' | 'stop' | 'betweenTests');
 
 export interface RemoteDeployment extends Forwarded<Deployment, NotDerived, 'blockedClients'> {
@@ -141,6 +145,36 @@ export abstract class RemoteDeployment extends ShownCluster implements AsyncDisp
   /** Waits in real time until a condition holds. */
   when(condition: (cluster: this) => boolean | Promise<boolean>, options: WhenOptions = {}): Promise<void> {
     return this.parts.time.when(asked(condition, this), options);
+  }
+
+  /**
+   * Replaces the named keys, and leaves the others. The values are those of `Cluster.setData()`.
+   * @example
+   * await shared.setData({ visits: 5, 'user:1': { name: 'Ada' }, cart: ['book'], tags: new Set(['new']) });
+   */
+  async setData(data: Readonly<Record<string, DataInput>>, options: SetDataOptions = {}): Promise<void> {
+    const { toEntries } = await import('../../api/data/to-entries.js');
+    await this.call('setData', { ...options, data: toEntries(data) });
+  }
+
+  /**
+   * Returns the keys of all masters with their values, as `Cluster.getData()` does.
+   * @param pattern a pattern as for KEYS. Default: all keys.
+   */
+  async getData(
+    pattern?: string | Uint8Array,
+    options: DataOptions = {},
+  ): Promise<Record<string, DataValue>> {
+    const entries = untagBytes(await this.call('getData', { ...options, pattern })) as Entry[];
+    return (await import('../../api/data/from-entries.js')).fromEntries(entries);
+  }
+
+  /**
+   * Returns the names of the keys of all masters, sorted by their bytes. A name that is not UTF-8 is a Buffer.
+   * @param pattern a pattern as for KEYS. Default: all keys.
+   */
+  async keys(pattern?: string | Uint8Array, options: DataOptions = {}): Promise<(string | Buffer)[]> {
+    return untagBytes(await this.call('keys', { ...options, pattern })) as (string | Buffer)[];
   }
 
   /** Updates the nodes' addresses, roles and slots. Every other call does so too. */

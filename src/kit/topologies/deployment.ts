@@ -6,6 +6,7 @@ import { checkCalls } from '../../api/check-calls.js';
 import { ShownCluster } from '../../api/shown.js';
 import type { ConnectionFilter } from '../../api/types/clients.js';
 import type { Control, ControlOptions } from '../../api/types/control.js';
+import type { DataInput, DataOptions, DataValue, SetDataOptions } from '../../api/types/data.js';
 import type { ClusterLogEntry, EventFilter } from '../../api/types/events.js';
 import type { Delay, HitOptions, PartitionOptions } from '../../api/types/faults.js';
 import type { ClusterHazard } from '../../api/types/hazards.js';
@@ -589,6 +590,67 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    */
   flush(): Promise<void> {
     return this.parts.life.flush();
+  }
+
+  /**
+   * Replaces the named keys, and leaves the others. A string, number or Buffer is a string; a plain object is
+   * a hash, an array a list, a Set a set, and a Map of scores a sorted set. `{ $stream: [{ id, fields }] }` is
+   * a stream, and `{ $json: { value } }` a JSON document. An empty hash, list, set or sorted set deletes its
+   * key.
+   *
+   * Only the masters of these keys must be running. For blocked clients, replicas and rollbacks it is an
+   * ordinary write, but injected faults and counters ignore it. Healthy replicas have the keys when it
+   * resolves; it does not wait for one that a fault keeps behind. All values and masters are checked before
+   * the first key is written. If a master has paused writes, it waits and fast-forwards as flush() does.
+   * @throws RedisTestClusterError INVALID_ARGUMENT, which names the key, for a value such as a nested object,
+   *   or if its master is paused or down; COMMAND_FAILED if a master refuses writes; STOPPED.
+   * @example
+   * await cluster.setData({ visits: 5, 'user:1': { name: 'Ada' }, cart: ['book'], tags: new Set(['new']) });
+   * await cluster.setData({ session: 'ada' }, { ttl: '30m' });
+   */
+  async setData(data: Readonly<Record<string, DataInput>>, options: SetDataOptions = {}): Promise<void> {
+    await (await import('../testkit/data/values/write-values.js')).setData(this.parts, data, options);
+  }
+
+  /**
+   * Returns the keys of all masters with their values, in the forms that setData() takes. Keys, hash fields
+   * and set members are sorted, and a sorted set is in the order of its scores. Other types, such as Bloom
+   * filters, appear as `{ $other: { type } }`. To copy those, TTLs and consumer groups, use snapshot().
+   *
+   * UTF-8 text is a string, also if it is a number, and other bytes are a Buffer. In a property name, such a
+   * byte is a character from U+DC80 to U+DCFF, which setData() converts back.
+   *
+   * On built-in nodes, reading changes no counter, idle time or event.
+   * @param pattern a pattern as for KEYS. Default: all keys.
+   * @throws RedisTestClusterError INVALID_ARGUMENT when a master is paused or down, so that keys would be
+   *   missing; COMMAND_FAILED; STOPPED.
+   * @example
+   * expect(await cluster.getData('user:*')).toEqual({ 'user:1': { name: 'Ada' } });
+   */
+  async getData(
+    pattern?: string | Uint8Array,
+    options: DataOptions = {},
+  ): Promise<Record<string, DataValue>> {
+    return await (await import('../testkit/data/values/read-values.js')).getData(
+      this.parts,
+      pattern,
+      options,
+    );
+  }
+
+  /**
+   * Returns the names of the keys of all masters, sorted by their bytes. A name that is not UTF-8 is a Buffer.
+   * @param pattern a pattern as for KEYS. Default: all keys.
+   * @throws RedisTestClusterError as getData() does.
+   * @example
+   * expect(await cluster.keys('user:*')).toEqual(['user:1']);
+   */
+  async keys(pattern?: string | Uint8Array, options: DataOptions = {}): Promise<(string | Buffer)[]> {
+    return await (await import('../testkit/data/values/read-values.js')).readKeys(
+      this.parts,
+      pattern,
+      options,
+    );
   }
 
   /**

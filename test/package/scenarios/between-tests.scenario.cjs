@@ -18,6 +18,13 @@ describe('a cluster for a suite', () => {
       await cluster.nodeForSlot(0).kill();
     });
 
+  it("returns data that is made of the test's own classes", async () => {
+    const data = { hash: { a: '1' }, list: [Buffer.of(255)], set: new Set(['a']), zset: new Map([['a', 1]]) };
+    await cluster.setData(data);
+    assert.deepEqual(await cluster.getData(), data);
+    assert.deepEqual(await cluster.keys(), Object.keys(data));
+  });
+
   it('keeps the data of a test across its subtests', async function () {
     const increment = () => cluster.nodeForKey('key').command('INCR', 'key');
     await increment();

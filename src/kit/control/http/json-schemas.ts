@@ -20,6 +20,35 @@ const BYTES = wrapper('$bytes', BASE64);
 const OTHER_REPLIES: JsonSchema[] = [INTEGER, { type: 'null' }, { type: 'array', items: {} }];
 const NODE = either('A node, by its port, `host:port` or id.', STRING, INTEGER);
 
+const TEXT = either('UTF-8 text, or other bytes.', STRING, BYTES);
+const SCORE = either('A score.', NUMBER, { enum: ['Infinity', '-Infinity'] });
+
+const arrayOf = (items: JsonSchema): JsonSchema => ({ type: 'array', items });
+const pairsOf = (second: JsonSchema): JsonSchema =>
+  arrayOf({ type: 'array', prefixItems: [TEXT, second], minItems: 2, maxItems: 2 });
+const entry = (type: string, value: JsonSchema): JsonSchema => ({
+  type: 'object',
+  required: ['key', 'type', 'value'],
+  properties: { key: TEXT, type: { const: type }, value },
+});
+/** The keys of setData and getData: see api/data/entry.ts. */
+const ENTRIES = arrayOf(
+  either(
+    'A key with its type and value.',
+    entry('string', TEXT),
+    entry('hash', pairsOf(TEXT)),
+    entry('list', arrayOf(TEXT)),
+    entry('set', arrayOf(TEXT)),
+    entry('zset', pairsOf(SCORE)),
+    entry(
+      'stream',
+      arrayOf({ type: 'object', required: ['fields'], properties: { id: STRING, fields: pairsOf(TEXT) } }),
+    ),
+    entry('json', { ...STRING, description: 'The document as JSON text.' }),
+    entry('other', { ...STRING, description: 'The reply of TYPE. setData refuses such an entry.' }),
+  ),
+);
+
 /** The JSON forms of values that valibot checks with a function. */
 const LEAVES: Partial<Record<Kind, readonly [name: string, schema: JsonSchema]>> = {
   node: ['Node', NODE],
@@ -47,6 +76,13 @@ const LEAVES: Partial<Record<Kind, readonly [name: string, schema: JsonSchema]>>
       additionalProperties: { ...NUMBER, minimum: 0 },
     },
   ],
+  data: [
+    'Data',
+    either('Entries, or an object of strings, hashes (objects) and lists (arrays) by key.', ENTRIES, {
+      type: 'object',
+    }),
+  ],
+  entries: ['Entries', ENTRIES],
   reply: ['Reply', either('A RESP2 reply. The items of an array are replies too.', STRING, ...OTHER_REPLIES)],
   'bytes-reply': [
     'BytesReply',

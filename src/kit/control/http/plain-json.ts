@@ -4,7 +4,7 @@ import type { Params } from '../../../api/method.js';
 import { findNode } from '../../../api/node-names.js';
 import type { Entries } from '../../../api/schema.js';
 import { mapKinds } from '../../../api/structure.js';
-import { fromJson } from '../../../api/value-codec.js';
+import { type Decode, fromJson } from '../../../api/value-codec.js';
 import { isPlainObject } from '../../../base/arguments.js';
 import { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
@@ -19,7 +19,8 @@ export function fromPlain(
   entries: Entries,
   params: Params,
 ): Params {
-  const untagged = fromJson(params, (tag, value) => ({ [tag]: value }));
+  const keep: Decode = (tag, value) => ({ [tag]: fromJson(value, keep) });
+  const untagged = fromJson(params, keep);
   return mapKinds(v.strictObject(entries), untagged, (kind, value) => {
     if (kind === 'node' || (kind === 'reporter' && value !== 'cluster')) return nodes.node(value as string);
     if (kind === 'place') return findNode(members, value) ?? value;

@@ -70,10 +70,28 @@ export class CommandClient {
     return this.#exchange(commands, asBytes);
   }
 
+  /** Like runAllForBytes(), but returns the error of each failed command in place of its reply. */
+  async tryAllForBytes(commands: readonly (readonly CommandArgument[])[]): Promise<(BufferReply | Error)[]> {
+    const replies = await this.#send(commands, asBytes);
+    return replies.map((reply, index) =>
+      reply instanceof Refusal ? this.#errorOf(reply, commands[index]) : reply,
+    );
+  }
+
   async #exchange<Reply>(
     commands: readonly (readonly CommandArgument[])[],
     read: (reply: ParsedReply) => Reply,
   ): Promise<Reply[]> {
+    const replies = await this.#send(commands, read);
+    for (const [index, reply] of replies.entries())
+      if (reply instanceof Refusal) throw this.#errorOf(reply, commands[index]);
+    return replies as Reply[];
+  }
+
+  #send<Reply>(
+    commands: readonly (readonly CommandArgument[])[],
+    read: (reply: ParsedReply) => Reply,
+  ): Promise<(Reply | Refusal)[]> {
     const request = piecesToBytes(commands.flatMap(requestOf));
     this.#pump.reachOwner();
     if (!this.#process.isRunning) {
@@ -94,16 +112,15 @@ export class CommandClient {
       this.#process.deliver(() => session.receive(request), session, request.length);
     });
     const all = Promise.all(answers);
-    const replies = await (this.#waiting.length === 0 ? all : holdProcessFor(all));
-    for (const [index, reply] of replies.entries()) {
-      if (!(reply instanceof Refusal)) continue;
-      const code = reply.text.startsWith(`${NOT_ALLOWED} `) ? 'NOT_ALLOWED' : 'COMMAND_FAILED';
-      throw new RedisTestClusterError(code, redactText(reply.text), {
-        command: nameOf(commands[index] ?? []),
-        node: this.#process.name,
-      });
-    }
-    return replies as Reply[];
+    return this.#waiting.length === 0 ? all : holdProcessFor(all);
+  }
+
+  #errorOf({ text }: Refusal, command: readonly CommandArgument[] = []): Error {
+    const code = text.startsWith(`${NOT_ALLOWED} `) ? 'NOT_ALLOWED' : 'COMMAND_FAILED';
+    return new RedisTestClusterError(code, redactText(text), {
+      command: nameOf(command),
+      node: this.#process.name,
+    });
   }
 
   /** Closes the connection, and rejects its pending commands. The next command opens a new one. */

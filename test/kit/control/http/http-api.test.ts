@@ -23,6 +23,12 @@ interface HandleReply {
   readonly handle: number;
 }
 
+const ENTRIES = [
+  { key: 'data:bytes', type: 'string', value: { $bytes: '/w==' } },
+  { key: 'data:set', type: 'set', value: ['a'] },
+  { key: 'data:zset', type: 'zset', value: [['a', 'Infinity']] },
+];
+
 /** What `snapshot` gave, for `restore`. */
 let saved: unknown;
 
@@ -508,6 +514,19 @@ const uses: readonly (readonly [verb: string, use: (api: ControlClient) => Promi
       expect(saved).toMatchObject({ format: expect.any(String) });
     },
   ],
+  [
+    'setData',
+    async ({ call, cluster }) => {
+      await call('setData', { data: ENTRIES });
+      expect(await cluster.getData('data:*')).toEqual({
+        'data:bytes': Buffer.of(255),
+        'data:set': new Set(['a']),
+        'data:zset': new Map([['a', Number.POSITIVE_INFINITY]]),
+      });
+    },
+  ],
+  ['getData', async ({ call }) => expect(await call('getData', { pattern: 'data:*' })).toEqual(ENTRIES)],
+  ['keys', async ({ call }) => expect(await call('keys', { pattern: 'data:?et' })).toEqual(['data:set'])],
   ['flush', async ({ call }) => expect(await call('flush')).toBeNull()],
   [
     'restore',

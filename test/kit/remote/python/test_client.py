@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from redis import Redis, RedisCluster, ResponseError, Sentinel
 from redis.exceptions import ConnectionError as RedisConnectionError
-from redis_test_cluster import ClusterError, start
+from redis_test_cluster import ClusterError, SortedSet, start
 
 
 def test_a_session_expires(redis_cluster):
@@ -24,6 +24,35 @@ def test_bytes_survive_and_each_test_starts_empty(redis_cluster, repeat):
     node = redis_cluster.node_for_key(key)
     assert redis_cluster.command(node, "SETNX", key, value) == 1
     assert redis_cluster.command_buffer(node, "MGET", key) == [value]
+
+
+def test_data_is_written_and_read_as_plain_values(redis_cluster):
+    data = {
+        "visits": "5",
+        "user:1": {"name": "Zoë", b"\xff": b"\xfe"},
+        "cart": ["book", "pen"],
+        "tags": {"new"},
+        "scores": SortedSet({"ada": 1.5, "top": float("inf")}),
+        "log": {"$stream": [{"id": "1-0", "fields": {"a": "1"}}, {"id": "2-0", "fields": [("a", "1"), ("a", "2")]}]},
+        b"\xff": {"$bytes": "a field"},
+    }
+    redis_cluster.set_data({**data, "visits": 5}, ttl=timedelta(hours=1))
+    redis = RedisCluster(**redis_cluster.seeds[0])
+    assert [redis.type(key) for key in data] == b"string hash list set zset stream hash".split()
+    assert redis.ttl("cart") > 3500
+    assert redis_cluster.get_data() == data
+    assert isinstance(redis_cluster.get_data("scores")["scores"], SortedSet)
+    assert redis_cluster.keys("[uv\udcff]*") == ["user:1", "visits", b"\xff"]
+    with pytest.raises(ClusterError, match="key 'bad'"):
+        redis_cluster.set_data({"good": 1, "bad": {"nested": {}}})
+    assert redis_cluster.keys("good") == []
+
+
+def test_a_json_document_keeps_its_numbers(program):
+    with start(1, 0, modules=True, program=program) as cluster:
+        data = {"doc": {"$json": {"value": {"id": 2**63, "price": 1.0, "$date": None}}}}
+        cluster.set_data(data)
+        assert repr(cluster.get_data()) == repr(data)
 
 
 def test_a_fault_is_its_own_handle(redis_cluster):

@@ -7,7 +7,8 @@ with start(3, 1) as cluster:
 """
 
 from ._client import ClusterError
+from ._data import SortedSet
 from ._methods import Cluster, SentinelGroup, Server
 from ._start import start, start_sentinel, start_server
 
-__all__ = ["Cluster", "ClusterError", "SentinelGroup", "Server", "start", "start_sentinel", "start_server"]
+__all__ = ["Cluster", "ClusterError", "SentinelGroup", "Server", "SortedSet", "start", "start_sentinel", "start_server"]

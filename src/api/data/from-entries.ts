@@ -1,0 +1,63 @@
+/** Converts entries to the plain values that getData() returns. */
+import { tagLongIntegers } from '../../base/json.js';
+import type { DataValue, StreamData } from '../types/data.js';
+import type { Entry, Pair, StreamItem } from './entry.js';
+import { nameOfText, type Text } from './text.js';
+
+export function fromEntries(entries: readonly Entry[]): Record<string, DataValue> {
+  const data: Record<string, DataValue> = {};
+  for (const entry of entries) define(data, entry.key, plainValueOf(entry));
+  return data;
+}
+
+function plainValueOf(entry: Entry): DataValue {
+  switch (entry.type) {
+    case 'string':
+      return entry.value;
+    case 'hash':
+      return objectOf(entry.value);
+    case 'list':
+      return [...entry.value];
+    case 'set':
+      return new Set(entry.value);
+    case 'zset':
+      return new Map(entry.value);
+    case 'stream':
+      return { $stream: entry.value.map(plainStreamItemOf) };
+    case 'json':
+      return { $json: { value: documentOf(entry.value) } };
+    default:
+      return { $other: { type: entry.value } };
+  }
+}
+
+function objectOf(pairs: readonly Pair[]): Record<string, Text> {
+  const object: Record<string, Text> = {};
+  for (const [name, value] of pairs) define(object, name, value);
+  return object;
+}
+
+/** Adds a property. An assignment to an inherited name, such as `__proto__`, could run a setter instead. */
+function define<Value>(object: Record<string, Value>, text: Text, value: Value): void {
+  const name = nameOfText(text);
+  if (name in Object.prototype)
+    Object.defineProperty(object, name, { value, enumerable: true, writable: true, configurable: true });
+  else object[name] = value;
+}
+
+function plainStreamItemOf({ id = '', fields }: StreamItem): StreamData['$stream'][number] {
+  const object = objectOf(fields);
+  const names = Object.keys(object);
+  const keepsAll = fields.every(([name], index) => nameOfText(name) === names[index]);
+  return { id, fields: keepsAll ? object : fields.map(([name, value]) => [name, value]) };
+}
+
+/** Parses JSON text, with a bigint for each integer that a number would round. */
+function documentOf(json: string): unknown {
+  let tag = '$bigint';
+  while (json.includes(tag)) tag += '$';
+  // The brackets let a document that is only an integer be tagged too.
+  const tagged = tagLongIntegers(`[${json}]`, tag);
+  if (!tagged.includes(tag)) return JSON.parse(json);
+  return JSON.parse(tagged, (_name, value) => (value?.[tag] === undefined ? value : BigInt(value[tag])))[0];
+}

@@ -1,0 +1,133 @@
+/** Reads the keys of real servers with SCAN, and their values with the read command of each type. */
+import type { Entry } from '../../../../api/data/entry.js';
+import { type Text, textOfBytes } from '../../../../api/data/text.js';
+import type { BufferReply } from '../../../../api/types/nodes.js';
+import {
+  type ByteString,
+  byteStringToBytes,
+  bytesToByteString,
+} from '../../../../server/resp/byte-string.js';
+import type { Kit } from '../../kit.js';
+import type { TestNode } from '../../nodes/test-node.js';
+import { type Masters, stateOf } from '../snapshot/masters.js';
+import { type Command, KeyRouter } from './key-router.js';
+import { type BytePair, pairOf, scoredMember, sortedFields, sortedMembers } from './sorted-values.js';
+
+const SCAN_COUNT = 2000;
+const JSON_TYPE = 'ReJSON-RL';
+
+/** The command that reads a whole value, without its key, by the reply of TYPE. */
+const READS = new Map<string, Command>([
+  ['string', ['GET']],
+  ['hash', ['HGETALL']],
+  ['list', ['LRANGE', 0, -1]],
+  ['set', ['SMEMBERS']],
+  ['zset', ['ZRANGE', 0, -1, 'WITHSCORES']],
+  ['stream', ['XRANGE', '-', '+']],
+  [JSON_TYPE, ['JSON.GET']],
+]);
+
+export class ServerValues {
+  readonly #masters: Masters;
+  readonly #router: KeyRouter;
+
+  constructor(call: string, kit: Kit, masters: Masters, db: number) {
+    this.#masters = masters;
+    this.#router = new KeyRouter(call, kit, db);
+  }
+
+  names(pattern: ByteString): Promise<ByteString[]> {
+    return this.#scan(pattern).finally(() => this.#router.close());
+  }
+
+  entries(pattern: ByteString): Promise<Entry[]> {
+    return this.#scan(pattern)
+      .then((names) => this.#read(names.map(textOfBytes)))
+      .then((entries) => entries.filter((entry) => entry !== null))
+      .finally(() => this.#router.close());
+  }
+
+  async #scan(pattern: ByteString): Promise<ByteString[]> {
+    const names = new Set<ByteString>();
+    // Importing masters come last, so that a key that migrates meanwhile is found on one of the two.
+    const imports = (node: TestNode): number => Number(Boolean(stateOf(node)?.slots.importingFrom.size));
+    for (const master of this.#masters.nodes.toSorted((one, other) => imports(one) - imports(other))) {
+      let cursor = '0';
+      do {
+        const command = ['SCAN', cursor, 'MATCH', byteStringToBytes(pattern), 'COUNT', SCAN_COUNT];
+        const [[next, found]] = (await this.#router.run(master, [command])) as [[Buffer, Buffer[]]];
+        for (const name of stringsOf(found)) if (this.#masters.serves(master, name)) names.add(name);
+        cursor = String(next);
+      } while (cursor !== '0');
+    }
+    return [...names].sort();
+  }
+
+  /** Returns an entry for each key, or null if the key has expired or was deleted since the scan. */
+  async #read(keys: readonly Text[]): Promise<(Entry | null)[]> {
+    const types = (await this.#router.send(keys.map((key) => ({ key, commands: [['TYPE', key]] })))).map(
+      String,
+    );
+    const reads = keys.map((key, index) => {
+      const [name, ...rest] = READS.get(types[index] as string) ?? ['TYPE'];
+      return { key, commands: [[name as string, key, ...rest]] };
+    });
+    const replies = await this.#router.send(reads, ({ message }) =>
+      /^WRONGTYPE|wrong Redis type/.test(message),
+    );
+    // Read a key again if a client has replaced it with another type between the two commands.
+    const changed = keys.filter((_, index) => replies[index] instanceof Error);
+    const again = (changed.length === 0 ? [] : await this.#read(changed)).reverse();
+    return replies.map((reply, index) =>
+      reply instanceof Error
+        ? (again.pop() ?? null)
+        : entryOf(keys[index] as Text, types[index] as string, reply),
+    );
+  }
+}
+
+function entryOf(key: Text, type: string, reply: BufferReply): Entry | null {
+  const isEmpty = Array.isArray(reply) && reply.length === 0 && type !== 'stream';
+  if (type === 'none' || reply === null || isEmpty) return null;
+  switch (type) {
+    case 'string':
+      return { key, type, value: textOfBytes(bytesToByteString(reply as Buffer)) };
+    case 'hash':
+      return { key, type, value: sortedFields(pairsOf(reply)) };
+    case 'list':
+      return { key, type, value: stringsOf(reply).map(textOfBytes) };
+    case 'set':
+      return { key, type, value: sortedMembers(stringsOf(reply)) };
+    case 'zset': {
+      const numberOf = (score: string): number => Number(score.replace('inf', 'Infinity'));
+      return {
+        key,
+        type,
+        value: pairsOf(reply).map(([member, score]) => scoredMember(member, numberOf(score))),
+      };
+    }
+    case 'stream': {
+      const items = (reply as [Buffer, Buffer[]][]).map(([id, fields]) => ({
+        id: String(id),
+        fields: pairsOf(fields).map(pairOf),
+      }));
+      return { key, type, value: items };
+    }
+    case JSON_TYPE:
+      return { key, type: 'json', value: String(reply) };
+    default:
+      return { key, type: 'other', value: type };
+  }
+}
+
+function stringsOf(reply: BufferReply): ByteString[] {
+  return (reply as Buffer[]).map(bytesToByteString);
+}
+
+function pairsOf(reply: BufferReply): BytePair[] {
+  const strings = stringsOf(reply);
+  return Array.from({ length: strings.length / 2 }, (_, index) => [
+    strings[2 * index] as ByteString,
+    strings[2 * index + 1] as ByteString,
+  ]);
+}
