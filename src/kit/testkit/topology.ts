@@ -60,6 +60,8 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   longerWait?(condition: HealthCondition, limitMs: number): string | undefined;
   /** Explains, for a timeout error, why the nodes cannot recover however long the wait is. */
   obstacle?(): string | undefined;
+  /** The masters that are stopped, paused or cut off, and still own their slots. Only a cluster has it. */
+  unreplacedMasters?(): readonly TestNode[];
   /** The start option that decides when the failure of this replica's master is noticed, with its value. */
   failureDetection?(replica: TestNode): { readonly option: string; readonly ms: number };
   /** Whether problem() is null, if that costs less than finding the reason. Waits ask after every timer. */

@@ -67,7 +67,7 @@ export class PolledNode implements NodeView {
     this.blockedOnKeys = this.relay;
     this.config = host.config;
     this.commands = host.commands;
-    const clusterHost = readOnlyHost(host.version, host.config.values);
+    const clusterHost = readOnlyHost(host.version, host.config.values, (name) => this.#field(name));
     this.#clusterHost = nodesConf === null ? null : clusterHost;
     const state = nodesConf === null ? null : readNodesConf(nodesConf, clusterHost);
     this.view = { state, source: '', info: '', keys: new Map(), migrations: [] };

@@ -4,7 +4,7 @@ import { realNowMs } from '../../../runtime/natives.js';
 import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import type { BusLink, ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import { readNodesConf } from '../../../server/cluster/nodes-conf/nodes-conf.js';
-import type { ClusterConfig, ClusterHost } from '../../../server/cluster/ports.js';
+import type { ClusterConfig, ClusterHost, ReplicationPort } from '../../../server/cluster/ports.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { Random } from '../../../server/time/random.js';
@@ -121,9 +121,25 @@ export function nodesConfOfNew({
   return `${id} ${ip}:${port}@${busPort} myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n`;
 }
 
-/** A partial ClusterHost for a read-only cluster state. It lacks the methods that the state machine calls. */
-export function readOnlyHost(version: RedisVersion, config: ClusterConfig): ClusterHost {
+/**
+ * A partial ClusterHost for a read-only cluster state. It lacks the methods that the state machine calls.
+ * @param field reads a field of the server's latest INFO.
+ */
+export function readOnlyHost(
+  version: RedisVersion,
+  config: ClusterConfig,
+  field: (name: string) => string,
+): ClusterHost {
+  // INFO gives -1 for something that has never happened, which the state machine knows as the time 0.
+  const timeOf = (name: string): number =>
+    field(name) === '-1' ? 0 : realNowMs() - 1000 * Number(field(name));
+  const replication: Partial<ReplicationPort> = {
+    isMasterLinkUp: () => field('master_link_status') === 'up',
+    lastMasterInteractionMs: () => timeOf('master_last_io_seconds_ago'),
+    masterLinkDownSinceMs: () => timeOf('master_link_down_since_seconds'),
+  };
   const host: Partial<ClusterHost> = {
+    replication: replication as ReplicationPort,
     version,
     config,
     random: new Random(0),

@@ -73,7 +73,7 @@ export function onVote(state: ClusterState, sender: ClusterNode, senderCurrentEp
 }
 
 /** Redis compares in whole seconds; a replica that never had its master since it started counts from 1970. */
-function isDataTooOld(state: ClusterState, nowMs: number): boolean {
+export function isDataTooOld(state: ClusterState, nowMs: number): boolean {
   const { config, replication } = state.host;
   const factor = config['cluster-replica-validity-factor'];
   if (factor === 0) return false;
