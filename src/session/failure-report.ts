@@ -2,11 +2,12 @@
 
 import type { Deployment } from '../index.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import { noteLikelyCause } from './likely-causes.js';
 import { noteRunOf } from './repeat-note.js';
 
 /**
- * Ties the handle's pending calls to the test. If the test fails, it gets a report of the nodes and their
- * seed.
+ * Ties the handle's pending calls to the test. If the test fails, it gets its likely cause, a report of the
+ * nodes, and their seed.
  */
 export async function useInTest(test: RunningTest, handle: WithCalls): Promise<void> {
   test.reportOnFailure(handle, async (failure) => {
@@ -18,6 +19,7 @@ export async function useInTest(test: RunningTest, handle: WithCalls): Promise<v
       return null;
     }
   });
+  noteLikelyCause(test, handle);
   noteRunOf(test, handle);
   await test.use(handle);
 }

@@ -250,15 +250,21 @@ export class Clients {
     const members = new Set(this.#kit.members);
     for (const node of this.#interceptors.keys()) if (!members.has(node)) this.#interceptors.delete(node);
     this.#shared.hazards?.reset();
-    for (const { counters, latest } of this.#interceptors.values()) {
+    for (const { counters, latest, droppedLibraries } of this.#interceptors.values()) {
       counters.reset();
       latest.clear();
+      droppedLibraries.clear();
     }
   }
 
   /** The latest commands that clients sent to a node, oldest first. */
   latestOf(node: TestNode): readonly LatestCommand[] {
     return this.#interceptors.get(node)?.latest.list ?? [];
+  }
+
+  /** The library names of the clients that a node has disconnected since it last accepted a connection. */
+  librariesDroppedBy(node: TestNode): string[] {
+    return [...(this.#interceptors.get(node)?.droppedLibraries ?? [])];
   }
 
   #commandRecorder(filter: CallFilter): CallWatcher {

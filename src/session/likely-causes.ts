@@ -1,0 +1,136 @@
+/**
+ * Adds one note to a failed test's error if a common mistake is its likely cause. A cause needs both a
+ * matching failure and evidence in the nodes' state. Nothing is inspected while a test passes.
+ */
+import { TOPOLOGIES } from '../api/topologies.js';
+import type { Kit } from '../kit/testkit/kit.js';
+import type { TestNode } from '../kit/testkit/nodes/test-node.js';
+import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import { LIBRARIES } from '../runtime/libraries.js';
+
+interface Failure {
+  /** The message of the test's error. */
+  readonly error: string;
+  readonly isTimeout: boolean;
+}
+
+interface Cause {
+  /** Matches the errors that the cause leads to, also if an application or a matcher has wrapped them. */
+  readonly errors: RegExp;
+  /** Whether the cause can also make a test time out. */
+  readonly canHang: boolean;
+  /** Returns the cause and its remedy, or undefined if the nodes show no evidence of it. */
+  explain(kit: Kit, failure: Failure): string | undefined;
+}
+
+const MOVED = /(?<!Last error: \w*Error: )(?<=^|: )MOVED (\d+) \S*:(\d+)/;
+const NODE_REDIS_ERRORS =
+  /Disconnects client|Command timed out|Socket closed unexpectedly|The client is offline/;
+/** The errors of a client that finds no running master. ioredis quotes one as the "Last error" of its retries. */
+const NO_MASTER_ERRORS =
+  /CLUSTERDOWN|Connection is closed|Command timed out|max retries per request|Last error: .*(MOVED|ECONNREFUSED)/;
+const ANY_OUTAGE_ERROR = new RegExp(`${NO_MASTER_ERRORS.source}|${NODE_REDIS_ERRORS.source}`);
+
+/** The first cause that has evidence gives the note. */
+const CAUSES: readonly Cause[] = [
+  { errors: MOVED, canHang: false, explain: unfollowedRedirect },
+  { errors: ANY_OUTAGE_ERROR, canHang: true, explain: impossibleFailover },
+  { errors: NODE_REDIS_ERRORS, canHang: true, explain: waitingNodeRedis },
+  { errors: ANY_OUTAGE_ERROR, canHang: false, explain: impatientClient },
+];
+
+const kitsByTest = new WeakMap<RunningTest, Set<Kit>>();
+
+/** Includes a deployment in the search for the cause, should the test fail. Shared nodes are left out. */
+export function noteLikelyCause(test: RunningTest, { parts }: WithCalls): void {
+  if (!('life' in parts)) return;
+  const known = kitsByTest.get(test);
+  const kits = (known ?? new Set()).add(parts as Kit);
+  if (known !== undefined) return;
+  kitsByTest.set(test, kits);
+  test.noteOnFailure((error) => noteFor([...kits], { error, isTimeout: test.outcome === 'timed out' }));
+}
+
+function noteFor(kits: readonly Kit[], failure: Failure): string {
+  // The timeout of one of our waits has its own explanation, and its events can quote any error.
+  if (failure.error.includes('\nlast events (seed ')) return '';
+  for (const { errors, canHang, explain } of CAUSES) {
+    if (!(failure.isTimeout ? canHang : errors.test(failure.error))) continue;
+    for (const kit of kits) {
+      const cause = kit.isStopped ? undefined : explain(kit, failure);
+      if (cause !== undefined) return `redis-test-cluster: likely cause: ${cause}`;
+    }
+  }
+  return '';
+}
+
+function unfollowedRedirect({ members, clients, log }: Kit, { error }: Failure): string | undefined {
+  const [redirect = '', slot, port] = MOVED.exec(error) ?? [];
+  const owner = members.find(({ slots }) =>
+    slots.some(([from, to]) => from <= Number(slot) && Number(slot) <= to),
+  );
+  if (owner === undefined) return undefined;
+  const hasRedirected = (node: TestNode): boolean =>
+    clients.latestOf(node).some(({ reply }) => reply?.includes(redirect));
+  // The owner redirects only through inject(). The replies to node.command() are not recorded.
+  if (hasRedirected(owner) || !(owner.port === Number(port) || members.some(hasRedirected))) return undefined;
+  // A cluster client can pass on a MOVED too, for example in a pipeline, if its slot map is outdated.
+  const hasChanged = log.entries.some(
+    ({ event }) => event.kind === 'promoted' || event.kind === 'slots-moved',
+  );
+  if (hasChanged && clients.counters.topologyRequests > 0) return undefined;
+  return `${owner.name} serves slot ${slot}, and neither a client for a single server nor node.command() follows MOVED. Use a cluster client, such as new Cluster(cluster.seeds) or createCluster({ rootNodes: cluster.rootNodes }), or send the command to nodeForKey(key). If your application has a single server, test it with useServer().`;
+}
+
+function impossibleFailover(kit: Kit): string | undefined {
+  const [master] = lostMasters(kit);
+  const obstacle = master && kit.topology.obstacle?.();
+  return obstacle && `A master is down, and its failover cannot happen.\n${obstacle}`;
+}
+
+function waitingNodeRedis(kit: Kit, { isTimeout }: Failure): string | undefined {
+  const { members, clients, topology } = kit;
+  if (!TOPOLOGIES[topology.kind].hasClusterMode) return undefined;
+  const lost = members.find((node) => !node.isRunning && clients.librariesDroppedBy(node).some(isNodeRedis));
+  if (lost === undefined || (isTimeout && hasNodeRedisFollowed(kit))) return undefined;
+  const first = lostMasters(kit).includes(lost)
+    ? " Await waitFor('ok') to skip to the end of the failover."
+    : '';
+  return `node-redis keeps its commands for the stopped node ${lost.name}, and never sends them to another, as on real servers.${first} With node-redis 6, retry the command: the client reloads its slot map after 5 s, or sooner with the option topologyRefreshOnReconnectionAttemptStrategy: 50. With node-redis 4 or 5, create a new client.`;
+}
+
+/** Whether node-redis has sent a command to the latest promoted node since its promotion. */
+function hasNodeRedisFollowed({ members, clients, log }: Kit): boolean {
+  const promotion = log.entries.findLast(({ event }) => event.kind === 'promoted');
+  const promoted = members.find(({ name }) => name === promotion?.node);
+  if (promotion === undefined || promoted === undefined) return false;
+  return clients
+    .latestOf(promoted)
+    .some(({ session, atMs }) => isNodeRedis(session.libName) && atMs >= promotion.atMs);
+}
+
+function impatientClient(kit: Kit, { error }: Failure): string | undefined {
+  const retry = 'To test the outage itself, give the client more retries, and run it in virtual time.';
+  const [master] = lostMasters(kit);
+  if (master !== undefined)
+    return `The client gave up before the master ${master.name} was replaced. After a crash, await waitFor('ok'), which skips to the end of the failover. ${retry}`;
+  // The test may have awaited the command only after the failover.
+  const wasReplaced =
+    kit.log.entries.some(({ event }) => event.kind === 'promoted') &&
+    kit.members.some(({ state, role }) => state !== 'running' && role === 'master');
+  if (!wasReplaced || !error.includes('Too many Cluster redirections')) return undefined;
+  return `The client gave up during a failover. Send the command only after waitFor('ok') has resolved. ${retry}`;
+}
+
+/** The masters that are down and wait for an automatic failover, which a standalone server does not have. */
+function lostMasters({ topology }: Kit): readonly TestNode[] {
+  // In a full outage, no failover is to come.
+  if (!topology.dataNodes.some(({ isRunning }) => isRunning)) return [];
+  const primary = TOPOLOGIES[topology.kind].hasSentinels ? topology.endpoint?.primary : undefined;
+  if (primary !== undefined) return primary.state === 'running' ? [] : [primary];
+  return topology.unreplacedMasters?.() ?? [];
+}
+
+function isNodeRedis(libName: string): boolean {
+  return LIBRARIES['@redis/client'].libName.test(libName);
+}
