@@ -8,6 +8,7 @@ import { type Deployment, RedisTestClusterError } from '../index.js';
 import { outsideTests } from '../runners/fixture-lifetime.js';
 import { type RunningTest, stopAfterCalls } from '../runners/running-test.js';
 import { clientWaitMs } from '../session/client-wait.js';
+import { LostSetUp } from '../session/lost-set-up.js';
 import { Rollback } from '../session/rollback.js';
 import { betweenFixtureTests } from '../session/test-setup.js';
 
@@ -35,6 +36,8 @@ interface PoolEntry<Handle> {
   users: number;
   /** Resolves when the last of the queued tests has returned the deployment to the pool. */
   free: Promise<unknown>;
+  /** The sequence number of the test file that has used the deployment last. */
+  file?: number | undefined;
   /**
    * With `betweenTests: 'rollback'`, the Rollback that restores this deployment's data. `file` is the
    * sequence number of the test file that the Rollback was made for.
@@ -130,6 +133,7 @@ export class DeploymentPool<Handle extends Deployment> {
       }
     }
     entry.start = undefined;
+    entry.file = undefined;
     entry.handle = this.#start();
     const started = await entry.handle;
     // A new deployment is reset too. Otherwise only the first test would see the events of the start.
@@ -147,6 +151,8 @@ export class DeploymentPool<Handle extends Deployment> {
     plan: BetweenTestsPlan,
     test?: RunningTest,
   ): Promise<void> {
+    if (entry.file !== this.#file) LostSetUp.beginFile(CALL, handle);
+    entry.file = this.#file;
     if (this.#options.betweenTests === 'reset') return await handle.betweenTests(plan);
     handle.parts.assertRunning();
     if (entry.start?.file !== this.#file) {

@@ -10,6 +10,7 @@ import type { RunningTest } from '../runners/running-test.js';
 import { clientWaitMs } from '../session/client-wait.js';
 import { explainFailedHook } from '../session/failed-hook.js';
 import { FileTime, type FileTimeOptions } from '../session/file-time.js';
+import { LostSetUp } from '../session/lost-set-up.js';
 import { watchForOtherServers } from '../session/other-servers.js';
 import { type Resettable, resetAndRestore } from '../session/reset-and-restore.js';
 import { Rollback } from '../session/rollback.js';
@@ -101,9 +102,11 @@ export function useDeployment<Handle extends Resettable>(
       prepare: betweenTests === 'nothing' ? undefined : prepare,
       endsOutages: resetsBetweenTests(betweenTests),
     });
+    if (!resetsBetweenTests(betweenTests)) return;
+    LostSetUp.beginFile(call, handle);
     // Reset the nodes now if earlier tests have used them. That happens with a shared cluster, which all
     // suites of this process use under one lease.
-    if (resetsBetweenTests(betweenTests)) await lifecycle.resetGuard.cleanUpAfterEarlier(cleanUp);
+    await lifecycle.resetGuard.cleanUpAfterEarlier(cleanUp);
   };
   const stop = async (): Promise<void> => {
     beginning = null;

@@ -3,6 +3,7 @@ import type { LazyDeployment } from '../kit/virtual-time/scope.js';
 import type { RunningTest, WithCalls } from '../runners/running-test.js';
 import { useInTest } from './failure-report.js';
 import type { FileTime } from './file-time.js';
+import { LostSetUp } from './lost-set-up.js';
 import { endOutageAfter } from './outages.js';
 import { ResetGuard } from './reset-guard.js';
 
@@ -83,6 +84,7 @@ export class SuiteLifecycle {
     const { call, time, prepare, aroundTests, endsOutages } = this.#options;
     for (const earlier of this.#unfinished) if (earlier.isAbandoned) await earlier.end();
     time?.beginTest(test);
+    for (const handle of this.#handles) LostSetUp.beginTest(handle, test);
     if (this.#handles.length === 0 && test.willEnd) {
       this.#tests.add(test);
       test.onEnd(() => this.#tests.delete(test));

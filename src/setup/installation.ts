@@ -18,6 +18,7 @@ import { releasePort } from '../server/io/reserved-port.js';
 import { VirtualClock } from '../server/time/virtual-clock.js';
 import { clientWaitMs } from '../session/client-wait.js';
 import { FileTime } from '../session/file-time.js';
+import { LostSetUp } from '../session/lost-set-up.js';
 import { type Repairer, repairerOf } from '../session/repair.js';
 import { Rollback } from '../session/rollback.js';
 import { SuiteLifecycle } from '../session/suite-lifecycle.js';
@@ -127,6 +128,11 @@ export class Installation {
       `The nodes are not healthy after the repair between tests: ${problem}. The repair does not undo changes of roles, slots or membership. Undo them in the test, or set betweenTests: 'reset'.${hasMoved ? MOVED : ''}`,
     );
   };
+
+  /** Call it after start(), before the `beforeAll` hooks of each file. */
+  beginFile(): void {
+    if (this.#resets) for (const handle of this.#running) LostSetUp.beginFile(ENTRY, handle);
+  }
 
   /** Another file may use the same nodes. @param isSetUpAgain the entry runs anew for that file. */
   async endFile(isSetUpAgain: boolean): Promise<void> {

@@ -192,6 +192,7 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
     folders.length < runner.folders.length &&
     !isDeepStrictEqual(readOptions(given, runner.folders), readOptions(given, folders));
   const begin = async (): Promise<void> => {
+    installation.beginFile();
     await session.beginTests();
     if (lacksOptions())
       await Promise.reject(

@@ -34,6 +34,7 @@ import {
   examplesWithOwnSetup,
   failsOnPurpose,
   isCompleteTest,
+  LOST_SET_UP,
   linksIn,
   needsGlobalSetup,
   shownExplorations,
@@ -564,6 +565,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
       root,
     );
     expect(stdout + stderr).toMatch(success);
+    expect(stdout + stderr).not.toContain(LOST_SET_UP);
     expect(status, stderr).toBe(0);
   });
 
@@ -587,6 +589,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
   it.each(examplesWithOwnSetup(root))('has an example for $name that passes as it stands', (runner) => {
     const { status, stdout, stderr } = runProject(runner, project, root);
     expect(stdout + stderr).toMatch(runner.success);
+    expect(stdout + stderr).not.toContain(LOST_SET_UP);
     expect(status).toBe(0);
   });
 

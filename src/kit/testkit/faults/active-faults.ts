@@ -6,11 +6,14 @@ import type { Core } from '../core.js';
 import type { Time } from '../time/time.js';
 import type { Fault, FaultRegistry } from './fault.js';
 import { faultRandomOf } from './fault-random.js';
+import type { HitRule } from './triggers.js';
 
 type Parts = Core & { readonly time: Time };
 
 export class ActiveFaults implements FaultRegistry {
   readonly random: Random;
+  /** The rules of the faults that take the option `times`. */
+  readonly hitRules = new WeakMap<Fault, HitRule>();
   readonly #kit: Parts;
   readonly #active = new Set<Fault>();
 
@@ -25,6 +28,11 @@ export class ActiveFaults implements FaultRegistry {
 
   get active(): readonly Fault[] {
     return [...this.#active];
+  }
+
+  /** The active faults, without those that have triggered as often as their option `times` allows. */
+  get unspent(): readonly Fault[] {
+    return this.active.filter((fault) => this.hitRules.get(fault)?.isSpent !== true);
   }
 
   begin(fault: Fault): void {

@@ -95,6 +95,7 @@ export class ClientFaults {
       held?.end();
     });
     fault.holding = () => held?.list ?? [];
+    this.#kit.faults.hitRules.set(fault, hit);
     return fault;
   }
 
@@ -116,6 +117,7 @@ export class ClientFaults {
     const fault = new Fault<RefusedConnection>(faults, `${words}: ${node.name}`, () => {
       this.#refusals = this.#refusals.filter((other) => other !== refusal);
     });
+    faults.hitRules.set(fault, hit);
     return fault;
   }
 

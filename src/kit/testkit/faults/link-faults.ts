@@ -231,6 +231,7 @@ export class LinkFaults {
       remove();
     });
     network.backlogs.add(isSelected);
+    faults.hitRules.set(fault, hit);
     this.#register(call, fault, filter, minMs >= SILENCING_DELAY_MS);
     return fault;
   }
@@ -263,6 +264,7 @@ export class LinkFaults {
       this.#links.delete(fault);
       remove();
     });
+    faults.hitRules.set(fault, hit);
     this.#register(call, fault, filter);
     return fault;
   }
@@ -275,6 +277,7 @@ export class LinkFaults {
     const hold = this.#cut(Hold, `holds ${describeFilter(filter)}`, isSelected, hit);
     this.#kit.network.backlogs.add(isSelected);
     hold.holding = () => this.#inFlight(isSelected).filter(({ dueAtMs }) => dueAtMs === null);
+    faults.hitRules.set(hold, hit);
     this.#register(call, hold, filter);
     return hold;
   }

@@ -24,6 +24,11 @@ export class Certificates {
     return this.#chosen.has(node);
   }
 
+  /** The lists of names that setCertificateNames() has set, each with a description. */
+  get setByUser(): [object, string][] {
+    return [...this.#chosen].map(([{ name }, names]) => [names, `the certificate names of ${name}`]);
+  }
+
   choose(node: TestNode, names: readonly string[]): void {
     const call = 'setCertificateNames()';
     if (this.#kit.backend.issuesCertificates !== true)

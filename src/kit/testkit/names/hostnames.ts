@@ -67,6 +67,8 @@ export class Hostnames implements Resolver {
   readonly #entries = new Map<string, Entry>();
   /** The changes of DNS records that are waiting for their delay, by their timers. */
   readonly #moves = new Map<Timer, { readonly entry: Entry; readonly dueMs: number; apply(): void }>();
+  /** The latest call of pointHostname() or followPrimary() for each hostname, as an object of its own. */
+  readonly #pointings = new Map<string, object>();
   #failureCount = 0;
   /** The domain suffix of the nodes' own hostnames, with its leading dot. */
   #domain: string | null = null;
@@ -91,12 +93,14 @@ export class Hostnames implements Resolver {
   point(name: string, nodes: readonly TestNode[], { delay = 0 }: HostnameOptions): void {
     const delayMs = toMilliseconds(delay, 'delay');
     const entry = this.#replace('pointHostname()', name);
+    this.#pointings.set(entry.name, {});
     this.#kit.pump.input(() => this.#move(entry, [...new Set(nodes)], delayMs));
   }
 
   follow(name: string, primary: () => TestNode, { delay = 0 }: HostnameOptions): void {
     const delayMs = toMilliseconds(delay, 'delay');
     const entry = this.#replace('followPrimary()', name);
+    this.#pointings.set(entry.name, {});
     entry.follows = { primary, delayMs };
     this.#kit.pump.input(() => this.#move(entry, [primary()], 0));
   }
@@ -186,6 +190,12 @@ export class Hostnames implements Resolver {
     this.relocations.clear();
     this.certificates.clear();
     this.onChange?.();
+  }
+
+  /** Describes the hostnames and certificate names that the user has set. Each call has a key of its own. */
+  get setByUser(): ReadonlyMap<object, string> {
+    const names = [...this.#pointings].map(([name, call]) => [call, `the hostname ${name}`] as const);
+    return new Map([...names, ...this.certificates.setByUser]);
   }
 
   /** The changes of DNS records that still wait for their delay. */
@@ -387,6 +397,7 @@ export class Hostnames implements Resolver {
   #remove(entry: Entry): void {
     this.#cancelMoves(entry);
     this.#entries.delete(entry.name);
+    this.#pointings.delete(entry.name);
     this.#kit.nameTable.setRecord(entry.name, null);
   }
 

@@ -1,0 +1,100 @@
+/**
+ * Warns when the reset before a test undoes a fault, an outage or a name that a `beforeAll` hook has set up.
+ * A block such as "while Redis is down" would otherwise pass silently against healthy nodes.
+ */
+import type { Kit } from '../kit/testkit/kit.js';
+import { section } from '../kit/testkit/lifecycle/waiting-report.js';
+import { jestTestPath } from '../runners/jest-state.js';
+import type { RunningTest, WithCalls } from '../runners/running-test.js';
+import { beforeSuiteHook, type SuiteHook } from '../runners/suite-hooks.js';
+import { vitestWorker } from '../runners/vitest-worker.js';
+import { warn } from '../runtime/warning.js';
+
+const watches = new WeakMap<object, LostSetUp>();
+const warnedFiles = new Set<string | undefined>();
+
+export class LostSetUp {
+  readonly #call: string;
+  readonly #kit: Kit;
+  /** While `beforeAll` hooks run: what was in effect before the first of them. Otherwise null. */
+  #beforeHooks: ReadonlyMap<unknown, string> | null = null;
+  /** The number of logged events when the latest `beforeAll` hooks began. */
+  #sinceEvent = 0;
+  /** What `beforeAll` hooks have set up since the last reset. */
+  readonly #ofHooks = new Set<unknown>();
+  /** The file of the latest test, if the nodes serve several files. */
+  #sharedFile: string | undefined;
+
+  /**
+   * Watches nodes that are reset between tests. Call it before a file's `beforeAll` hooks can use them. It
+   * ignores shared nodes, whose state is in another process.
+   * @param call names the hook, fixture or setup entry in the warning.
+   */
+  static beginFile(call: string, { parts }: WithCalls): void {
+    if (!('life' in parts)) return;
+    const watch = watches.get(parts) ?? new LostSetUp(call, parts as Kit);
+    watches.set(parts, watch);
+    watch.#ofHooks.clear();
+    watch.#onHook('beforeAll');
+    beforeSuiteHook.watchers.set(watch, (hook) => void watch.#onHook(hook));
+  }
+
+  /** Notes that the suite's hooks have ended. It does nothing for nodes that are not watched. */
+  static beginTest({ parts }: WithCalls, test: RunningTest): void {
+    const watch = watches.get(parts);
+    if (watch !== undefined) watch.#onTest(test);
+  }
+
+  private constructor(call: string, kit: Kit) {
+    this.#call = call;
+    this.#kit = kit;
+    kit.life.beforeResetBetweenTests = () => this.#warnOfLosses();
+    kit.life.onLastUse(() => beforeSuiteHook.watchers.delete(this));
+  }
+
+  #onHook(hook: SuiteHook): void {
+    // A hook can run beside a concurrent test, and node:test reports a test's own hooks as those of a suite.
+    if (hook === 'afterAll' || this.#kit.calls.owners.size > 0) this.#endHooks();
+    else if (this.#beforeHooks === null) {
+      this.#sinceEvent = this.#kit.log.total;
+      this.#beforeHooks = this.#inEffect;
+    }
+  }
+
+  #onTest(test: RunningTest): void {
+    this.#sharedFile = test.sharedFile;
+    this.#endHooks();
+    test.watchSuiteHooks?.();
+  }
+
+  #endHooks(): void {
+    this.#collect();
+    this.#beforeHooks = null;
+  }
+
+  #collect(): void {
+    const earlier = this.#beforeHooks;
+    if (earlier === null) return;
+    for (const identity of this.#inEffect.keys()) if (!earlier.has(identity)) this.#ofHooks.add(identity);
+  }
+
+  #warnOfLosses(): void {
+    // A fixture resets its nodes before its test begins.
+    this.#collect();
+    if (this.#ofHooks.size === 0) return;
+    const lost = [...this.#inEffect].flatMap(([identity, words]) =>
+      this.#ofHooks.has(identity) ? words : [],
+    );
+    this.#ofHooks.clear();
+    const file = vitestWorker()?.filepath ?? jestTestPath() ?? this.#sharedFile;
+    if (lost.length === 0 || warnedFiles.has(file)) return;
+    warnedFiles.add(file);
+    warn(
+      `${this.#call}: the reset between tests has undone what beforeAll had set up, so tests run without it. Set it up in beforeEach, which runs after the reset.\n${section(file === undefined ? 'undone' : `undone in ${file}`, lost)}`,
+    );
+  }
+
+  get #inEffect(): ReadonlyMap<unknown, string> {
+    return this.#kit.isStopped ? new Map() : this.#kit.life.undoneByReset(this.#sinceEvent);
+  }
+}
