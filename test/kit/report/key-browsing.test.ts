@@ -71,7 +71,10 @@ describe('browsing keys', () => {
     await server.primary.command('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
     await server.primary.command('HSET', 'hash', 'gone', 1, 'kept', 2);
     await server.primary.command('HEXPIRE', 'hash', 1, 'FIELDS', 1, 'gone');
+    await server.primary.command('HSET', 'emptied', 'gone', 1);
+    await server.primary.command('HEXPIRE', 'emptied', 1, 'FIELDS', 1, 'gone');
     await server.advance('2s');
+    expect(await browse(server).names()).toEqual(['hash']);
     expect(await browse(server).open('hash')).toMatchObject({
       size: 1,
       rows: [{ cells: [{ text: 'kept' }, { text: '2' }] }],

@@ -7,8 +7,8 @@ import type { Node } from '../../../server/node/node.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { LOADING } from '../../../server/resp/errors/index.js';
 import { formatDouble } from '../../../server/resp/number-format.js';
-import { globMatches } from '../../../server/structures/glob.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../../../server/structures/stream-id.js';
+import { isVisible } from '../../testkit/data/values/visible-keys.js';
 import {
   JSON_TYPE,
   type KeyFacts,
@@ -33,12 +33,10 @@ export class BuiltInReader implements KeyReader {
   }
 
   names(pattern: ByteString, slot?: number): Promise<ByteString[]> {
-    const names: ByteString[] = [];
-    for (const name of slot === undefined
-      ? this.#database.keys()
-      : this.#database.keysInSlot(slot, Number.POSITIVE_INFINITY))
-      if ((pattern === '*' || globMatches(pattern, name)) && this.#isVisible(name)) names.push(name);
-    return Promise.resolve(names);
+    const database = this.#database;
+    const stored =
+      slot === undefined ? [...database.keys()] : database.keysInSlot(slot, Number.POSITIVE_INFINITY);
+    return Promise.resolve(stored.filter((name) => isVisible(this.#node, database, name, pattern)));
   }
 
   facts(name: ByteString): Promise<KeyFacts | null> {
@@ -96,11 +94,8 @@ export class BuiltInReader implements KeyReader {
   }
 
   #valueOf(name: ByteString): StoredValue | undefined {
-    return this.#isVisible(name) ? this.#database.peekStored(name) : undefined;
-  }
-
-  #isVisible(name: ByteString): boolean {
-    return !this.#database.isExpired(name) && !this.#node.keyspace.hidden.hides(name);
+    const value = this.#database.peekStored(name);
+    return value !== undefined && isVisible(this.#node, this.#database, name) ? value : undefined;
   }
 }
 

@@ -3,19 +3,18 @@ import type { Entry } from '../../../../api/data/entry.js';
 import { type Text, textOfBytes } from '../../../../api/data/text.js';
 import { RedisTestClusterError } from '../../../../base/error.js';
 import type { Database } from '../../../../server/keyspace/database.js';
-import { fieldExpiryOf } from '../../../../server/keyspace/packed-value.js';
 import { type StoredValue, typeNameOf } from '../../../../server/keyspace/values/stored-value.js';
 import { bulkOfValue } from '../../../../server/keyspace/values/string-value.js';
 import { JsonValue } from '../../../../server/modules/json/json-value.js';
 import { printJson } from '../../../../server/modules/json/print-json.js';
 import { type ByteString, fromByteString } from '../../../../server/resp/byte-string.js';
 import { LOADING } from '../../../../server/resp/errors/index.js';
-import { globMatches } from '../../../../server/structures/glob.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../../../../server/structures/stream-id.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import type { Masters } from '../snapshot/masters.js';
 import { refuseDatabase } from './key-router.js';
 import { pairOf, scoredMember, sortedFields, sortedMembers } from './sorted-values.js';
+import { isVisible, storedValueOf } from './visible-keys.js';
 
 /** A key that clients can see, with its master's database and time. */
 interface Found {
@@ -52,16 +51,11 @@ export class BuiltInValues {
     const imported = new Map<ByteString, Found>();
     for (const master of this.#masters.nodes) {
       const database = this.#databaseOf(master);
-      const { keyspace, clock } = master.process.node;
-      const nowMs = clock.nowMs();
+      const { node } = master.process;
+      const nowMs = node.clock.nowMs();
       for (const name of database.keys()) {
-        if (pattern !== '*' && !globMatches(pattern, name)) continue;
-        if (database.isExpired(name) || keyspace.hidden.hides(name)) continue;
-        const packed = database.peekPacked(name);
-        const value = packed === null ? (database.peekStored(name) as StoredValue) : null;
-        const fieldExpiryAtMs = value === null ? packed?.fieldExpiryAtMs : fieldExpiryOf(value);
-        if (fieldExpiryAtMs != null && fieldExpiryAtMs <= nowMs)
-          if (hasOnlyExpiredFields(value ?? storedValueOf(database, name), nowMs)) continue;
+        if (!isVisible(node, database, name, pattern)) continue;
+        const value = database.peekPacked(name) === null ? (database.peekStored(name) as StoredValue) : null;
         if (this.#masters.owns(master, name)) owned.push({ name, value, database, nowMs });
         else if (this.#masters.serves(master, name)) imported.set(name, { name, value, database, nowMs });
       }
@@ -81,19 +75,6 @@ export class BuiltInValues {
       );
     return keyspace.databases[this.#db] ?? refuseDatabase(this.#call, this.#db, master);
   }
-}
-
-/** A restored value stays packed, so that the next rollback can still reuse it. */
-function storedValueOf(database: Database, name: ByteString): StoredValue {
-  return database.peekPacked(name)?.unpack() ?? (database.peekStored(name) as StoredValue);
-}
-
-function hasOnlyExpiredFields(value: StoredValue, nowMs: number): boolean {
-  return (
-    typeof value !== 'string' &&
-    value.type === 'hash' &&
-    [...value.fields()].every((field) => value.isExpired(field, nowMs))
-  );
 }
 
 function entryOf(key: Text, value: StoredValue, nowMs: number): Entry {
