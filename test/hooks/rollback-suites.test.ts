@@ -1,7 +1,7 @@
 /** What a rollback does with the writes of suite hooks. package/next-test draws further files, for every runner. */
 import { connect } from 'node:net';
 import { Redis } from 'ioredis';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { useCluster, useServer } from '../../src/hooks/vitest.js';
 
 const options = { betweenTests: 'rollback', strict: 'latest', virtualTime: true } as const;
@@ -148,6 +148,8 @@ describe.for([
   [true, null],
   ['latest', 'guest'],
 ] as const)('with strict: %s', IN_ORDER, ([strict, role]) => {
+  // The rollback rightly warns that it restarts the server which a hook has stopped.
+  beforeEach(() => void vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined));
   const server = useServer({ ...options, strict });
   it('the first test has no data', async () => expect(await server.primary.command('DBSIZE')).toBe(0));
 
