@@ -17,7 +17,9 @@ export function decodeZiplist(bytes: Uint8Array, what: string): ByteString[] {
   let position = HEADER_LENGTH;
   let previousLength = 0;
   let previousStart = HEADER_LENGTH;
+  const counted = buffer.readUInt16LE(8);
   while (position < last) {
+    if (elements.length === counted && counted !== 0xffff) throw fail();
     const start = position;
     let announced = buffer[position]!;
     position++;
@@ -34,7 +36,6 @@ export function decodeZiplist(bytes: Uint8Array, what: string): ByteString[] {
     previousLength = position - start;
     previousStart = start;
   }
-  const counted = buffer.readUInt16LE(8);
   if (counted !== 0xffff && counted !== elements.length) throw fail();
   if (buffer.readUInt32LE(4) !== previousStart) throw fail();
   return elements;
