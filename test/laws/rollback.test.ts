@@ -182,7 +182,10 @@ describe.each<[string, (seed: number) => Promise<Deployment>]>([
       for (let test = 0; test < 2; test++) {
         await reset(tested, data);
         await reset(model, 'delete');
+        // A listener on the network makes restore() decode every value and stream it.
+        const stopListening = model.parts.network.addFrameListener(() => false);
         await model.restore(structuredClone(saved));
+        stopListening();
         expect(await stateOf(tested)).toEqual(await stateOf(model));
         await runOnBoth();
       }

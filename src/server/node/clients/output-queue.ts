@@ -8,7 +8,7 @@ import type { Reply } from '../../resp/reply.js';
 import { encodeReply, type Protocol, replyPieces } from '../../resp/reply-encoder.js';
 
 /** From this size on, a separate write is cheaper than a copy. */
-const LONG_VALUE = 512 * 1024;
+export const LONG_VALUE = 512 * 1024;
 
 interface Chunk {
   readonly bytes: ByteString | Uint8Array;
