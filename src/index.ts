@@ -46,7 +46,7 @@ export type {
   RestartOptions,
 } from './api/types/nodes.js';
 export type { MaintenanceNotice, NoticeSlots, PushItem } from './api/types/pushes.js';
-export type { ClusterSnapshot } from './api/types/snapshot.js';
+export type { ClusterSnapshot, ReadSnapshotOptions } from './api/types/snapshot.js';
 export type {
   AdvanceOptions,
   FakeTimers,

@@ -34,3 +34,11 @@ export interface ClusterSnapshot {
     readonly functions: string;
   }[];
 }
+
+/** Selects the keys that `readSnapshot()` takes. Function libraries and search indexes are always taken. */
+export interface ReadSnapshotOptions {
+  /** Takes only the keys that match this pattern, or one of these. The syntax is that of SCAN's MATCH. */
+  readonly match?: string | readonly string[] | undefined;
+  /** Takes only the keys of this database, and puts them into database 0. */
+  readonly fromDb?: number | undefined;
+}

@@ -2,9 +2,16 @@
 import { asBuffer, type ByteString, type SliceableBuffer } from '../resp/byte-string.js';
 import { type Bulk, bytesToBulk } from '../resp/long-bytes.js';
 import { LONGEST_STRING } from '../resp/longest-string.js';
-import { lzfDecompress } from './lzf.js';
+import { lzfDecompress, lzfHead } from './lzf.js';
 import { RdbFormatError } from './rdb-format-error.js';
 import { ENCODED, INT8, INT16, INT32, LENGTH_32, LENGTH_64, LZF } from './string-encoding.js';
+
+export interface SkippedString {
+  /** The length without compression. */
+  readonly length: number;
+  readonly start: number;
+  readonly isCompressed: boolean;
+}
 
 export class RdbReader {
   readonly #buffer: SliceableBuffer;
@@ -109,6 +116,29 @@ export class RdbReader {
     const encoding = first & 63;
     if (encoding === LZF) return this.#lzf();
     return Buffer.from(String(this.#integer(encoding)), 'latin1');
+  }
+
+  /** Moves past a string without decoding it. @returns its length and the place of its bytes. */
+  skipString(): SkippedString {
+    const first = this.byte();
+    const isCompressed = first === (ENCODED | LZF);
+    if (first >= ENCODED && !isCompressed) {
+      const { length } = String(this.#integer(first & 63));
+      return { length, start: this.#position, isCompressed };
+    }
+    const stored = isCompressed ? this.len() : this.#lenAfter(first);
+    const length = isCompressed ? this.len() : stored;
+    return { length, start: this.#advance(stored), isCompressed };
+  }
+
+  /** The first bytes of the string that was just skipped, up to `count`. */
+  headOf({ start, isCompressed }: SkippedString, count: number): ArrayLike<number> {
+    const stored = this.#buffer.subarray(start, this.#position);
+    return isCompressed ? lzfHead(stored, count) : stored;
+  }
+
+  skip(count: number): void {
+    this.#advance(count);
   }
 
   #lzf(): Uint8Array {

@@ -51,6 +51,8 @@ export interface RdbSink {
   onVersion?(rdbVersion: number): void;
   /** An AUX field, such as `ctime`. */
   onAux?(name: ByteString, value: ByteString): void;
+  /** Lets the sink pass over a key. @returns true if it has moved the reader past the value. */
+  skipsValue?(dbIndex: number, key: ByteString, type: number, reader: RdbReader): boolean;
   /** A key; Unix ms, null = no expiry. Keys that expired are handed over too. @returns false when it was there already. */
   onKey(
     dbIndex: number,
@@ -161,12 +163,14 @@ export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions
         break;
       default: {
         const key = reader.string();
-        const start = reader.position;
-        const value = readValue(opcode, reader, options.limits);
-        const encoded = { type: opcode, start, end: reader.position };
-        if (value === null) emptyKeysSkipped++;
-        else if (sink.onKey(dbIndex, key, value, expiresAtMs, use, encoded)) keys++;
-        else throw new DuplicateKeyError(`RDB has duplicated key '${key}' in DB ${dbIndex}`);
+        if (sink.skipsValue?.(dbIndex, key, opcode, reader) !== true) {
+          const start = reader.position;
+          const value = readValue(opcode, reader, options.limits);
+          const encoded = { type: opcode, start, end: reader.position };
+          if (value === null) emptyKeysSkipped++;
+          else if (sink.onKey(dbIndex, key, value, expiresAtMs, use, encoded)) keys++;
+          else throw new DuplicateKeyError(`RDB has duplicated key '${key}' in DB ${dbIndex}`);
+        }
         expiresAtMs = null;
         use = null;
       }

@@ -56,12 +56,12 @@ export function readModuleValue(reader: RdbReader, { moduleTypeOf }: ValueLimits
 }
 
 /** Skips the fields of any module, and their end mark (rdbLoadCheckModuleValue in rdb.c). */
-export function skipModuleFields(reader: RdbReader): void {
+export function skipModuleFields(reader: RdbReader, skipString: () => unknown = () => reader.blob()): void {
   for (let kind = reader.byte(); kind !== FIELD.end; kind = reader.byte()) {
     if (kind === FIELD.signed || kind === FIELD.unsigned) reader.len();
     else if (kind === FIELD.float) reader.bytes(4);
     else if (kind === FIELD.double) reader.bytes(8);
-    else if (kind === FIELD.string) reader.blob();
+    else if (kind === FIELD.string) skipString();
     else throw new RdbFormatError('Broken module data');
   }
 }

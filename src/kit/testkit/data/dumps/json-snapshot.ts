@@ -1,0 +1,60 @@
+/** Reads a snapshot that was saved as JSON. */
+import type { ClusterSnapshot } from '../../../../api/types/snapshot.js';
+import { RdbFormatError } from '../../../../server/rdb/rdb-format-error.js';
+import { RdbReader } from '../../../../server/rdb/rdb-reader.js';
+import type { ByteString } from '../../../../server/resp/byte-string.js';
+import { savedKey } from '../snapshot/assemble.js';
+import { checkSnapshot, type SavedKey } from '../snapshot/format.js';
+import { heapBytesOfJson } from './heap-estimate.js';
+import type { InputFile } from './input-files.js';
+import { refuse, type Totals } from './limits.js';
+import type { Selection } from './selection.js';
+
+export function readJsonSnapshot(file: InputFile, selection: Selection, totals: Totals): ClusterSnapshot {
+  const { isLarge } = totals;
+  if (isLarge) totals.checkHeap(file.name, heapBytesOfJson(file.bytes));
+  const whole = parse(file);
+  const saved = selection.isPartial ? { ...whole, keys: selectedKeys(whole, selection) } : whole;
+  if (isLarge) {
+    for (const key of saved.keys) count(file, key, totals);
+    totals.checkHeap(file.name);
+  }
+  return saved;
+}
+
+function parse({ name, bytes }: InputFile): ClusterSnapshot {
+  let saved: ClusterSnapshot;
+  try {
+    // Trimming also removes a byte-order mark.
+    saved = JSON.parse(bytes.toString().trimStart());
+  } catch {
+    // The parser's message quotes the file, which may hold passwords.
+    return refuse(`${name} is truncated, or is not valid JSON`);
+  }
+  checkSnapshot(saved, (reason) => refuse(`${name} is not a valid snapshot: ${reason}`));
+  return saved;
+}
+
+function selectedKeys({ keys }: ClusterSnapshot, selection: Selection): SavedKey[] {
+  return keys.flatMap((key) => {
+    const [, value, ttlMs, details] = key;
+    const [name, db, atMs] = [nameOf(key), details?.db ?? 0, details?.atMs ?? null];
+    return selection.takes(db, name)
+      ? [savedKey({ db: selection.targetOf(db), name, value, ttlMs, atMs })]
+      : [];
+  });
+}
+
+function count({ name }: InputFile, key: SavedKey, totals: Totals): void {
+  const reader = new RdbReader(Buffer.from(key[1], 'base64'));
+  try {
+    totals.addKey(name, nameOf(key), reader.byte(), reader);
+  } catch (error) {
+    // restore() names the damaged key, or leaves a value of an unknown type to a real server.
+    if (!(error instanceof RdbFormatError)) throw error;
+  }
+}
+
+function nameOf([base64]: SavedKey): ByteString {
+  return Buffer.from(base64, 'base64').toString('latin1');
+}

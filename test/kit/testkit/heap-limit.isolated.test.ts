@@ -1,0 +1,49 @@
+/** readSnapshot() in a process whose heap has 64 MB. */
+import { syncBuiltinESMExports } from 'node:module';
+import v8 from 'node:v8';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { readSnapshot } from '../../../src/index.js';
+import { encodeListpack } from '../../../src/server/rdb/listpack.js';
+import { RdbWriter } from '../../../src/server/rdb/rdb-writer.js';
+
+const MB = 2 ** 20;
+const TOO_LARGE = /too large for Node.js's heap of 64 MB.* match: .*--max-old-space-size=256\.$/;
+
+beforeEach(() => {
+  vi.spyOn(v8, 'getHeapStatistics').mockReturnValue({ ...v8.getHeapStatistics(), heap_size_limit: 64 * MB });
+  syncBuiltinESMExports();
+});
+
+/** A file of that size, with a small string, and a list whose million elements are compressed to little. */
+function dumpOf(bytes: number): Buffer {
+  const writer = new RdbWriter();
+  writer.rawString('REDIS0011\0\x05small\x01v\x12\x04list');
+  writer.len(1000);
+  const node = encodeListpack(Array(1000).fill('ab'));
+  for (let left = 1000; left > 0; left--) {
+    writer.len(2);
+    writer.blob(node);
+  }
+  writer.byte(0xff);
+  return Buffer.concat([writer.finish()], bytes);
+}
+
+it('reads up to 32 MB whatever the heap can hold', async () => {
+  expect((await readSnapshot(dumpOf(32 * MB))).keys).toHaveLength(2);
+});
+
+it('refuses a larger file by the number of its elements, unless a selection leaves them out', async () => {
+  const dump = dumpOf(32 * MB + 1);
+  await expect(readSnapshot(dump)).rejects.toThrow(TOO_LARGE);
+  await expect(readSnapshot(dump, { match: 'list' })).rejects.toThrow(TOO_LARGE);
+  expect((await readSnapshot(dump, { match: 'small' })).keys).toHaveLength(1);
+});
+
+it('refuses values that expand to more than 256 MB before it expands them', async () => {
+  const dump = Buffer.from('REDIS0001\0\x01a\xc3\x01\x80\x10\0\0\x01x\xff', 'latin1');
+  await expect(readSnapshot(dump)).rejects.toThrow("too large for Node.js's heap");
+});
+
+it('refuses a large JSON file before it parses it', async () => {
+  await expect(readSnapshot(Buffer.alloc(33 * MB, '{ ').fill(' ', 2))).rejects.toThrow(TOO_LARGE);
+});

@@ -1,0 +1,114 @@
+/** readSnapshot() with gzip files, folders and a selection of keys. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { readSnapshot } from '../../../src/index.js';
+import { expectRefusal, moduleId, rdb, stringKey, text } from './dump-files.js';
+
+function folderWith(files: Record<string, string | Uint8Array>): string {
+  const folder = mkdtempSync(join(tmpdir(), 'read-backups-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
+  return folder;
+}
+
+function watchWarnings(): () => unknown[] {
+  const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warning.mockRestore());
+  return () => warning.mock.calls.map(([message]) => message);
+}
+
+const keysIn = async (...args: unknown[]) =>
+  (await readSnapshot(...(args as string[]))).keys.map(
+    ([name, , , details]) => `${details?.db ?? 0} ${Buffer.from(name, 'base64')}`,
+  );
+
+describe('readSnapshot()', () => {
+  it('unpacks an RDB file or JSON that is compressed with gzip', async () => {
+    const dump = rdb(stringKey('a'));
+    const saved = await readSnapshot(dump);
+    expect(await readSnapshot(gzipSync(dump))).toEqual(saved);
+    expect(await readSnapshot(gzipSync(JSON.stringify(saved)))).toEqual(saved);
+  });
+
+  it('takes the RDB files of a folder, in the order of their names', async () => {
+    const folder = folderWith({
+      '2.rdb.gz': gzipSync(rdb(stringKey('b'))),
+      '1.rdb': rdb(stringKey('a')),
+      '._1.rdb': 'attributes',
+      'nodes.conf': 'vars',
+    });
+    expect(await keysIn(folder, rdb(stringKey('c')))).toEqual(['0 a', '0 b', '0 c']);
+    expect(await keysIn(pathToFileURL(folder), { match: 'b' })).toEqual(['0 b']);
+    await expectRefusal([folderWith({ '1.rdb': rdb(''), '2.rdb': '' })], "2.rdb' is empty");
+  });
+
+  it("warns of an AOF's base file, and refuses its folder", async () => {
+    const warnings = watchWarnings();
+    const withMark = (mark: string) => rdb(`\xfa${text('aof-base')}\xc0${mark}${stringKey('a')}`);
+    const folder = folderWith({
+      'appendonly.aof.1.base.rdb': withMark('\x01'),
+      'appendonly.aof.1.incr.aof': '',
+    });
+    await readSnapshot(withMark('\0'));
+    expect(warnings()).toEqual([]);
+    expect(await keysIn(join(folder, 'appendonly.aof.1.base.rdb'))).toEqual(['0 a']);
+    expect(warnings()).toEqual([expect.stringMatching(/base.rdb' is the base of .*AOF.*redis-cli --rdb/)]);
+    await expectRefusal([folder], /folder of an append-only file.*redis-cli --rdb/);
+  });
+});
+
+describe('a selection', () => {
+  const umlaut = Buffer.from('größe').toString('latin1');
+  const dump = rdb(
+    `${['user:1', 'page:1', umlaut].map(stringKey).join('')}\xfe\x01${['user:1', 'job:1'].map(stringKey).join('')}`,
+  );
+
+  it.each([
+    [{ match: 'user:*' }, ['0 user:1', '1 user:1']],
+    [{ match: ['p?ge:[0-9]', 'grö*', 'job:1'] }, ['0 page:1', '0 größe', '1 job:1']],
+    [{ fromDb: 1 }, ['0 user:1', '0 job:1']],
+    [{ fromDb: 0, match: '*:1' }, ['0 user:1', '0 page:1']],
+    [{ match: undefined }, ['0 user:1', '0 page:1', '0 größe', '1 user:1', '1 job:1']],
+  ])('of %j takes those keys of an RDB file or of JSON', async (options, expected) => {
+    expect(await keysIn(dump, options)).toEqual(expected);
+    expect(await keysIn(Buffer.from(JSON.stringify(await readSnapshot(dump))), options)).toEqual(expected);
+  });
+
+  it('warns if it finds nothing', async () => {
+    const warnings = watchWarnings();
+    await readSnapshot(rdb(''));
+    await readSnapshot(rdb(stringKey('a')), dump, { match: 'job:*' });
+    expect(warnings()).toEqual([]);
+    expect(await keysIn(dump, { fromDb: 2, match: ['a*', 'b*'] })).toEqual([]);
+    expect(warnings()).toEqual([
+      "readSnapshot(): the snapshot is empty, because the files have no key in database 2 that matches 'a*' or 'b*'. The other keys are in databases 0, 1.",
+    ]);
+  });
+
+  it('neither decodes nor counts the other values, and still checks the checksum', async () => {
+    const others = [
+      `\x07${text('series')}${moduleId('TSDB-TYPE')}\x02\x01\x05${text('chunk')}\0`,
+      `\0${text('huge')}\xc3\x01\x80\x30\0\0\0x`,
+      `\x10${text('damaged')}${text('not a listpack')}`,
+      `\x03${text('old')}\x02${text('m')}${text('1.5')}${text('n')}\xfe`,
+    ];
+    const file = rdb(others.join('') + stringKey('a'));
+    expect(await keysIn(file, { match: 'a' })).toEqual(['0 a']);
+    await expectRefusal([file.subarray(0, 30), { match: 'a' }], 'is truncated');
+    await expectRefusal([file.fill(1, file.length - 8), { match: 'a' }], 'RDB CRC error');
+  });
+
+  it('is refused if it is malformed', async () => {
+    await expectRefusal([dump, { match: /user/ }], 'match must be a pattern');
+    await expectRefusal([dump, { match: ['a', null] }], 'match must be a pattern');
+    await expectRefusal([dump, { fromDb: '1' }], 'fromDb must be the number of a database');
+    await expectRefusal([dump, { fromDb: -1 }], 'fromDb must be the number of a database');
+    await expectRefusal([dump, { macth: 'a' }], 'did you mean match?');
+    await expectRefusal([{ match: 'a' }], 'at least one file');
+    await expectRefusal([{ match: 'a' }, dump], 'argument 1 must be a path');
+  });
+});
