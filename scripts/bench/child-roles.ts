@@ -2,6 +2,7 @@
 
 const ROLES = {
   'bare-server': async () => (await import('./children/bare-server.js')).serveBare,
+  dump: async () => (await import('./children/dump.js')).useDump,
   'fresh-start': async () => (await import('./children/fresh-start.js')).freshStart,
   explore: async () => (await import('./children/explore.js')).exploreTen,
   'explore-shop': async () => (await import('./children/explore-shop.js')).exploreShop,

@@ -8,6 +8,7 @@ import { benchCalls } from './parts/calls.js';
 import { benchClusterSuite, benchTraffic } from './parts/cluster-suite.js';
 import { benchCurves } from './parts/curves.js';
 import { benchData } from './parts/data.js';
+import { benchDump } from './parts/dump.js';
 import { benchEngines } from './parts/engines.js';
 import { benchExplore } from './parts/explore.js';
 import { benchFailover } from './parts/failover.js';
@@ -58,6 +59,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   data: benchData,
   snapshots: benchSnapshots,
   'read-snapshot': benchReadSnapshot,
+  dump: benchDump,
   rollback: benchRollback,
   'left-clusters': benchLeftClusters,
   explore: benchExplore,
@@ -85,6 +87,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
 
 /** There is nothing to show without a comparison. */
 const NEEDS_REDIS: ReadonlySet<Part> = new Set([
+  'dump',
   'queue',
   'throughput',
   'values',

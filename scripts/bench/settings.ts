@@ -16,6 +16,7 @@ export const PARTS = [
   'data',
   'snapshots',
   'read-snapshot',
+  'dump',
   'rollback',
   'left-clusters',
   'explore',

@@ -6,7 +6,7 @@ import type { ClusterSnapshot } from '../../../src/index.js';
 import { importLibrary } from '../built-package.js';
 import { cpuMs } from '../measure.js';
 
-type HooksEntry = typeof import('../../../src/hooks/hooks.js');
+export type HooksEntry = typeof import('../../../src/hooks/hooks.js');
 
 const TESTS = 20;
 /** The first tests save the data and warm the code. */
@@ -46,7 +46,7 @@ async function snapshotOf(entry: string, count: number): Promise<ClusterSnapshot
 }
 
 /** A hook of a test runner, which the benchmark runs itself. */
-function createHook(): { add(hook: () => unknown): void; run(): Promise<void> } {
+export function createHook(): { add(hook: () => unknown): void; run(): Promise<void> } {
   const hooks: (() => unknown)[] = [];
   return {
     add: (hook) => void hooks.push(hook),
