@@ -144,7 +144,7 @@ export function reportHazards(
   ofStandIns: readonly ClusterHazard[] = [],
 ): boolean {
   if (given.cluster.hazards !== true) return false;
-  const hazards = [...cluster.parts.clients.hazards.sinceStart, ...ofStandIns].filter(given.isUnaccepted);
+  const hazards = [...cluster.parts.clients.hazards().sinceStart, ...ofStandIns].filter(given.isUnaccepted);
   process.stderr.write(`${hazards.length > 0 ? hazardTable(hazards) : 'No cluster hazards to report.'}\n`);
   return hazards.some(({ advice }) => advice !== true);
 }

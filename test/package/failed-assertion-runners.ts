@@ -16,6 +16,9 @@ const ASSERTIONS = [
     '"state": "migrating"',
   ],
   ['expect(cluster.counters).toMatchObject({ redirects: { moved: 2 } })', '"moved": 0'],
+  ["expect(await started(startCluster)).toMatchObject({ url: 'none' })", '"url": "redis://'],
+  ["expect(await started(startServer)).toMatchObject({ url: 'none' })", '"url": "redis://'],
+  ["expect(await started(startSentinel)).toMatchObject({ name: 'none' })", '"name": "mymaster"'],
   ["expect(await shared()).toMatchObject({ url: 'none' })", '"url": "redis://'],
   ['expect((await shared()).masters[0]).toMatchObject({ isRunning: false })', '"isRunning": true'],
   ['expect((await shared()).counters).toMatchObject({ topologyRequests: 1 })', '"topologyRequests": Promise'],
@@ -29,7 +32,9 @@ const TESTS = `
   const cluster = useCluster(3, 1);
   let remote;
   const shared = async () => (remote ??= await connectCluster((await shareCluster(cluster)).address));
-  afterAll(() => remote.close());
+  const own = [];
+  const started = async (start) => (own.push(await start()), own.at(-1));
+  afterAll(() => Promise.all([remote.close(), ...own.map((handle) => handle.stop())]));
   const visit = () => cluster.nodeForKey('visits').command('INCR', 'visits');
   ${ASSERTIONS.map(
     ([assertion], index) => `test('assertion ${index}', async () => { await visit(); ${assertion}; });`,
@@ -52,7 +57,7 @@ const diffsInVitest: Runner = {
   needs: ['vitest'],
   files: {
     'a.test.mjs': `
-      import { connectCluster, shareCluster, useCluster } from 'redis-test-cluster/vitest';
+      import { connectCluster, shareCluster, startCluster, startSentinel, startServer, useCluster } from 'redis-test-cluster/vitest';
       import { afterAll, expect, test } from 'vitest';
       ${TESTS}`,
   },
@@ -69,7 +74,7 @@ const diffsInJest: Runner = {
   needs: ['jest'],
   files: {
     'a.test.js': `
-      const { connectCluster, shareCluster } = require('redis-test-cluster');
+      const { connectCluster, shareCluster, startCluster, startSentinel, startServer } = require('redis-test-cluster');
       const { useCluster } = require('redis-test-cluster/hooks');
       ${TESTS}`,
   },

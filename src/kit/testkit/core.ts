@@ -43,6 +43,11 @@ export interface Foundation {
 }
 
 export abstract class Core {
+  static {
+    // For the diff of a failed assertion on a handle, Jest would read every getter of its parts, and some throw.
+    Object.defineProperty(Core.prototype, Symbol.for('@jest/serializableProperties'), { value: [] });
+  }
+
   readonly foundation: Foundation;
   readonly backend: Backend;
   readonly pump: RealTimePump;

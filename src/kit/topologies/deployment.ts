@@ -530,7 +530,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * server.clusterHazards(); // [{ kind: 'cross-slot', command: 'MSET', count: 1, keys: [...], remedy: '... {user:1}:name ...' }]
    */
   clusterHazards(): readonly ClusterHazard[] {
-    return this.parts.clients.hazards.entries;
+    return this.parts.clients.hazards().entries;
   }
 
   // Events

@@ -192,7 +192,8 @@ export class Clients {
     return this.#shared.ledger.lost;
   }
 
-  get hazards(): HazardDetector {
+  /** It is no getter because it throws, and Jest 29 reads every getter for the diff of a handle. */
+  hazards(): HazardDetector {
     return (
       this.#shared.hazards ??
       invalid(
