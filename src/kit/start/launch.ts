@@ -19,7 +19,6 @@ import { hintInFailedTests } from '../testkit/repeat/repeat-hint.js';
 import type { Deployment, Services } from '../topologies/deployment.js';
 import type { ResolvedClusterOptions } from './cluster-options.js';
 import { setUpFile } from './current-deployment.js';
-import { warnOfMisusedDumps } from './misused-dumps.js';
 import { repeatLine } from './repeat-line.js';
 
 interface Launch<Handle extends Deployment> {
@@ -79,7 +78,8 @@ async function launchOnce<Handle extends Deployment>(
     handle = await how.form(foundationOf(options, how.topology, log, backend), readyAtMs);
     if (how.hasSockets && hasFixedPortAtLocalhost(options.given))
       (await import('./shared-localhost.js')).assertLocalhostIsFree(handle.parts);
-    warnOfMisusedDumps(options, handle.parts);
+    if (Object.keys(options.files).length > 0)
+      (await import('./misused-dumps.js')).warnOfMisusedDumps(options, handle.parts);
     const { time, life, clients } = handle.parts;
     const earlyMs = readyAtMs - time.now();
     if (backend.kind === 'built-in' && earlyMs > 0) await time.advance(earlyMs);

@@ -15,9 +15,7 @@ const REMEDY = 'To seed the nodes from an RDB file, call restore(await readSnaps
 
 /** Checks the nodes right after their first start, when no test can have begun a migration. */
 export function warnOfMisusedDumps(options: DiskOptions, { members }: Core): void {
-  const files = Object.entries(options.files);
-  if (files.length === 0) return;
-  for (const [name, content] of files) {
+  for (const [name, content] of Object.entries(options.files)) {
     const reason = isRdb(content) ? whyUnread(name, options) : null;
     if (reason !== null)
       warnOnce(`No node loads ${show(name)} from the option files, because ${reason}. ${REMEDY}`);

@@ -9,10 +9,7 @@ import { tracedAsync } from '../../../base/call-site.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
 import type { Deployment } from '../../topologies/deployment.js';
-import { NodeKeys } from './cluster-state.js';
 import type { ControlSession } from './control-session.js';
-import { Handover } from './handover.js';
-import { Leases } from './lease.js';
 
 /** A cluster, server or Sentinel group that other processes can connect to. */
 export interface SharedCluster<Handle = Cluster> extends AsyncDisposable {
@@ -66,6 +63,9 @@ async function share(cluster: Deployment, options: ShareOptions): Promise<Shared
   checkFields(call, portOption(), options);
   const { port = 0 } = options;
   const { ControlSession } = await import('./control-session.js');
+  const { NodeKeys } = await import('./cluster-state.js');
+  const { Handover } = await import('./handover.js');
+  const { Leases } = await import('./lease.js');
   const { JsonLinesServer } = await import('../../../server/io/json-lines-server.js');
   cluster.parts.assertRunning();
   const secret = randomBytes(16).toString('hex');
