@@ -9,7 +9,7 @@ import type { RunningTest, WithCalls } from '../runners/running-test.js';
 import { LIBRARIES } from '../runtime/libraries.js';
 
 interface Failure {
-  /** The message of the test's error. */
+  /** The messages of the test's error and of its causes. */
   readonly error: string;
   readonly isTimeout: boolean;
 }
@@ -48,7 +48,12 @@ export function noteLikelyCause(test: RunningTest, { parts }: WithCalls): void {
   const kits = (known ?? new Set()).add(parts as Kit);
   if (known !== undefined) return;
   kitsByTest.set(test, kits);
-  test.noteOnFailure((error) => noteFor([...kits], { error, isTimeout: test.outcome === 'timed out' }));
+  test.noteOnFailure((error, causes) =>
+    noteFor([...kits], {
+      error: [error, ...causes].join('\nCaused by: '),
+      isTimeout: test.outcome === 'timed out',
+    }),
+  );
 }
 
 function noteFor(kits: readonly Kit[], failure: Failure): string {
@@ -92,7 +97,8 @@ function waitingNodeRedis(kit: Kit, { isTimeout }: Failure): string | undefined 
   const { members, clients, topology } = kit;
   if (!TOPOLOGIES[topology.kind].hasClusterMode) return undefined;
   const lost = members.find((node) => !node.isRunning && clients.librariesDroppedBy(node).some(isNodeRedis));
-  if (lost === undefined || (isTimeout && hasNodeRedisFollowed(kit))) return undefined;
+  if (lost === undefined || (isTimeout && (hasNodeRedisFollowed(kit) || isNodeRedisBlocked(kit))))
+    return undefined;
   const first = lostMasters(kit).includes(lost)
     ? " Await waitFor('ok') to skip to the end of the failover."
     : '';
@@ -107,6 +113,14 @@ function hasNodeRedisFollowed({ members, clients, log }: Kit): boolean {
   return clients
     .latestOf(promoted)
     .some(({ session, atMs }) => isNodeRedis(session.libName) && atMs >= promotion.atMs);
+}
+
+/** Whether node-redis waits in a command such as BLPOP on a running node, which explains a timeout by itself. */
+function isNodeRedisBlocked({ members }: Kit): boolean {
+  return members.some(
+    ({ isRunning, instance }) =>
+      isRunning && instance.node.blockedOnKeys.waiters.some(({ session }) => isNodeRedis(session.libName)),
+  );
 }
 
 function impatientClient(kit: Kit, { error }: Failure): string | undefined {

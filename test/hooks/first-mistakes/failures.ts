@@ -60,6 +60,19 @@ export const FAILURES: readonly Failure[] = [
     note: GAVE_UP,
   },
   {
+    name: "a matcher shortens the client's error",
+    code: `${ioredis()} await master.kill(); await expect(redis.get('cart')).resolves.toBe('book');`,
+    error: /rejected/,
+    note: GAVE_UP,
+  },
+  {
+    name: "the client's error is the cause of the application's",
+    code: `${ioredis()} await master.kill();
+      await redis.get('cart').catch((cause) => { throw new Error('no cart', { cause }); });`,
+    error: /no cart/,
+    note: GAVE_UP,
+  },
+  {
     name: 'a command that is sent before the failover and awaited after it',
     code: `${ioredis()} await master.kill();
       const reply = redis.get('cart');
@@ -114,6 +127,13 @@ export const FAILURES: readonly Failure[] = [
       while ((await redis.get('cart').catch(() => null)) === null) await new Promise((go) => setTimeout(go, 20));
       await new Promise(() => {});`,
     timeoutMs: 6000,
+    error: TIMEOUT,
+    note: null,
+  },
+  {
+    name: 'node-redis times out in BLPOP on a healthy master',
+    code: `${nodeRedis()} await redis.blPop('b', 0);`,
+    timeoutMs: 4000,
     error: TIMEOUT,
     note: null,
   },

@@ -31,7 +31,7 @@ export function electionObstacles(kit: Kit): string[] {
   return unreplacedMasters(kit).flatMap((master) => {
     const replicas = kit.members.filter((node) => isReplicaOf(master, node, views));
     if (replicas.length === 0)
-      return `The master ${master.name} has no replica that could take over. Bring it back, or start the cluster with replicas.`;
+      return `The master ${master.name} has no replica that could take over. Bring it back, or give it a replica before the crash: start the cluster with replicas, and restart() a master that a failover has replaced.`;
     const lines = replicas.flatMap((replica) => {
       const obstacle = obstacleOf(kit, replica);
       return obstacle === null ? [] : `The replica ${replica.name} of ${master.name} ${obstacle}`;
