@@ -1,11 +1,11 @@
 /** readSnapshot() with gzip files, folders and a selection of keys. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { readSnapshot } from '../../../src/index.js';
+import { readSnapshot, startCluster } from '../../../src/index.js';
 import { expectRefusal, moduleId, rdb, stringKey, text } from './dump-files.js';
 
 function folderWith(files: Record<string, string | Uint8Array>): string {
@@ -39,6 +39,7 @@ describe('readSnapshot()', () => {
       '2.rdb.gz': gzipSync(rdb(stringKey('b'))),
       '1.rdb': rdb(stringKey('a')),
       '._1.rdb': 'attributes',
+      'temp-1234.rdb': 'REDIS00',
       'nodes.conf': 'vars',
     });
     expect(await keysIn(folder, rdb(stringKey('c')))).toEqual(['0 a', '0 b', '0 c']);
@@ -58,6 +59,23 @@ describe('readSnapshot()', () => {
     expect(await keysIn(join(folder, 'appendonly.aof.1.base.rdb'))).toEqual(['0 a']);
     expect(warnings()).toEqual([expect.stringMatching(/base.rdb' is the base of .*AOF.*redis-cli --rdb/)]);
     await expectRefusal([folder], /folder of an append-only file.*redis-cli --rdb/);
+  });
+
+  it('refuses a data directory with an AOF, because the dump beside it can be outdated', async () => {
+    const folder = folderWith({ 'dump.rdb': rdb(stringKey('a')) });
+    mkdirSync(join(folder, 'appendonlydir'));
+    await expectRefusal([folder], /folder of an append-only file.*redis-cli --rdb/);
+    expect(await keysIn(join(folder, 'dump.rdb'))).toEqual(['0 a']);
+  });
+
+  it('is named with fromDb when a cluster lacks a database of the dump', async () => {
+    await using cluster = await startCluster(1, 0);
+    const dump = rdb(`\xfe\x01${stringKey('a')}`);
+    await expect(cluster.restore(await readSnapshot(dump))).rejects.toThrow(
+      'pass { fromDb: 1 } to readSnapshot()',
+    );
+    await cluster.restore(await readSnapshot(dump, { fromDb: 1 }));
+    expect(await cluster.keys()).toEqual(['a']);
   });
 });
 

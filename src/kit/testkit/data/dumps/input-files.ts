@@ -18,8 +18,10 @@ const NOT_A_PATH = /^\s*\{\s*"|\0|^(?!file:)[a-z]{2,}:\/\//;
 
 /** Matches the names in an appendonlydir, such as appendonly.aof.1.base.rdb. */
 const PART_OF_AOF = /\.\d+\.(?:base\.rdb|base\.aof|incr\.aof)(?:\.gz)?$/;
-/** Leaves out hidden files, such as those that macOS adds to an archive. */
-const RDB_NAME = /^[^.].*\.rdb(?:\.gz)?$/i;
+/** The default names of an AOF in a data directory. Redis loads it instead of the older RDB file beside it. */
+const AOF_NAMES = ['appendonlydir', 'appendonly.aof'];
+/** Leaves out hidden files, such as those that macOS adds to an archive, and the unfinished dumps of Redis. */
+const RDB_NAME = /^(?!\.|temp-[\d.]+rdb$).*\.rdb(?:\.gz)?$/i;
 
 export const MAKE_DUMP = 'Make an RDB file with redis-cli --rdb dump.rdb';
 
@@ -52,14 +54,14 @@ export async function readInputFiles(sources: readonly unknown[], totals: Totals
 async function filesAt(path: string): Promise<string[]> {
   if (!(await stat(path).catch(unreadable(path))).isDirectory()) return [path];
   const names = await readdir(path).catch(unreadable(path));
-  if (names.some((name) => PART_OF_AOF.test(name)))
+  if (names.some((name) => PART_OF_AOF.test(name) || AOF_NAMES.includes(name)))
     refuse(
       `'${path}' is not a regular file, but the folder of an append-only file (AOF). Start a server on it. ${MAKE_DUMP}`,
     );
   const dumps = names.filter((name) => RDB_NAME.test(name)).sort();
   if (dumps.length === 0)
     refuse(
-      `'${path}' is not a regular file, and has no .rdb or .rdb.gz files. Pass the path of each RDB file`,
+      `'${path}' is not a regular file, and has no .rdb or .rdb.gz files. Pass the path of each RDB file, or the folder of each master`,
     );
   return dumps.map((name) => join(path, name));
 }
