@@ -56,8 +56,13 @@ if (process.argv[2] !== 'run' || !require('./loader.cjs').loadBuilt(require.reso
 export async function buildCode(plugins, target = 'dist/src') {
   const lazy = lazyImports(LAZY_PARTS, LAZY_BUILTINS, [...PER_THREAD, SHELL_PARSER]);
   const chunks = startChunks({
-    // The handle of a shared cluster needs the pending calls, but none of the nodes.
-    imported: [FOR_BOTH.index, 'src/api/calls/pending-calls.ts', 'src/api/calls/cancellation.ts'],
+    // The handle of a shared cluster needs the pending calls and the lookup of nodes, but none of the nodes.
+    imported: [
+      FOR_BOTH.index,
+      'src/api/calls/pending-calls.ts',
+      'src/api/calls/cancellation.ts',
+      'src/api/node-directory.ts',
+    ],
     started: sourcesOf(START),
     clusterStarted: sourcesOf([...START, ...CLUSTER_START]),
     clusterNode: sourcesOf(LAZY_PARTS['cluster-node']),

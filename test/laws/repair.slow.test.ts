@@ -59,8 +59,8 @@ const CLUSTER_FAULTS = {
     ),
 };
 
-/** With these calls a test deletes the data on purpose, and the calls of the second list are made to keep it. */
-const DELETING = ['flush', 'reset', 'restore'];
+/** With these calls a test deletes or replaces data on purpose, and the calls of the second list are made to keep it. */
+const DELETING = ['flush', 'reset', 'restore', 'setData'];
 const KEEPING = {
   'node.restart': (handle) => ownerOf(handle).restart({ data: 'kept' }),
   reschedule: (handle) => handle.reschedule(ownerOf(handle), { data: 'kept', delay: '5s' }),
