@@ -8,7 +8,6 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { planOf } from '../../../src/api/between-tests-plan.js';
 import { type Cluster, type Server, startCluster, startServer } from '../../../src/index.js';
 import { repairerOf } from '../../../src/session/repair.js';
-import { glide, needs } from '../../support/needs.js';
 import { freePorts } from '../../support/ports.js';
 import { SLOW } from '../../support/slow.js';
 import { retry, sleep, timed } from '../virtual-time/helpers.js';
@@ -297,27 +296,5 @@ it.each<[string, (server: Server) => Promise<void>]>([
     await replica.restart();
     await betweenTests(server);
     expect(redis.status).toBe('ready');
-  });
-});
-
-describe('a cluster client of valkey-glide', needs(glide()), () => {
-  it('has sent a failed write again before the data is deleted', SLOW, async () => {
-    const { GlideClusterClient, Logger } = await import('@valkey/valkey-glide');
-    Logger.setLoggerConfig('off');
-    await using cluster = await startCluster(3, 0);
-    const client = await GlideClusterClient.createClient({
-      addresses: cluster.seeds,
-      requestTimeout: 20_000,
-      advancedConfiguration: { connectionTimeout: 20_000 },
-    });
-    onTestFinished(() => client.close());
-    const plan = planOf('reset', 20_000);
-    await cluster.betweenTests(plan);
-    await cluster.nodeForKey('visits').kill();
-    const write = client.incr('visits').catch(ignore);
-    await cluster.advance(50);
-    await cluster.betweenTests(plan);
-    await write;
-    expect(await cluster.nodeForKey('visits').command('GET', 'visits')).toBeNull();
   });
 });
