@@ -39,7 +39,6 @@ describe('readSnapshot()', () => {
       '2.rdb.gz': gzipSync(rdb(stringKey('b'))),
       '1.rdb': rdb(stringKey('a')),
       '._1.rdb': 'attributes',
-      'temp-1234.rdb': 'REDIS00',
       'nodes.conf': 'vars',
     });
     expect(await keysIn(folder, rdb(stringKey('c')))).toEqual(['0 a', '0 b', '0 c']);

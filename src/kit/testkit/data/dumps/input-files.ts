@@ -20,8 +20,8 @@ const NOT_A_PATH = /^\s*\{\s*"|\0|^(?!file:)[a-z]{2,}:\/\//;
 const PART_OF_AOF = /\.\d+\.(?:base\.rdb|base\.aof|incr\.aof)(?:\.gz)?$/;
 /** The default names of an AOF in a data directory. Redis loads it instead of the older RDB file beside it. */
 const AOF_NAMES = ['appendonlydir', 'appendonly.aof'];
-/** Leaves out hidden files, such as those that macOS adds to an archive, and the unfinished dumps of Redis. */
-const RDB_NAME = /^(?!\.|temp-[\d.]+rdb$).*\.rdb(?:\.gz)?$/i;
+/** Leaves out hidden files, such as those that macOS adds to an archive. */
+const RDB_NAME = /^(?!\.).*\.rdb(?:\.gz)?$/i;
 
 export const MAKE_DUMP = 'Make an RDB file with redis-cli --rdb dump.rdb';
 
