@@ -3,6 +3,7 @@ import { RedisTestClusterError } from '../../../base/error.js';
 import type { Database } from '../../../server/keyspace/database.js';
 import { isStringValue, type StoredValue, typeNameOf } from '../../../server/keyspace/values/stored-value.js';
 import type { JsonValue } from '../../../server/modules/json/json-value.js';
+import { JSON_TYPE } from '../../../server/modules/json/type-name.js';
 import type { Node } from '../../../server/node/node.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { LOADING } from '../../../server/resp/errors/index.js';
@@ -10,7 +11,6 @@ import { formatDouble } from '../../../server/resp/number-format.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../../../server/structures/stream-id.js';
 import { isVisible } from '../../testkit/data/values/visible-keys.js';
 import {
-  JSON_TYPE,
   type KeyFacts,
   type KeyReader,
   LONGEST_VALUE,

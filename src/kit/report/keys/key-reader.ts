@@ -5,7 +5,6 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 export const PAGE_SIZE = 50;
 /** The number of bytes at which a string or a JSON document is truncated. */
 export const LONGEST_VALUE = 65_536;
-export const JSON_TYPE = 'ReJSON-RL';
 
 export interface KeyFacts {
   /** The type as TYPE names it. */

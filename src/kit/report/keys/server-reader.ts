@@ -1,16 +1,18 @@
 /** Reads the keys of a real server on a connection of its own, with commands that each take little time. */
+
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import type { BufferReply, CommandArgument } from '../../../api/types/nodes.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
+import { JSON_TYPE } from '../../../server/modules/json/type-name.js';
 import { type ByteString, byteStringToBytes, bytesToByteString } from '../../../server/resp/byte-string.js';
 import { globMatches } from '../../../server/structures/glob.js';
 import { within } from '../../backends/process/real-time.js';
+import { scanKeys } from '../../testkit/data/values/scan-keys.js';
 import { CommandClient } from '../../testkit/nodes/command-client.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { stateOf } from '../../topologies/cluster/cluster-state-of.js';
 import {
-  JSON_TYPE,
   type KeyFacts,
   type KeyReader,
   LONGEST_VALUE,
@@ -21,7 +23,7 @@ import {
 
 type Row = readonly ByteString[];
 
-/** The number of keys or elements per round trip. */
+/** The number of elements per round trip. */
 const BATCH = 2000;
 /** The real time after which a server that has not replied counts as missing. */
 const REPLY_TIMEOUT_MS = 5000;
@@ -55,14 +57,10 @@ export class ServerReader implements KeyReader {
       return pattern === '*' ? inSlot : inSlot.filter((name) => globMatches(pattern, name));
     }
     const names = new Set<ByteString>();
-    let cursor = '0';
-    do {
-      const reply = await this.#run(['SCAN', cursor, 'MATCH', byteStringToBytes(pattern), 'COUNT', BATCH]);
-      const [next, found] = reply as [Buffer, Buffer[]];
-      for (const name of stringsOf(found)) names.add(name);
+    for await (const found of scanKeys((command) => this.#run(command), pattern)) {
+      for (const name of found) names.add(name);
       checkCount(names.size);
-      cursor = String(next);
-    } while (cursor !== '0');
+    }
     return [...names];
   }
 

@@ -7,9 +7,10 @@ import { DOCUMENT_TOO_LARGE, MAX_DEPTH, MAX_DOCUMENT_BYTES, TOO_DEEP } from './l
 import { parseJson } from './parse-json.js';
 import { childOf, type Match } from './select.js';
 import { clone, depthOf, isArray, isObject, type Json, sizeOf } from './tree.js';
+import { JSON_TYPE } from './type-name.js';
 
 export const jsonType: ModuleType = {
-  name: 'ReJSON-RL',
+  name: JSON_TYPE,
   encodingVersion: 4,
   allowsCopy: true,
   read(fields, version) {

@@ -1,5 +1,6 @@
 import type { RedisModule } from '../../commands/redis-module.js';
 import { loadJson } from './index.js';
+import { JSON_TYPE } from './type-name.js';
 
 export const jsonModule: RedisModule = {
   name: 'ReJSON',
@@ -11,6 +12,6 @@ export const jsonModule: RedisModule = {
     'json.arrappend json.arrindex json.arrinsert json.arrlen json.arrpop json.arrtrim json.clear json.debug json.del ' +
     'json.forget json.get json.merge json.mget json.mset json.numincrby json.nummultby json.numpowby json.objkeys ' +
     'json.objlen json.resp json.set json.strappend json.strlen json.toggle json.type',
-  typeNames: ['ReJSON-RL'],
+  typeNames: [JSON_TYPE],
   load: () => loadJson(),
 };

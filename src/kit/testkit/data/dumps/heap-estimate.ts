@@ -2,6 +2,7 @@
  * Estimates the heap that a key takes in a snapshot, on a master and on one replica, once commands or a full
  * sync have decoded its value. The figures were measured on Node.js 20.
  */
+import { JSON_TYPE } from '../../../../server/modules/json/type-name.js';
 import type { ValueSize } from '../../../../server/rdb/skip-value.js';
 import { RDB_TYPE } from '../../../../server/rdb/value-codec.js';
 import { MOST_PACKED_BYTES } from '../snapshot/store-keys.js';
@@ -39,7 +40,7 @@ export function heapBytesOf(nameLength: number, type: number, size: ValueSize, s
     COLLECTION_BYTES +
     size.elements * (BYTES_BY_TYPE[type] ?? ELEMENT_BYTES) +
     size.records * RECORD_BYTES +
-    size.bytes * (size.moduleType === 'ReJSON-RL' ? JSON_FACTOR : 1);
+    size.bytes * (size.moduleType === JSON_TYPE ? JSON_FACTOR : 1);
   // A restore decodes a large value at once, and needs room to convert and encode it.
   return fixed + copy * (copy > MOST_PACKED_BYTES ? 3 : 2);
 }

@@ -92,6 +92,13 @@ export function slotsOf(node: TestNode): SlotRanges {
   return stateOf(node) === null ? [[0, SLOT_COUNT - 1]] : node.slots;
 }
 
+/** How to get more databases on such a node, as a sentence without its full stop. */
+export function databasesRemedy(node: TestNode): string {
+  return stateOf(node) === null
+    ? 'Raise the directive databases'
+    : 'Use startServer(), or Valkey 9 with cluster-databases';
+}
+
 function epochOf(node: TestNode): number {
   return stateOf(node)?.myself.configEpoch ?? 0;
 }

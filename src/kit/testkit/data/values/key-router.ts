@@ -10,7 +10,7 @@ import type { Kit } from '../../kit.js';
 import { CommandClient } from '../../nodes/command-client.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { awaitReply } from '../../time/await-reply.js';
-import { stateOf } from '../snapshot/masters.js';
+import { databasesRemedy, stateOf } from '../snapshot/masters.js';
 
 export type Command = readonly CommandArgument[];
 
@@ -186,11 +186,7 @@ export class KeyRouter {
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT */
 export function refuseDatabase(call: string, db: number, node: TestNode): never {
-  const remedy =
-    stateOf(node) === null
-      ? 'Raise the directive databases'
-      : 'Use startServer(), or Valkey 9 with cluster-databases';
-  return invalid(call, `${node.name} has no database ${db}. ${remedy}.`);
+  return invalid(call, `${node.name} has no database ${db}. ${databasesRemedy(node)}.`);
 }
 
 /** The first error among the replies, including those within the reply of EXEC. */

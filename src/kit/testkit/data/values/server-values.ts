@@ -1,20 +1,16 @@
 /** Reads the keys of real servers with SCAN, and their values with the read command of each type. */
+
 import type { Entry } from '../../../../api/data/entry.js';
 import { type Text, textOfBytes } from '../../../../api/data/text.js';
 import type { BufferReply } from '../../../../api/types/nodes.js';
-import {
-  type ByteString,
-  byteStringToBytes,
-  bytesToByteString,
-} from '../../../../server/resp/byte-string.js';
+import { JSON_TYPE } from '../../../../server/modules/json/type-name.js';
+import { type ByteString, bytesToByteString } from '../../../../server/resp/byte-string.js';
 import type { Kit } from '../../kit.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { type Masters, stateOf } from '../snapshot/masters.js';
 import { type Command, KeyRouter } from './key-router.js';
+import { scanKeys } from './scan-keys.js';
 import { type BytePair, pairOf, scoredMember, sortedFields, sortedMembers } from './sorted-values.js';
-
-const SCAN_COUNT = 2000;
-const JSON_TYPE = 'ReJSON-RL';
 
 /** The command that reads a whole value, without its key, by the reply of TYPE. */
 const READS = new Map<string, Command>([
@@ -52,13 +48,9 @@ export class ServerValues {
     // Importing masters come last, so that a key that migrates meanwhile is found on one of the two.
     const imports = (node: TestNode): number => Number(Boolean(stateOf(node)?.slots.importingFrom.size));
     for (const master of this.#masters.nodes.toSorted((one, other) => imports(one) - imports(other))) {
-      let cursor = '0';
-      do {
-        const command = ['SCAN', cursor, 'MATCH', byteStringToBytes(pattern), 'COUNT', SCAN_COUNT];
-        const [[next, found]] = (await this.#router.run(master, [command])) as [[Buffer, Buffer[]]];
-        for (const name of stringsOf(found)) if (this.#masters.serves(master, name)) names.add(name);
-        cursor = String(next);
-      } while (cursor !== '0');
+      const run = async (command: Command) => (await this.#router.run(master, [command]))[0] as BufferReply;
+      for await (const found of scanKeys(run, pattern))
+        for (const name of found) if (this.#masters.serves(master, name)) names.add(name);
     }
     return [...names].sort();
   }
