@@ -67,11 +67,11 @@ describe('readSnapshot()', () => {
     expect(await keysIn(join(folder, 'dump.rdb'))).toEqual(['0 a']);
   });
 
-  it('is named with fromDb when a cluster lacks a database of the dump', async () => {
+  it('seeds a cluster from database 1 of a dump only with fromDb', async () => {
     await using cluster = await startCluster(1, 0);
     const dump = rdb(`\xfe\x01${stringKey('a')}`);
     await expect(cluster.restore(await readSnapshot(dump))).rejects.toThrow(
-      'pass { fromDb: 1 } to readSnapshot()',
+      'has 1 database. Use startServer(), or Valkey 9 with cluster-databases. Nothing was changed.',
     );
     await cluster.restore(await readSnapshot(dump, { fromDb: 1 }));
     expect(await cluster.keys()).toEqual(['a']);
