@@ -1,5 +1,4 @@
 /** Reads the keys of a real server on a connection of its own, with commands that each take little time. */
-
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import type { BufferReply, CommandArgument } from '../../../api/types/nodes.js';
 import { RedisTestClusterError } from '../../../base/error.js';
@@ -8,7 +7,7 @@ import { JSON_TYPE } from '../../../server/modules/json/type-name.js';
 import { type ByteString, byteStringToBytes, bytesToByteString } from '../../../server/resp/byte-string.js';
 import { globMatches } from '../../../server/structures/glob.js';
 import { within } from '../../backends/process/real-time.js';
-import { scanKeys } from '../../testkit/data/values/scan-keys.js';
+import { scanKeys } from '../../testkit/data/scan-keys.js';
 import { CommandClient } from '../../testkit/nodes/command-client.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { stateOf } from '../../topologies/cluster/cluster-state-of.js';

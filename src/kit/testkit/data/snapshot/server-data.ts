@@ -14,6 +14,7 @@ import { RDB_TYPE, type ValueLimits } from '../../../../server/rdb/value-codec.j
 import { byteStringToBytes } from '../../../../server/resp/byte-string.js';
 import { CommandClient } from '../../nodes/command-client.js';
 import type { TestNode } from '../../nodes/test-node.js';
+import { scanKeys } from '../scan-keys.js';
 import { assemble, type DumpedKey, libraryPayload, type MasterDump } from './assemble.js';
 import type { Masters } from './masters.js';
 import { type Plan, planRestore, type Target } from './plan.js';
@@ -196,13 +197,8 @@ async function targetOf(client: CommandClient, node: TestNode): Promise<Target> 
 
 async function scan(client: CommandClient): Promise<string[]> {
   const names = new Set<string>();
-  let cursor = '0';
-  do {
-    const [page] = await client.runAllForBytes([['SCAN', cursor, 'COUNT', BATCH]]);
-    const [next, found] = page as [Buffer, Buffer[]];
-    for (const name of found) names.add(name.toString('latin1'));
-    cursor = String(next);
-  } while (cursor !== '0');
+  const run = async (command: Command) => (await client.runAllForBytes([command]))[0] as BufferReply;
+  for await (const found of scanKeys(run, '*')) for (const name of found) names.add(name);
   return [...names];
 }
 

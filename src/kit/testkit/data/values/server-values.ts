@@ -1,5 +1,4 @@
 /** Reads the keys of real servers with SCAN, and their values with the read command of each type. */
-
 import type { Entry } from '../../../../api/data/entry.js';
 import { type Text, textOfBytes } from '../../../../api/data/text.js';
 import type { BufferReply } from '../../../../api/types/nodes.js';
@@ -7,9 +6,9 @@ import { JSON_TYPE } from '../../../../server/modules/json/type-name.js';
 import { type ByteString, bytesToByteString } from '../../../../server/resp/byte-string.js';
 import type { Kit } from '../../kit.js';
 import type { TestNode } from '../../nodes/test-node.js';
+import { scanKeys } from '../scan-keys.js';
 import { type Masters, stateOf } from '../snapshot/masters.js';
 import { type Command, KeyRouter } from './key-router.js';
-import { scanKeys } from './scan-keys.js';
 import { type BytePair, pairOf, scoredMember, sortedFields, sortedMembers } from './sorted-values.js';
 
 /** The command that reads a whole value, without its key, by the reply of TYPE. */

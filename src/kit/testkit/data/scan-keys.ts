@@ -1,10 +1,6 @@
 /** Iterates over the keys of a real server with SCAN. */
-import type { BufferReply, CommandArgument } from '../../../../api/types/nodes.js';
-import {
-  type ByteString,
-  byteStringToBytes,
-  bytesToByteString,
-} from '../../../../server/resp/byte-string.js';
+import type { BufferReply, CommandArgument } from '../../../api/types/nodes.js';
+import { type ByteString, byteStringToBytes, bytesToByteString } from '../../../server/resp/byte-string.js';
 
 /** The number of keys that the server examines per round trip. */
 const COUNT = 2000;
