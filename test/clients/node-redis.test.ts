@@ -189,6 +189,16 @@ describe.each([2, 3] as const)('node-redis with RESP%i', (protocol) => {
     expect([...new Set(found)].sort()).toEqual([...keys].sort());
   });
 
+  it("finds the keys of all masters with the cluster's scanIterator()", async () => {
+    const redis = await connect(cluster, protocol);
+    const keys = cluster.masters.flatMap((master) => keysForNode(master, 30, { prefix: 'user:' }));
+    await Promise.all(keys.map((key) => redis.set(key, '')));
+    const found = new Set<string>();
+    for await (const some of redis.scanIterator({ MATCH: 'user:*', COUNT: 7 }))
+      for (const key of some) found.add(key);
+    expect(found).toEqual(new Set(keys));
+  });
+
   it('leaves no socket behind after close and after destroy', async () => {
     const closing = await connect(cluster, protocol, { useReplicas: true });
     const destroyed = await connect(cluster, protocol);
