@@ -21,7 +21,7 @@ const PART_OF_AOF = /\.\d+\.(?:base\.rdb|base\.aof|incr\.aof)(?:\.gz)?$/;
 /** The default names of an AOF in a data directory. Redis loads it instead of the older RDB file beside it. */
 const AOF_NAMES = ['appendonlydir', 'appendonly.aof'];
 /** Leaves out hidden files, such as those that macOS adds to an archive. */
-const RDB_NAME = /^(?!\.).*\.rdb(?:\.gz)?$/i;
+const RDB_NAME = /^[^.].*\.rdb(?:\.gz)?$/i;
 
 export const MAKE_DUMP = 'Make an RDB file with redis-cli --rdb dump.rdb';
 
