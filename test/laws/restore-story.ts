@@ -88,8 +88,15 @@ export async function sampleDump(library, setup: Setup, seed: number): Promise<B
   return Buffer.from(primary.process.storage.read('dump.rdb'));
 }
 
-function start(library, { kind, options }: Setup, seed: number) {
-  const all = { ...OPTIONS, seed, replicas: 1, ...options };
+/** Two stories with the same seed and ports can be compared word for word. */
+interface Run {
+  readonly seed: number;
+  /** The first of six free ports. */
+  readonly port: number;
+}
+
+function start(library, { kind, options }: Setup, run: Run) {
+  const all = { ...OPTIONS, ...run, replicas: 1, ...options };
   if (kind === 'cluster') return library.startCluster({ masters: 3, ...all });
   return kind === 'sentinel' ? library.startSentinel(all) : library.startServer(all);
 }
@@ -97,20 +104,15 @@ function start(library, { kind, options }: Setup, seed: number) {
 /**
  * @param forcesStream whether restore() runs with a listener on the network, which makes it stream every key.
  */
-export async function storyOf(library, setup: Setup, seed: number, dump: Buffer, forcesStream: boolean) {
-  await using nodes = await start(library, setup, seed);
+export async function storyOf(library, setup: Setup, run: Run, dump: Buffer, forcesStream: boolean) {
+  await using nodes = await start(library, setup, run);
   const members = nodes.parts.members.filter(({ process }) => process.node.sentinel === null);
   const master = nodes.parts.nodes.nodeForKey('t');
   const [replica] = master.replicas;
-  const random = new Random(seed);
+  const random = new Random(run.seed);
   const steps: string[] = [];
-  const ports = nodes.parts.members.flatMap(({ process: { options } }) => [options.port, options.busPort]);
   const note = (what: string, seen: unknown): void => {
-    const text = JSON.stringify(seen)
-      .replace(/\b\d{5}\b/g, (word) =>
-        ports.includes(Number(word)) ? `port${ports.indexOf(Number(word))}` : word,
-      )
-      .replace(/(used_cpu\w+|used_memory_rss\w*):[\d.]+/g, '$1');
+    const text = JSON.stringify(seen).replace(/(used_cpu\w+|used_memory_rss\w*):[\d.]+/g, '$1');
     for (const line of text.split(/(?:\\r)?\\n/)) steps.push(`${what}: ${line}`);
   };
   const look = async (when: string, lines: string[]): Promise<void> => {
