@@ -51,9 +51,9 @@ export const LAZY_PARTS = {
   'retry-timers': ['kit/testkit/lifecycle/retry-timers'],
   'slot-maps': ['kit/testkit/lifecycle/slot-maps'],
   'reply-parser': ['kit/testkit/nodes/reply-parser'],
-  'undone-writes': ['kit/testkit/data/undone-writes'],
+  'undone-writes': ['kit/testkit/data/lost-writes/undone-writes'],
   'volatile-keys': ['kit/testkit/data/volatile-keys'],
-  'stranded-keys': ['kit/testkit/data/stranded-keys'],
+  'stranded-keys': ['kit/testkit/data/lost-writes/stranded-keys'],
   'sentinel-names': ['server/sentinel/commands/names'],
   'slot-keys': ['../fixtures/slot-keys'],
 

@@ -10,7 +10,7 @@ import { invalid } from '../../../base/arguments.js';
 import { limitOf } from '../../../base/limit.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { ConnectionInterceptor } from '../../../server/virtual-network/client-link.js';
-import { WriteLedger } from '../data/write-ledger.js';
+import { WriteLedger } from '../data/lost-writes/write-ledger.js';
 import type { ActiveFaults } from '../faults/active-faults.js';
 import { callPredicate } from '../faults/call-filter.js';
 import { ClientFaults } from '../faults/client-faults.js';

@@ -2,8 +2,8 @@
  * Tracks a node's data from one load to the next: which writes it contains, and which would be lost with it.
  */
 
-import type { Node } from '../../../server/node/node.js';
-import type { TestNode } from '../nodes/test-node.js';
+import type { Node } from '../../../../server/node/node.js';
+import type { TestNode } from '../../nodes/test-node.js';
 import type { Contents } from './contents.js';
 import { type Lineage, NO_WRITES, union, upTo } from './lineage.js';
 import type { ScriptStep } from './recorded-write.js';

@@ -1,9 +1,9 @@
 /** The keys, function libraries and search indexes of a node, read without side effects. Expired keys count as absent. */
 
-import type { Definition } from '../../../server/commands/modules-port.js';
-import type { StoredValue } from '../../../server/keyspace/values/stored-value.js';
-import type { Node } from '../../../server/node/node.js';
-import type { ByteString } from '../../../server/resp/byte-string.js';
+import type { Definition } from '../../../../server/commands/modules-port.js';
+import type { StoredValue } from '../../../../server/keyspace/values/stored-value.js';
+import type { Node } from '../../../../server/node/node.js';
+import type { ByteString } from '../../../../server/resp/byte-string.js';
 
 /** A key with its database index, in the form `db:key`. */
 export type KeyId = string;

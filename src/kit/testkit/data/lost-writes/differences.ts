@@ -4,12 +4,12 @@ import {
   isStringValue,
   type StoredValue,
   typeOfValue,
-} from '../../../server/keyspace/values/stored-value.js';
-import type { Node } from '../../../server/node/node.js';
-import { createDumpPayload } from '../../../server/rdb/dump-payload.js';
-import { releaseOf } from '../../../server/releases/releases.js';
-import type { ByteString } from '../../../server/resp/byte-string.js';
-import { LONGEST_STRING } from '../../../server/resp/longest-string.js';
+} from '../../../../server/keyspace/values/stored-value.js';
+import type { Node } from '../../../../server/node/node.js';
+import { createDumpPayload } from '../../../../server/rdb/dump-payload.js';
+import { releaseOf } from '../../../../server/releases/releases.js';
+import type { ByteString } from '../../../../server/resp/byte-string.js';
+import { LONGEST_STRING } from '../../../../server/resp/longest-string.js';
 
 /** The fields, members or list elements that differ; `'whole'` if the difference cannot be pinned on some. */
 export type Difference = ReadonlySet<ByteString> | 'whole';

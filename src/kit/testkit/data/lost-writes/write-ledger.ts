@@ -8,16 +8,16 @@
  * (simulation/invariants/write-ledger.ts) checks those offsets against the keys that the nodes really have.
  */
 
-import type { LossReason } from '../../../api/types/clients.js';
-import type { ClusterLogEntry } from '../../../api/types/events.js';
-import type { KnownCommand } from '../../../server/commands/known-command.js';
-import type { Session } from '../../../server/commands/session.js';
-import type { DatasetChange, WriteOutcome } from '../../../server/node/clients/command-interceptor.js';
-import type { Node } from '../../../server/node/node.js';
-import type { ByteString } from '../../../server/resp/byte-string.js';
-import { ErrorReply } from '../../../server/resp/reply.js';
-import type { TestNode } from '../nodes/test-node.js';
-import type { LostWrite } from '../types.js';
+import type { LossReason } from '../../../../api/types/clients.js';
+import type { ClusterLogEntry } from '../../../../api/types/events.js';
+import type { KnownCommand } from '../../../../server/commands/known-command.js';
+import type { Session } from '../../../../server/commands/session.js';
+import type { DatasetChange, WriteOutcome } from '../../../../server/node/clients/command-interceptor.js';
+import type { Node } from '../../../../server/node/node.js';
+import type { ByteString } from '../../../../server/resp/byte-string.js';
+import { ErrorReply } from '../../../../server/resp/reply.js';
+import type { TestNode } from '../../nodes/test-node.js';
+import type { LostWrite } from '../../types.js';
 import { Contents } from './contents.js';
 import { Dataset, type Promotion } from './dataset.js';
 import { contains, exceeds, type Lineage, NO_WRITES, union } from './lineage.js';

@@ -4,8 +4,8 @@
  * absent. A value that was moved, as by RENAME, is looked for under its last key.
  */
 
-import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
-import type { ByteString } from '../../../server/resp/byte-string.js';
+import { hashSlotOfBytes } from '../../../../../fixtures/key-slot.js';
+import type { ByteString } from '../../../../server/resp/byte-string.js';
 import { type Contents, dbOf, type KeyId, keyOf } from './contents.js';
 import { type Difference, differenceOf } from './differences.js';
 import { isIndexBack, isIndexChangeGone } from './index-changes.js';

@@ -3,8 +3,8 @@
  * keys cannot show.
  */
 
-import type { Definition } from '../../../server/commands/modules-port.js';
-import type { ByteString } from '../../../server/resp/byte-string.js';
+import type { Definition } from '../../../../server/commands/modules-port.js';
+import type { ByteString } from '../../../../server/resp/byte-string.js';
 import type { Contents } from './contents.js';
 import type { Step } from './recorded-write.js';
 

@@ -3,12 +3,12 @@
  * fault can delay or prevent.
  */
 
-import type { LossReason } from '../../../api/types/clients.js';
-import { BoundedLog } from '../../../base/bounded-log.js';
-import type { Session } from '../../../server/commands/session.js';
-import { truncateFields } from '../events/truncation.js';
-import { callOf } from '../faults/command-call.js';
-import type { LostWrite } from '../types.js';
+import type { LossReason } from '../../../../api/types/clients.js';
+import { BoundedLog } from '../../../../base/bounded-log.js';
+import type { Session } from '../../../../server/commands/session.js';
+import { truncateFields } from '../../events/truncation.js';
+import { callOf } from '../../faults/command-call.js';
+import type { LostWrite } from '../../types.js';
 import { contains, type Lineage, type Place } from './lineage.js';
 import { MAX_WRITE_BYTES } from './recent-writes.js';
 import type { Write } from './recorded-write.js';

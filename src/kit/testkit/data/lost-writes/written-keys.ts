@@ -1,9 +1,9 @@
 /** What a write does to each of its keys, mostly from the key specs of its command. */
 
-import type { KeySpecFlag } from '../../../server/commands/command-facts.js';
-import { keyReferencesOf } from '../../../server/commands/key-references.js';
-import type { KnownCommand } from '../../../server/commands/known-command.js';
-import type { ByteString } from '../../../server/resp/byte-string.js';
+import type { KeySpecFlag } from '../../../../server/commands/command-facts.js';
+import { keyReferencesOf } from '../../../../server/commands/key-references.js';
+import type { KnownCommand } from '../../../../server/commands/known-command.js';
+import type { ByteString } from '../../../../server/resp/byte-string.js';
 import { idOf, type KeyId } from './contents.js';
 import type { Step, Write } from './recorded-write.js';
 

@@ -1,12 +1,12 @@
 /** The record of a client's write, which is kept to detect whether the write gets lost. */
 
-import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
-import type { KnownCommand } from '../../../server/commands/known-command.js';
-import type { Session } from '../../../server/commands/session.js';
-import type { Node } from '../../../server/node/node.js';
-import { type ByteString, detached } from '../../../server/resp/byte-string.js';
-import type { Reply } from '../../../server/resp/reply.js';
-import type { TestNode } from '../nodes/test-node.js';
+import { hashSlotOfBytes } from '../../../../../fixtures/key-slot.js';
+import type { KnownCommand } from '../../../../server/commands/known-command.js';
+import type { Session } from '../../../../server/commands/session.js';
+import type { Node } from '../../../../server/node/node.js';
+import { type ByteString, detached } from '../../../../server/resp/byte-string.js';
+import type { Reply } from '../../../../server/resp/reply.js';
+import type { TestNode } from '../../nodes/test-node.js';
 import type { Place } from './lineage.js';
 
 /**

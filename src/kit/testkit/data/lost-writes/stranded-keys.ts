@@ -3,7 +3,7 @@
  * finds the writes to them. A slot is watched from its first CLUSTER SETSLOT until a reset, because a replica
  * or a file can bring back a copy of a key long after the migration.
  */
-import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
+import { hashSlotOfBytes } from '../../../../../fixtures/key-slot.js';
 import { Contents, type KeyId, keyOf } from './contents.js';
 import type { Dataset } from './dataset.js';
 import { contains, type Line, type Lineage } from './lineage.js';

@@ -3,8 +3,8 @@
  * would survive several garbage collections, which costs about as much as running the command.
  */
 
-import type { KnownCommand } from '../../../server/commands/known-command.js';
-import type { ByteString } from '../../../server/resp/byte-string.js';
+import type { KnownCommand } from '../../../../server/commands/known-command.js';
+import type { ByteString } from '../../../../server/resp/byte-string.js';
 import type { ScriptStep, Write } from './recorded-write.js';
 
 const PAGE_LENGTH = 512;

@@ -3,7 +3,7 @@
  * they wrote. Only a client's write may change what clients read. If a failover, a restart, CLUSTER SETSLOT
  * or MIGRATE changes it, the key counts as lost.
  */
-import type { TestNode } from '../nodes/test-node.js';
+import type { TestNode } from '../../nodes/test-node.js';
 import { Contents, type Entry, entryOn, type KeyId } from './contents.js';
 import type { Dataset } from './dataset.js';
 import { differenceOf } from './differences.js';
