@@ -213,6 +213,17 @@ describe('with process.nextTick faked', () => {
     await expect(releasePort(reserved)).resolves.toBeUndefined();
   });
 
+  it('the note on a timeout says what not to fake, but not for a spy, which runs the callbacks', async () => {
+    await using server = await startServer();
+    const note = () => server.parts.calls.describe();
+    vi.useFakeTimers({ toFake: ['nextTick'] });
+    expect(note()).toMatch(/process\.nextTick is faked.*doNotFake: \['nextTick'/);
+    vi.useRealTimers();
+    vi.useFakeTimers(RECIPE);
+    using _spy = vi.spyOn(process, 'nextTick');
+    expect(note()).not.toContain('nextTick');
+  });
+
   it('a warning still arrives', async () => {
     const listeners = process.listeners('warning');
     process.removeAllListeners('warning');

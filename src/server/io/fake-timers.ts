@@ -3,13 +3,16 @@ import { RedisTestClusterError } from '../../base/error.js';
 import { holdProcessFor, isNextTickFaked, startRealTimer } from '../../runtime/natives.js';
 import { threadGlobals } from '../../runtime/thread.js';
 
+const EXCLUDE_NEXT_TICK =
+  "Exclude it from the fake timers: vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] }), jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })";
+
 /** @throws RedisTestClusterError FAKED_TIMERS when process.nextTick is faked: streams do not move without it. */
 export function assertSocketsCanWork(call: string): void {
   if (!isNextTickFaked()) return;
   const advice =
     call === 'inVirtualTime()'
       ? 'Turn the fake timers off: the real ones run in virtual time here.'
-      : "Exclude it from the fake timers: vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] }), jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })";
+      : EXCLUDE_NEXT_TICK;
   throw new RedisTestClusterError(
     'FAKED_TIMERS',
     `${call}: process.nextTick is faked, so sockets cannot work. ${advice}`,
@@ -19,6 +22,15 @@ export function assertSocketsCanWork(call: string): void {
 /** For nodes that are running. Jest fakes nextTick on a copy of `process`, which the sockets of Node.js do not use. */
 export function assertOpenSocketsCanWork(call: string): void {
   if (process === threadGlobals.process) assertSocketsCanWork(call);
+}
+
+/**
+ * The remedy for a timeout while fake timers keep back the callbacks of process.nextTick. A spy and the legacy
+ * timers of Jest replace that function too, but they still run its callbacks.
+ */
+export function remediesForFakedTicks(): string[] {
+  if (Object(process.nextTick).clock === undefined) return [];
+  return [`process.nextTick is faked, which can keep a Redis client from connecting. ${EXCLUDE_NEXT_TICK}`];
 }
 
 /** Ports open and close through process.nextTick. If that is faked, its callbacks are run until `work` has ended. */

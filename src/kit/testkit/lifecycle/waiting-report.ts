@@ -1,5 +1,6 @@
 /** Lists what clients may be waiting for at the nodes, to explain a timeout. */
 import { escaped } from '../../../base/arguments.js';
+import { remediesForFakedTicks } from '../../../server/io/fake-timers.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { Clients } from '../clients/clients.js';
 import type { Fault } from '../faults/fault.js';
@@ -32,6 +33,7 @@ export function describeBlocked(kits: readonly Parts[]): [string, ...string[]] {
     ...running.flatMap(absenceOfClients),
     ...(stopped.length > 0 ? [section('stopped nodes', stopped)] : []),
     ...remediesFor(kits),
+    ...remediesForFakedTicks(),
   ];
 }
 
