@@ -45,6 +45,8 @@ export interface Settings {
   readonly inheritsEnv?: boolean;
   /** Linked as node_modules into the folder of the run. */
   readonly modules?: string;
+  /** The beginning of the name of the run's folder. */
+  readonly folder?: string;
   /** Written into the folder of the run. */
   readonly files?: Readonly<Record<string, string>>;
 }
@@ -84,9 +86,10 @@ export class Project {
       hasTerminal,
       inheritsEnv = true,
       modules,
+      folder = 'c',
     }: Settings = {},
   ): Running {
-    const cwd = mkdtempSync(join(this.#folder, 'c'));
+    const cwd = mkdtempSync(join(this.#folder, folder));
     const temporary = mkdtempSync(join(this.#folder, 't'));
     const all = { 'package.json': JSON.stringify({ redisTestCluster: options }), ...files };
     for (const [name, text] of Object.entries(all)) writeFileSync(join(cwd, name), text);

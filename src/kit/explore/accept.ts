@@ -4,16 +4,18 @@ import { nonEmpty, noted, oneOf, optional, text } from '../../api/schema.js';
 import { escaped } from '../../base/arguments.js';
 import { type ByteString, fromByteString } from '../../server/resp/byte-string.js';
 import { globMatches } from '../../server/structures/glob.js';
+import { clientTextOf } from './diagnosis/client-error.js';
 import type { Diagnosis } from './diagnosis/diagnose.js';
 import { commandGroupOf, type Difference, evidenceOf } from './diagnosis/evidence.js';
 import { History, historyOf } from './diagnosis/history.js';
 import { guessesOf, proposalsOf } from './diagnosis/proposals.js';
 import { releasedCauseOf } from './diagnosis/released-causes.js';
-import { failureIdOf, isWordedByNode, releasedFailureIdsOf } from './failure-id.js';
+import { failureIdOf, failureIdOfRelease10, isWordedByNode, releasedFailureIdsOf } from './failure-id.js';
 import { FAULT_NAMES, kindOf, kindsIn } from './faults.js';
 import { messageOf } from './report/error-text.js';
 import { familyOf } from './run/command-facts.js';
 import type { Secrets } from './secrets.js';
+import { asReadByRelease10 } from './stack-frames.js';
 import { type Exchange, keyPatternOf, type Run, type RunFailure } from './trace.js';
 import { type AcceptedFinding, FINDING_CAUSES, type FindingPattern } from './types.js';
 
@@ -94,7 +96,13 @@ function blamedFor({ failure: id, faults }: FindingPattern, { run, causes, refut
     // original search reported, and the `accept` entry may match any of them.
     const current = run.baseline === null ? [...proposalsOf(evidenceOf(run))].flat() : causes;
     const released = isOld && releasedFailureIdsOf(run).includes(id) ? guessesOfRelease3(run) : [];
-    return [...(id === failureIdOf(failure) ? current : []), ...released];
+    if (id !== failureIdOfRelease10(failure))
+      return [...(id === failureIdOf(failure) ? current : []), ...released];
+    // The frames that release 0.10 could not read may also have hidden that a client threw the error.
+    const clientText = clientTextOf(failure.error, asReadByRelease10);
+    const misread =
+      clientText === clientTextOf(failure.error) ? [] : [...proposalsOf({ ...evidenceOf(run), clientText })];
+    return [...current, ...misread.flat(), ...released];
   }
   if (!isOld) return causes.slice(0, 1);
   const released: Blame[] = guessesOfRelease3(run).slice(0, 1);

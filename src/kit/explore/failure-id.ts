@@ -1,10 +1,11 @@
 /** Tells failures apart: two runs have the same id only if they fail at the same assertion with the same kind of message. */
 import type { AssertionError } from 'node:assert';
 import { readFileSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual, types } from 'node:util';
 import { messageOf } from './report/error-text.js';
 import { hashOf } from './run/command-facts.js';
-import { callersIn, type Frame, framesOf } from './stack-frames.js';
+import { asReadByRelease10, callersIn, type Frame, framesOf } from './stack-frames.js';
 import type { Run, RunFailure } from './trace.js';
 
 /** How many stack frames identify an assertion. The second tells the callers of a shared helper apart. */
@@ -16,8 +17,11 @@ const ADDED_DIFF = /\n(?:\n|\+? ?actual[ -]*expected\n).*/s;
 /** The position that newer releases of Node.js append to the errors of JSON.parse(). */
 const ADDED_POSITION = / \(line \d+ column \d+\)$/;
 const STACK_TRACE = /(?:^[ \t]+at .*\r?\n?)+/gm;
+const PLAIN_PATH = /^[\w.@:\\/-]+$/;
 const MAX_VALUE_DEPTH = 4;
 const MAX_ITEMS = 32;
+
+type StackReader = (stack: unknown) => string;
 
 const ids = new WeakMap<RunFailure, string>();
 
@@ -31,14 +35,21 @@ export function isAssertion(error: unknown): boolean {
  * ports, random ids, the terminal or Node.js.
  */
 export function failureIdOf(failure: RunFailure): string {
-  const id =
-    ids.get(failure) ??
-    hashOf([
-      ...partsOf(failure, stableMessageOf(failure.error)),
-      ...programSitesOf(failure.error).map(codeAt),
-    ]);
+  const id = ids.get(failure) ?? idOf(failure, withPlainFolder(stableMessageOf(failure.error)), String);
   ids.set(failure, id);
   return id;
+}
+
+/** The id that releases 0.4 to 0.10 printed. It differs only in a folder with an unusual name. */
+export function failureIdOfRelease10(failure: RunFailure): string {
+  return idOf(failure, stableMessageOf(failure.error), asReadByRelease10);
+}
+
+function idOf(failure: RunFailure, message: string, readStack: StackReader): string {
+  return hashOf([
+    ...partsOf(failure, message, readStack),
+    ...programSitesOf(failure.error, readStack).map(codeAt),
+  ]);
 }
 
 /**
@@ -49,7 +60,7 @@ export function releasedFailureIdsOf(run: Run): string[] {
   const failure = run.failure as RunFailure;
   const wasCut = run.triggered.some(({ fault }) => fault.kind === 'slow-task' && fault.at.name !== 'TIMER');
   return [ASSERTION_FRAMES, ...(wasCut ? [1, 0] : [])].map((depth) =>
-    hashOf(partsOf(failure, messageOf(failure.error), depth)),
+    hashOf(partsOf(failure, messageOf(failure.error), asReadByRelease10, depth)),
   );
 }
 
@@ -94,12 +105,24 @@ function entriesOf(value: unknown): [string, unknown][] {
   return Object.entries(types.isSet(value) || types.isMap(value) ? [...value] : Object(value));
 }
 
-function partsOf({ source, error }: RunFailure, text: string, depth = ASSERTION_FRAMES): string[] {
+/** partsOf() recognizes a path by its plain characters, so a working directory with others is replaced. */
+function withPlainFolder(message: string): string {
+  const folder = process.cwd();
+  if (PLAIN_PATH.test(folder)) return message;
+  return message.replaceAll(pathToFileURL(folder).href, '/a/b').replaceAll(folder, '/a/b');
+}
+
+function partsOf(
+  { source, error }: RunFailure,
+  text: string,
+  readStack: StackReader,
+  depth = ASSERTION_FRAMES,
+): string[] {
   const message = text.slice(0, MAX_MESSAGE_LENGTH);
   // Drop the end of a hang's message, which lists whatever happened to be pending.
   if (source === 'hang') return [source, message.replace(/ did not finish.*/s, '')];
   const { name, stack } = Object(error) as Partial<Error>;
-  const frames = callersIn(stack);
+  const frames = callersIn(readStack(stack));
   // If a library threw the error, leave the source line out of the failure id. The failure is the same
   // whichever command a Redis client happened to reject.
   const sites = isAssertion(error)
@@ -120,10 +143,10 @@ function partsOf({ source, error }: RunFailure, text: string, depth = ASSERTION_
  * The frames that locate the failed assertion of an `--exec` program. They come from the last stack trace
  * with user code in the program's output.
  */
-function programSitesOf(error: unknown): Frame[] {
+function programSitesOf(error: unknown, readStack: StackReader): Frame[] {
   const { programOutput = '' } = Object(error) as { readonly programOutput?: string };
   const stacks = (programOutput.match(STACK_TRACE) ?? []).map((stack) =>
-    framesOf(stack.replace(/ \{$|\r/gm, '')).filter(({ library }) => library === null),
+    framesOf(readStack(stack.replace(/ \{$|\r/gm, ''))).filter(({ library }) => library === null),
   );
   return stacks.findLast((frames) => frames.length > 0)?.slice(0, ASSERTION_FRAMES) ?? [];
 }

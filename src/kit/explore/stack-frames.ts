@@ -2,7 +2,9 @@
 import { dirname, isAbsolute, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const FRAME = /^\s+at (?:async )?(?:.*? \()?(.+?):(\d+):\d+\)?$/;
+/** Only a frame with a function name ends with a bracket. In any other frame, ` (` is a part of the path. */
+const FRAME = /^\s+at (?:async )?(?:.*? \((?=.*\)$))?(.+?):(\d+):\d+\)?$/;
+const UNNAMED_WITH_BRACKET = /^[ \t]+at .* \(.*\d$/gm;
 const PACKAGE = /.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
 
 export interface Frame {
@@ -42,6 +44,14 @@ export function libraryOf(file: string): string | null {
 function isOwnFrame(): (frame: Frame) => boolean {
   const ownFolder = dirname(framesOf(new Error('here').stack)[0]?.file ?? '');
   return ({ file }) => dirname(file) === ownFolder || dirname(dirname(file)) === ownFolder;
+}
+
+/**
+ * Removes the frames that releases up to 0.10 could not read: those without a function name, in a folder such
+ * as `shop (1)`. The `accept` entries that were printed there depend on the remaining frames.
+ */
+export function asReadByRelease10(stack: unknown): string {
+  return String(stack).replace(UNNAMED_WITH_BRACKET, '');
 }
 
 export function framesOf(stack: unknown): Frame[] {

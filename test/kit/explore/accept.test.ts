@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { describe, expect, it } from 'vitest';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ExploreServerContext, explore } from '../../../src/index.js';
 import { failureIdOf } from '../../../src/kit/explore/failure-id.js';
 import { SLOW } from '../../support/slow.js';
@@ -95,6 +98,23 @@ describe('the id of a failure', () => {
     const at = (line: number) => idOf({ programOutput: `2 !== 1\n    at ${import.meta.url}:${line}:1 {\n}` });
     expect(at(1)).toBe(at(1));
     expect(at(1)).not.toBe(at(2));
+  });
+
+  it('is the same in a folder with brackets, spaces and letters outside ASCII', () => {
+    const parent = mkdtempSync(join(tmpdir(), 'folders-'));
+    onTestFinished(() => rmSync(parent, { recursive: true }));
+    const idIn = (name: string, line: number) => {
+      const folder = join(parent, name);
+      mkdirSync(folder, { recursive: true });
+      writeFileSync(join(folder, 'shop.js'), 'check(one);\ncheck(other);\n');
+      vi.spyOn(process, 'cwd').mockReturnValue(folder);
+      const message = `There is no ${join(folder, 'orders', 'last.json')}`;
+      return idOf({ message, stack: `${message}\n    at async ${join(folder, 'shop.js')}:${line}:1` });
+    };
+    for (const name of ['shop (1)', '100% #1 (läden)']) {
+      expect(idIn(name, 1)).toBe(idIn('shop', 1));
+      expect(idIn(name, 2)).not.toBe(idIn('shop', 1));
+    }
   });
 
   it('tells which part of a value differs', () => {

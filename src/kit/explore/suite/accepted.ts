@@ -58,12 +58,15 @@ export function isAcceptedAt(
   cause: FindingCause,
   place: Place,
 ): boolean {
-  const { frame, writes } = place;
+  const frames = [place.frame, ...place.misreadFrames];
   return accept.some(
     ({ file, place: mark, ...pattern }) =>
-      (file === undefined || (frame !== null && globMatches(file, fileOf(frame)))) &&
-      writes.every((write) => namesBlame(pattern, cause, write)) &&
-      (mark === undefined || mark === markOf(place)),
+      place.writes.every((write) => namesBlame(pattern, cause, write)) &&
+      frames.some(
+        (frame) =>
+          (file === undefined || (frame !== null && globMatches(file, fileOf(frame)))) &&
+          (mark === undefined || mark === markOf({ ...place, frame })),
+      ),
   );
 }
 

@@ -17,6 +17,8 @@ export interface Place {
   id: string;
   readonly frame: Frame | null;
   readonly writes: [Write, ...Write[]];
+  /** The frames that `accept` entries of release 0.10 may name in place of `frame`. */
+  readonly misreadFrames: Set<Frame | null>;
 }
 
 /** The `file:line` of the call site, or null if it is unknown. */
@@ -161,9 +163,10 @@ export class Places {
     const key = keyOf(write, sender);
     let place = this.#byKey.get(key);
     if (place === undefined) {
-      place = { id: '', frame: sender?.frame ?? null, writes: [write] };
+      place = { id: '', frame: sender?.frame ?? null, writes: [write], misreadFrames: new Set() };
       this.#byKey.set(key, place);
     } else place.writes.push(write);
+    if (sender?.misreadFrame !== undefined) place.misreadFrames.add(sender.misreadFrame);
     this.#byWrite.set(write, place);
   }
 }

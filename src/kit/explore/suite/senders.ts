@@ -5,7 +5,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { isClientFile, isPartOfClient } from '../../../runtime/client-files.js';
 import { packagesWith } from '../../../runtime/libraries.js';
 import { PRELOAD } from '../../processes/preload.js';
-import { type Frame, framesOf, placeOf } from '../stack-frames.js';
+import { asReadByRelease10, type Frame, framesOf, placeOf } from '../stack-frames.js';
 import type { SenderNote } from './note-senders.js';
 
 const READ_BYTES = 65_536;
@@ -38,6 +38,8 @@ export interface Sender {
   readonly isTest: boolean;
   /** `file:line` of the test that has led to the call, if the stack reaches that far. */
   readonly test: string | null;
+  /** The frame that release 0.10 took for the sender, if it could not read the whole stack. Null: it found none. */
+  readonly misreadFrame?: Frame | null;
 }
 
 type Origin = Pick<Position, 'port' | 'nthOfPort'>;
@@ -222,5 +224,7 @@ function senderIn(stack: string): Sender | null {
   const frame = own[0] ?? frames[0];
   const test = own.find((one) => isTestFile(fileOf(one)));
   if (frame === undefined) return null;
-  return { frame, isTest: frame === test, test: test === undefined ? null : placeOf(test) };
+  const sender = { frame, isTest: frame === test, test: test === undefined ? null : placeOf(test) };
+  const readable = asReadByRelease10(stack);
+  return readable === stack ? sender : { ...sender, misreadFrame: senderIn(readable)?.frame ?? null };
 }
