@@ -133,4 +133,15 @@ export async function checkPlainData(handle, redis, numRuns: number): Promise<vo
     }
   });
   await fc.assert(property, { numRuns });
+  await checkOwnNames(handle);
+}
+
+/** A key matches its own name, although as a pattern that name matches only other keys. */
+async function checkOwnNames(handle): Promise<void> {
+  await handle.flush();
+  await handle.setData({ 'page?filter[tag]=a': 1, 'page?filtert=a': 2, 'App\\User': 3, 'open[': 4 });
+  assert.deepStrictEqual(await handle.keys('page?filter[tag]=a'), ['page?filter[tag]=a', 'page?filtert=a']);
+  assert.deepStrictEqual(await handle.getData('App\\User'), { 'App\\User': '3' });
+  assert.deepStrictEqual(await handle.keys('open['), ['open[']);
+  assert.deepStrictEqual(await handle.keys('page?filter[tag]=b'), []);
 }

@@ -12,7 +12,9 @@ const data = () =>
     (value) => isPlainObject(value) || Array.isArray(value),
   );
 
-const pattern = () => ({ pattern: optional(key(), 'A pattern as for KEYS. Default: all keys.') });
+const pattern = () => ({
+  pattern: optional(key(), 'A pattern as for KEYS, or the name of a key. Default: all keys.'),
+});
 const database = () => ({ db: optional(integer(0, 2 ** 31 - 1), 'The database. Default 0.') });
 
 export const DATA_METHODS = {

@@ -159,20 +159,25 @@ export abstract class RemoteDeployment extends ShownCluster implements AsyncDisp
 
   /**
    * Returns the keys of all masters with their values, as `Cluster.getData()` does.
-   * @param pattern a pattern as for KEYS. Default: all keys.
+   * @param pattern a pattern as for KEYS, or the name of a key. Default: all keys.
    */
-  async getData(
-    pattern?: string | Uint8Array,
-    options: DataOptions = {},
-  ): Promise<Record<string, DataValue>> {
+  getData(pattern?: string | Uint8Array, options?: DataOptions): Promise<Record<string, DataValue>>;
+  /** Returns the same data with the type that you expect, which is not checked. */
+  getData<Data extends object>(pattern?: string | Uint8Array, options?: DataOptions): Promise<Data>;
+  /** @hidden Repeats the first signature, because `ReturnType` and mocks read the last one. */
+  getData(pattern?: string | Uint8Array, options?: DataOptions): Promise<Record<string, DataValue>>;
+  async getData(pattern?: string | Uint8Array, options: DataOptions = {}): Promise<object> {
     const entries = untagBytes(await this.call('getData', { ...options, pattern })) as Entry[];
     return (await import('../../api/data/from-entries.js')).fromEntries(entries);
   }
 
   /**
    * Returns the names of the keys of all masters, sorted by their bytes. A name that is not UTF-8 is a Buffer.
-   * @param pattern a pattern as for KEYS. Default: all keys.
+   * @param pattern a pattern as for KEYS, or the name of a key. Default: all keys.
    */
+  keys(pattern?: string | Uint8Array, options?: DataOptions): Promise<(string | Buffer)[]>;
+  /** Returns the same names with the type that you expect, such as `string`, which is not checked. */
+  keys<Name extends string | Buffer>(pattern?: string | Uint8Array, options?: DataOptions): Promise<Name[]>;
   async keys(pattern?: string | Uint8Array, options: DataOptions = {}): Promise<(string | Buffer)[]> {
     return untagBytes(await this.call('keys', { ...options, pattern })) as (string | Buffer)[];
   }

@@ -1,9 +1,10 @@
 /** setData(), getData() and keys(). test/laws/plain-data.ts checks them with random data. */
 import { deepStrictEqual } from 'node:assert/strict';
 import { Cluster, Redis } from 'ioredis';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
 import {
   connectServer,
+  type DataValue,
   type Cluster as Handle,
   shareCluster,
   startSentinel,
@@ -207,6 +208,20 @@ describe('getData() and keys()', () => {
     await expect(server.keys('*', { db: 16 })).rejects.toMatchObject(
       failure('INVALID_ARGUMENT', 'no database 16'),
     );
+  });
+
+  it('return the type that the caller names, and otherwise infer none', async () => {
+    interface Stored {
+      'user:1': { name: string };
+    }
+    const server = await stillServer();
+    await server.setData({ 'user:1': { name: 'Ada' } });
+    expect((await server.getData<Stored>())['user:1'].name).toBe('Ada');
+    expect((await server.keys<string>()).map((key) => key.toUpperCase())).toEqual(['USER:1']);
+    const { 'user:1': user } = await server.getData();
+    expectTypeOf(user).toEqualTypeOf<DataValue | undefined>();
+    expectTypeOf<ReturnType<typeof server.getData>>().resolves.toEqualTypeOf<Record<string, DataValue>>();
+    expectTypeOf(await server.keys()).toEqualTypeOf<(string | Buffer)[]>();
   });
 
   it('sort fields and members', async () => {

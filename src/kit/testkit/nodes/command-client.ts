@@ -17,6 +17,8 @@ import { RedisParser } from './reply-parser.js';
 /** A reply from the parser: strings are Buffers, and integers are decimal strings. */
 type ParsedReply = Buffer | string | null | ParsedReply[];
 
+import { Deque } from '../../../server/structures/deque.js';
+
 /** The callback of a pending command, which gets its reply or its failure. */
 type Waiting = (answer: ParsedReply | Refusal) => void;
 
@@ -35,7 +37,7 @@ export class CommandClient {
   readonly #tls: boolean;
   readonly #isOperator: boolean;
   #session: ClientSession | null = null;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting = new Deque<Waiting>();
 
   /**
    * @param options `tls` makes the node treat the connection as encrypted. `isOperator` makes it ignore
@@ -105,7 +107,7 @@ export class CommandClient {
         answers.push(
           new Promise((resolve) =>
             // The reply is converted at once, because the parser reuses its memory.
-            this.#waiting.push((answer) => resolve(answer instanceof Refusal ? answer : read(answer))),
+            this.#waiting.pushTail((answer) => resolve(answer instanceof Refusal ? answer : read(answer))),
           ),
         );
       const session = this.#openSession();
@@ -135,8 +137,8 @@ export class CommandClient {
     const parser = new RedisParser({
       returnBuffers: true,
       stringNumbers: true,
-      returnReply: (reply: ParsedReply) => this.#waiting.shift()?.(reply),
-      returnError: (error: Error) => this.#waiting.shift()?.(new Refusal(error.message)),
+      returnReply: (reply: ParsedReply) => this.#answer(reply),
+      returnError: (error: Error) => this.#answer(new Refusal(error.message)),
       returnFatalError: (error: Error) => this.#failAll(error.message),
     });
     const session = this.#process.acceptClient({
@@ -165,8 +167,12 @@ export class CommandClient {
     this.#failAll('the node closed the connection');
   }
 
+  #answer(reply: ParsedReply | Refusal): void {
+    if (this.#waiting.length > 0) this.#waiting.popHead()(reply);
+  }
+
   #failAll(reason: string): void {
-    for (const answer of this.#waiting.splice(0)) answer(new Refusal(reason));
+    while (this.#waiting.length > 0) this.#answer(new Refusal(reason));
   }
 }
 
