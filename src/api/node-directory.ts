@@ -5,18 +5,22 @@ import { escaped, show } from '../base/arguments.js';
 import { RedisTestClusterError } from '../base/error.js';
 import { redactText } from '../base/secrets.js';
 import { findNode, type NamedNode } from './node-names.js';
+import type { SlotRanges } from './types/nodes.js';
 
 export interface ListedNode extends NamedNode {
   readonly uri: string;
   readonly isRunning: boolean;
   readonly role: 'master' | 'replica';
+  readonly slots: SlotRanges;
 }
 
 /** Which nodes claim a slot. */
 export interface SlotClaims<Node> {
-  /** The config epoch with which a running node serves the slot; null if it does not. */
+  /** The current primary of a standalone server or Sentinel group, where no node claims slots. */
+  readonly primary?: Node;
+  /** The config epoch with which a node, running or not, claims the slot; null if it does not. */
   epochOfClaim(node: Node, slot: number): number | null;
-  /** For a slot that no running node claims, the node that the others still list as its owner. */
+  /** For a slot that no node claims, the node that the others still list as its owner. */
   ownerByGossip(slot: number): Node | undefined;
 }
 
@@ -58,17 +62,35 @@ export class NodeDirectory<Node extends ListedNode> {
     return this.nodes.map(({ uri }) => ({ url: uri }));
   }
 
-  /** Of several that claim a slot, the one with the greatest config epoch. */
+  /** Of several that claim a slot, the one with the greatest config epoch, and then a running one. */
   nodeForSlot(slot: number): Node {
     let owner: Node | undefined;
     let ownerEpoch = -1;
     for (const node of this.nodes) {
       const epoch = this.#claims.epochOfClaim(node, slot);
-      if (epoch === null || epoch <= ownerEpoch) continue;
+      if (epoch === null || epoch < ownerEpoch) continue;
+      if (epoch === ownerEpoch && (owner?.isRunning || !node.isRunning)) continue;
       owner = node;
       ownerEpoch = epoch;
     }
     return owner ?? this.#claims.ownerByGossip(slot) ?? noSuchNode(`no node serves slot ${slot}`);
+  }
+
+  /**
+   * Whether the node calls itself a master, although a failover has given all of its keys to another node.
+   * A master that is frozen or cut off does not hear of that. Its data no longer counts.
+   */
+  isReplaced(node: Node): boolean {
+    const claims = this.#claims;
+    if (node.role !== 'master') return false;
+    if (claims.primary !== undefined) return node !== claims.primary;
+    const { slots } = node;
+    for (const [first, last] of slots)
+      for (let slot = first; slot <= last; slot++) {
+        const epoch = claims.epochOfClaim(node, slot) ?? 0;
+        if (!this.nodes.some((other) => (claims.epochOfClaim(other, slot) ?? 0) > epoch)) return false;
+      }
+    return slots.length > 0;
   }
 
   nodeForKey(key: string | Uint8Array): Node {

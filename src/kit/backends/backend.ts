@@ -10,6 +10,7 @@ import type { BusMessage } from '../../server/cluster/bus/message.js';
 import type { ClusterState } from '../../server/cluster/cluster-state.js';
 import type { AdvertisedAddresses } from '../../server/cluster/describe/endpoint.js';
 import type { PreconfiguredState } from '../../server/cluster/membership/formed-view.js';
+import type { NodeIdentity } from '../../server/cluster/membership/node-identity.js';
 import type { SlotMigrations } from '../../server/cluster/slots/slot-migrations.js';
 import type { KnownCommand } from '../../server/commands/known-command.js';
 import type { Session } from '../../server/commands/session.js';
@@ -176,8 +177,8 @@ export interface Instance extends ClientHost {
   advertisedAddresses: AdvertisedAddresses | null;
   /** Changes or drops bus messages before the node receives them. */
   busFilter: ((message: BusMessage) => BusMessage | null) | null;
-  /** The node's cluster id and role when it last stopped. */
-  lastIdentity: { readonly id: string; readonly isReplica: boolean } | null;
+  /** The node's cluster id, role and slots when it last stopped. */
+  lastIdentity: NodeIdentity | null;
   /** The address at which other nodes reach this node. */
   readonly addressForNodes: NodeAddress;
   /** The arguments of AUTH for the test kit and other nodes; empty without a password. */

@@ -87,8 +87,7 @@ export class RemoteNodes extends NodeDirectory<RemoteNode> implements RemoteNode
     super(
       members,
       {
-        epochOfClaim: ({ isRunning, slots, configEpoch }, slot) =>
-          isRunning && has(slots, slot) ? configEpoch : null,
+        epochOfClaim: ({ slots, configEpoch }, slot) => (has(slots, slot) ? configEpoch : null),
         ownerByGossip: (slot) => members.find(({ assigned }) => has(assigned, slot)),
       },
       withSentinels,

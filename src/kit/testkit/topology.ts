@@ -40,8 +40,6 @@ export interface Topology extends NodeRoles, SlotClaims<TestNode> {
   readonly kind: TopologyKind;
   /** The members that have keys, which Sentinels do not. The array is changed in place. */
   readonly dataNodes: readonly TestNode[];
-  /** The current primary of a standalone server or Sentinel group. A cluster has none. */
-  readonly primary?: TestNode;
   /** Where clients reach the primary; null in a cluster. */
   readonly endpoint: { readonly port: number; readonly primary: TestNode } | null;
   /** The addresses to give a client. */

@@ -5,6 +5,7 @@ import type { BusLink } from '../cluster/bus/bus-link.js';
 import type { BusMessage } from '../cluster/bus/message.js';
 import type { AdvertisedAddresses } from '../cluster/describe/endpoint.js';
 import type { PreconfiguredState } from '../cluster/membership/formed-view.js';
+import { identityOf, type NodeIdentity } from '../cluster/membership/node-identity.js';
 import type { ConfigFile } from '../commands/context.js';
 import type {
   BlockingConnection,
@@ -141,7 +142,7 @@ export class NodeProcess implements NodeHost {
   /** Between holdClients() and releaseClients(): the blocked clients. */
   #heldWaiters: readonly Waiter[] | null = null;
   /** What the node was when it last ended; null before. */
-  lastIdentity: { readonly id: string; readonly isReplica: boolean } | null = null;
+  lastIdentity: NodeIdentity | null = null;
 
   constructor(network: Network, random: Random, options: NodeProcessOptions, observer: ProcessObserver) {
     this.network = network;
@@ -338,7 +339,7 @@ export class NodeProcess implements NodeHost {
     this.#sendWaitingMigration?.();
     this.network.makeLazyConnections(this.name);
     const myself = node.cluster?.state.myself;
-    if (myself !== undefined) this.lastIdentity = { id: myself.id, isReplica: myself.isReplica };
+    if (myself !== undefined) this.lastIdentity = identityOf(myself);
     this.#node = null;
     this.#ended = node;
     this.network.processes.delete(this);

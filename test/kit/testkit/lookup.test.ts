@@ -142,18 +142,16 @@ describe('the handle of a node that is gone', () => {
     expect(replica!.replicas).toEqual([victim]);
   });
 
-  it('reports its last role when no other node is running', async () => {
+  it('reports its last role and slots when no other node is running', async () => {
     const cluster = await startStill({ masters: 1, replicas: 1 });
     const [master, replica] = cluster.nodes;
     await replica!.kill();
     await master!.kill();
     expect(cluster.nodes.map(({ role }) => role)).toEqual(['master', 'replica']);
-    expect(cluster.nodes.map(({ slots }) => slots)).toEqual([[], []]);
+    expect(cluster.nodes.map(({ slots }) => slots)).toEqual([[[0, 16_383]], []]);
     expect(cluster.masters).toEqual([]);
     expect(cluster.replicas).toEqual([]);
-    expect(() => cluster.nodeForSlot(0)).toThrow(
-      expect.objectContaining(failure('NO_SUCH_NODE', 'no node serves slot 0')),
-    );
+    expect(cluster.nodeForSlot(0)).toBe(master);
   });
 
   it('has the new id after CLUSTER RESET HARD', async () => {

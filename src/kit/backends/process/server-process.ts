@@ -8,6 +8,7 @@ import type { TopologyKind } from '../../../api/capabilities.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { holdProcessFor } from '../../../runtime/natives.js';
+import { identityOf } from '../../../server/cluster/membership/node-identity.js';
 import { Config } from '../../../server/config/config.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
 import { commandTableOf } from '../../../server/modules/command-table.js';
@@ -265,7 +266,7 @@ export abstract class ServerProcess implements RelayHost {
   protected disconnect(lastWork?: (control: ServerCommands) => Promise<void>): void {
     const { node } = this;
     const myself = node.cluster?.state.myself;
-    if (myself !== undefined) this.lastIdentity = { id: myself.id, isReplica: myself.isReplica };
+    if (myself !== undefined) this.lastIdentity = identityOf(myself);
     this.#node = null;
     node.polling = null;
     node.relay.stop();

@@ -4,6 +4,7 @@ import type { TopologyKind } from '../../../api/capabilities.js';
 import { noSuchNode } from '../../../api/node-directory.js';
 import type { ClusterStateMessage, NodeStateMessage } from '../../../api/protocol.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
+import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import type { SentinelGroup } from '../../topologies/sentinel/sentinel-group.js';
@@ -73,9 +74,15 @@ function nodeState(cluster: Deployment, node: TestNode, keys: NodeKeys): NodeSta
     master: master === null ? null : keys.keyOf(master),
     slots,
     assigned: node.isRunning ? [] : assignedTo(node, cluster),
-    configEpoch: node.isRunning ? (node.instance.node.cluster?.state.myself.configEpoch ?? 0) : 0,
+    configEpoch: stateOf(node)?.myself.configEpoch ?? epochOfSlots(node, cluster),
     connectionCount,
   };
+}
+
+/** The config epoch with which a stopped node keeps its slots; 0 if it has none. */
+function epochOfSlots(node: TestNode, { parts }: Deployment): number {
+  const slot = node.slots[0]?.[0];
+  return slot === undefined ? 0 : (parts.topology.epochOfClaim(node, slot) ?? 0);
 }
 
 /** The slots that other nodes still assign to a stopped node. */

@@ -11,8 +11,8 @@ import {
   toByteString,
 } from '../../../server/resp/byte-string.js';
 import { sha1 } from '../../../server/structures/sha1.js';
+import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { stateOf } from '../../topologies/cluster/cluster-state-of.js';
 import type { Deployment } from '../../topologies/deployment.js';
 import { BuiltInReader } from './built-in-reader.js';
 import { type KeyFacts, type KeyReader, LONGEST_VALUE, PAGE_SIZE, pageOffset } from './key-reader.js';

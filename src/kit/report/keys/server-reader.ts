@@ -8,9 +8,9 @@ import { type ByteString, byteStringToBytes, bytesToByteString } from '../../../
 import { globMatches } from '../../../server/structures/glob.js';
 import { within } from '../../backends/process/real-time.js';
 import { scanKeys } from '../../testkit/data/scan-keys.js';
+import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import { CommandClient } from '../../testkit/nodes/command-client.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { stateOf } from '../../topologies/cluster/cluster-state-of.js';
 import {
   type KeyFacts,
   type KeyReader,

@@ -13,7 +13,7 @@ const WRITES = 'It affects one master only. Send it to every master.';
  * A server whose commands are checked for cluster hazards. It is a TestNode, or a built-in server that the
  * `run` command has started in place of a redis-server process or a container.
  */
-export interface WatchedNode extends Pick<TestNode, 'process' | 'master' | 'slots'> {
+export interface WatchedNode extends Pick<TestNode, 'process' | 'master' | 'slots' | 'isRunning'> {
   readonly instance: Pick<TestNode['instance'], 'node'>;
 }
 
@@ -76,7 +76,8 @@ export class SingleNodeCalls {
     this.#byCommand.set(command, { calls, keys });
     calls.set(master, (calls.get(master) ?? 0) + 1);
     for (const pattern of patterns) if (keys.size < MAX_EXAMPLES) keys.add(exampleOf(pattern));
-    const masters = this.#nodes.filter(({ slots }) => slots.length > 0);
+    // No client can send the command to a stopped master.
+    const masters = this.#nodes.filter(({ isRunning, slots }) => isRunning && slots.length > 0);
     // A client that sends to all masters also reaches those without slots.
     if (masters.length > 0 && !masters.includes(master)) calls.delete(master);
     if (masters.every((one) => (calls.get(one) ?? 0) > 0))

@@ -165,14 +165,17 @@ export class TestNode extends ShownNode {
     return this.#instance.isRunning;
   }
 
-  /** The node's role in its own view or, while it is stopped, in that of the other nodes. */
+  /**
+   * The node's role in its own view. A stopped node keeps its role, slots, master and replicas until a
+   * failover or a move changes them.
+   */
   get role(): 'master' | 'replica' {
     return this.#owner.topology.isReplica(this) ? 'replica' : 'master';
   }
 
   /**
-   * The hash slots that the node serves, as ascending inclusive ranges. Empty for a replica and without
-   * cluster mode.
+   * The hash slots that the node serves, as ascending inclusive ranges. Empty for a replica, for a stopped
+   * master that has been replaced, and without cluster mode.
    */
   get slots(): SlotRanges {
     return this.#owner.topology.slotsOf(this);

@@ -5,6 +5,7 @@ import { invalid, show } from '../../../base/arguments.js';
 import { ConfigError } from '../../../server/config/config-error.js';
 import { chooseVersion } from '../../../server/io/choose-version.js';
 import { listOf } from '../../testkit/faults/message-filter.js';
+import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { hasZones } from '../../testkit/nodes/zones.js';
@@ -15,7 +16,6 @@ import type {
   ReshardOptions,
   RollingReplaceOptions,
 } from '../../testkit/types.js';
-import { stateOf } from './cluster-state-of.js';
 import type { ClusterKit } from './cluster-topology.js';
 import { failover } from './moves/failover.js';
 import { lacksElection } from './moves/failover-plan.js';
@@ -64,20 +64,8 @@ export async function addNode(kit: ClusterKit, options: AddNodeOptions = {}): Pr
   return node;
 }
 
-/**
- * Whether a failover has given all of this master's slots to another node. A master that is frozen or cut off
- * goes on claiming them.
- */
-function isReplaced({ members, topology }: ClusterKit, node: TestNode): boolean {
-  const isTaken = (slot: number): boolean => {
-    const epoch = topology.epochOfClaim(node, slot);
-    return epoch !== null && members.some((other) => (topology.epochOfClaim(other, slot) ?? 0) > epoch);
-  };
-  return node.slots.length > 0 && slotsOf(node).every(isTaken);
-}
-
 function actingMasters(kit: ClusterKit): TestNode[] {
-  return kit.nodes.masters.filter((master) => !isReplaced(kit, master));
+  return kit.nodes.masters.filter((master) => !kit.nodes.isReplaced(master));
 }
 
 /** The master that serves the node's shard now. */
@@ -88,7 +76,7 @@ function actingMasterOf(kit: ClusterKit, node: TestNode): TestNode | null {
     const slot = stateOf(node)?.myself.replicaOf?.slots.ranges[0]?.[0];
     return slot === undefined ? (master?.master ?? master) : kit.nodes.nodeForSlot(slot);
   }
-  if (!isReplaced(kit, master)) return master;
+  if (!kit.nodes.isReplaced(master)) return master;
   return kit.nodes.nodeForSlot(slotsOf(master)[0] as number);
 }
 
@@ -99,8 +87,11 @@ function actingMasterOf(kit: ClusterKit, node: TestNode): TestNode | null {
 export async function removeNode(kit: ClusterKit, node: TestNode, successor?: TestNode): Promise<void> {
   const call = 'removeNode()';
   await untilSettled(kit);
+  // Some node must be running, because the others have to forget the node.
+  if (!kit.members.some(({ isRunning }) => isRunning))
+    invalid(call, 'no node is running; restart() one first');
   const others = actingMasters(kit).filter((master) => master !== node && master.state === 'running');
-  const slots = isReplaced(kit, node) ? [] : slotsOf(node);
+  const slots = kit.nodes.isReplaced(node) ? [] : slotsOf(node);
   if (slots.length > 0) {
     if (others.length === 0)
       invalid(call, `${node.name} is the last running master. Add another master to take its slots.`);
@@ -118,9 +109,6 @@ export async function removeNode(kit: ClusterKit, node: TestNode, successor?: Te
       })),
     );
   }
-  // Some node must be running, because a stopped node's slots are known only from the views of the others.
-  if (!kit.members.some(({ isRunning }) => isRunning))
-    invalid(call, 'no node is running; restart() one first');
   const newMaster =
     successor ?? others.toSorted((one, other) => one.replicas.length - other.replicas.length)[0] ?? null;
   await leave(kit, node, node.role === 'master' || slots.length > 0 ? newMaster : null);
@@ -184,7 +172,7 @@ export async function rollingReplace(
   // First replace the masters that have lost their slots in a failover. The node that took over from such a
   // master may have no replica. Replica migration would otherwise move a replica to it that we have just
   // added to a different shard.
-  const deposed = kit.nodes.masters.filter((master) => isReplaced(kit, master));
+  const deposed = kit.nodes.masters.filter((master) => kit.nodes.isReplaced(master));
   for (const replaced of [...deposed, ...kit.nodes.replicas, ...actingMasters(kit)]) {
     const isEmpty = replaced.role === 'master' && lacksElection(replaced, kit.backend);
     const master = isEmpty ? null : actingMasterOf(kit, replaced);

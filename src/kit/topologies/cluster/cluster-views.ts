@@ -9,12 +9,12 @@ import { asAnnouncedIp } from '../../../server/cluster/membership/announced-addr
 import { until } from '../../../server/releases/since.js';
 import { Fault } from '../../testkit/faults/fault.js';
 import { listOf } from '../../testkit/faults/message-filter.js';
+import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import { runOn } from '../../testkit/nodes/operator.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import { zoneDirective } from '../../testkit/nodes/zones.js';
 import type { MissedNews } from '../../testkit/types.js';
 import { isOutOfTouch, isStarting } from '../replication.js';
-import { stateOf } from './cluster-state-of.js';
 import type { ClusterKit } from './cluster-topology.js';
 import { checkMaster } from './moves/node-commands.js';
 import { problemApartFromLag, untilOkApartFromLag, untilSettled } from './moves/settling.js';

@@ -57,13 +57,16 @@ export class Cluster extends Deployment {
     super(foundation, services, (kit) => new ClusterTopology(kit, shape));
   }
 
-  /** The running nodes that consider themselves masters, in the order of `nodes`. */
+  /**
+   * The nodes that are not stopped and consider themselves masters, in the order of `nodes`. A master that is
+   * frozen or cut off stays in the list even after a failover, until it learns that it has been replaced.
+   */
   get masters(): TestNode[] {
     return this.parts.nodes.masters;
   }
 
   /**
-   * The running master that serves a slot or, if there is none, the node that the others still list as its owner.
+   * The master that owns a slot, running or not. If several claim it, the greatest config epoch wins.
    * @throws RedisTestClusterError NO_SUCH_NODE for an unassigned slot; INVALID_SLOT.
    */
   nodeForSlot(slot: number): TestNode {
@@ -107,8 +110,9 @@ export class Cluster extends Deployment {
   /**
    * Fails a shard over and waits until all nodes without a stale view know. It waits at most the node timeout for partitioned nodes.
    *
-   * It refuses a paused master and, on Redis, one without slots. A stopped master needs `force` or `takeover`. If the master
-   * is cut off, `graceful` waits for the automatic failover instead, which can lose writes.
+   * A stopped or paused master needs `force` or `takeover`, and a paused one becomes a replica once it is
+   * resumed. On Redis, a master without slots is refused. If the master is cut off, `graceful` waits for the
+   * automatic failover instead, which can lose writes.
    * @param target the shard's master, or the replica to promote.
    * @returns the promoted and the demoted node, the elapsed virtual time, and the partition of `oldMaster:
    *   'partitioned'`.

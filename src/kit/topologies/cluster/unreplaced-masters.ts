@@ -4,9 +4,9 @@ import type { ClusterState } from '../../../server/cluster/cluster-state.js';
 import { isDataTooOld } from '../../../server/cluster/failover/election.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
 import type { Kit } from '../../testkit/kit.js';
+import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
-import { stateOf } from './cluster-state-of.js';
-import { cutOffNodes, hasSlots } from './majority-side.js';
+import { cutOffNodes } from './majority-side.js';
 
 const FORCE = "use failover(replica, { mode: 'force' })";
 
@@ -14,10 +14,7 @@ const FORCE = "use failover(replica, { mode: 'force' })";
 export function unreplacedMasters(kit: Kit): TestNode[] {
   const cutOff = cutOffNodes(kit);
   const isUp = (node: TestNode): boolean => node.state === 'running' && !cutOff.has(node);
-  const views = kit.members.filter(isUp).flatMap((node) => stateOf(node) ?? []);
-  return kit.members.filter(
-    (node) => !isUp(node) && node.role === 'master' && views.every((view) => hasSlots(view, node)),
-  );
+  return kit.members.filter((node) => !isUp(node) && node.slots.length > 0 && !kit.nodes.isReplaced(node));
 }
 
 /**
@@ -25,11 +22,10 @@ export function unreplacedMasters(kit: Kit): TestNode[] {
  * could be elected. It returns nothing for a failover that only needs more time.
  */
 export function electionObstacles(kit: Kit): string[] {
-  const views = kit.members.flatMap((node) => (node.state === 'running' && stateOf(node)) || []);
-  // Without a running node, a stopped one's master is unknown.
-  if (views.length === 0) return [];
+  // While all nodes are down, it is not a replica that keeps the cluster from recovering.
+  if (!kit.members.some(({ state }) => state === 'running')) return [];
   return unreplacedMasters(kit).flatMap((master) => {
-    const replicas = kit.members.filter((node) => isReplicaOf(master, node, views));
+    const { replicas } = master;
     if (replicas.length === 0)
       return `The master ${master.name} has no replica that could take over. Bring it back, or give it a replica before the crash: start the cluster with replicas, and restart() a master that a failover has replaced.`;
     const lines = replicas.flatMap((replica) => {
@@ -38,12 +34,6 @@ export function electionObstacles(kit: Kit): string[] {
     });
     return lines.length === replicas.length ? lines : [];
   });
-}
-
-/** Unlike `master.replicas`, this also finds a stopped replica while the cluster is down. */
-function isReplicaOf(master: TestNode, node: TestNode, views: readonly ClusterState[]): boolean {
-  const own = stateOf(node);
-  return (own === null ? views : [own]).some((view) => view.nodes.get(node.id)?.replicaOf?.id === master.id);
 }
 
 /** Why the replica cannot be elected, as the end of a sentence and a remedy; null if it can. */

@@ -6,6 +6,7 @@ import type { ClusterState } from '../../../../server/cluster/cluster-state.js';
 import { SLOT_COUNT } from '../../../../server/cluster/constants.js';
 import type { SlotRanges } from '../../../../server/cluster/slots/slot-bitmap.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
+import { stateOf } from '../../nodes/cluster-state-of.js';
 import type { TestNode } from '../../nodes/test-node.js';
 
 export class Masters {
@@ -81,10 +82,6 @@ export class Masters {
       }
     }
   }
-}
-
-export function stateOf(node: TestNode): ClusterState | null {
-  return node.instance.node.cluster?.state ?? null;
 }
 
 /** The slots whose keys a master holds. A standalone server has the keys of all slots. */

@@ -7,10 +7,11 @@ import type { BufferReply, CommandArgument } from '../../../../api/types/nodes.j
 import { invalid, show } from '../../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../../base/error.js';
 import type { Kit } from '../../kit.js';
+import { stateOf } from '../../nodes/cluster-state-of.js';
 import { CommandClient } from '../../nodes/command-client.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { awaitReply } from '../../time/await-reply.js';
-import { databasesRemedy, stateOf } from '../snapshot/masters.js';
+import { databasesRemedy } from '../snapshot/masters.js';
 
 export type Command = readonly CommandArgument[];
 
@@ -146,7 +147,7 @@ export class KeyRouter {
   /** Finds the target of a redirect by its id, because the address in the error may be an announced one. */
   #follow(routed: Routed, error: Error): Routed {
     const slot = slotForKey(routed.request.key);
-    const slots = routed.node.isRunning ? stateOf(routed.node)?.slots : undefined;
+    const slots = stateOf(routed.node)?.slots;
     const importer = error.message.startsWith('ASK') ? slots?.migratingTo.get(slot) : undefined;
     const id = (importer ?? slots?.ownerOf(slot))?.id;
     const node = this.#kit.nodes.nodes.find((one) => one.id === id) ?? this.#refused(routed, error);

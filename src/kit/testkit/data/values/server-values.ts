@@ -5,9 +5,10 @@ import type { BufferReply } from '../../../../api/types/nodes.js';
 import { JSON_TYPE } from '../../../../server/modules/json/type-name.js';
 import { type ByteString, bytesToByteString } from '../../../../server/resp/byte-string.js';
 import type { Kit } from '../../kit.js';
+import { stateOf } from '../../nodes/cluster-state-of.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { scanKeys } from '../scan-keys.js';
-import { type Masters, stateOf } from '../snapshot/masters.js';
+import type { Masters } from '../snapshot/masters.js';
 import { type Command, KeyRouter } from './key-router.js';
 import { type BytePair, pairOf, scoredMember, sortedFields, sortedMembers } from './sorted-values.js';
 

@@ -9,8 +9,8 @@ import { JsonError } from '../../../../server/modules/json/errors.js';
 import { parseJson } from '../../../../server/modules/json/parse-json.js';
 import { toByteString } from '../../../../server/resp/byte-string.js';
 import type { Kit } from '../../kit.js';
+import { stateOf } from '../../nodes/cluster-state-of.js';
 import type { TestNode } from '../../nodes/test-node.js';
-import { stateOf } from '../snapshot/masters.js';
 import { type Command, type KeyRequest, KeyRouter } from './key-router.js';
 import { commandsOf } from './write-commands.js';
 

@@ -10,9 +10,9 @@ import { realNowMs } from '../../../../runtime/natives.js';
 import { SlotBitmap } from '../../../../server/cluster/slots/slot-bitmap.js';
 import { isSince } from '../../../../server/releases/since.js';
 import type { Kit } from '../../../testkit/kit.js';
+import { stateOf } from '../../../testkit/nodes/cluster-state-of.js';
 import { pipelineOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { stateOf } from '../cluster-state-of.js';
 import { hearsOfMove } from './membership.js';
 import { keysOfSlot, setSlots } from './node-commands.js';
 

@@ -3,9 +3,9 @@
 import { RedisTestClusterError } from '../../../../base/error.js';
 import { inValkey } from '../../../../server/releases/since.js';
 import type { Kit } from '../../../testkit/kit.js';
+import { stateOf } from '../../../testkit/nodes/cluster-state-of.js';
 import { runOn } from '../../../testkit/nodes/operator.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
-import { stateOf } from '../cluster-state-of.js';
 import { keysOfSlot, migrateKeys, setSlots } from './node-commands.js';
 import { untilSettled } from './settling.js';
 

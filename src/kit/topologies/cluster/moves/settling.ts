@@ -6,9 +6,9 @@
 import type { ClusterState } from '../../../../server/cluster/cluster-state.js';
 import { ELECTION_TIMEOUT_MIN_MS, SLOT_COUNT } from '../../../../server/cluster/constants.js';
 import type { Kit } from '../../../testkit/kit.js';
+import { stateOf } from '../../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../../testkit/nodes/test-node.js';
 import { hasStreamFault, isHeldBack, isOutOfTouch, isStarting, syncProblem } from '../../replication.js';
-import { stateOf } from '../cluster-state-of.js';
 import { disagreement, readinessProblem } from '../readiness.js';
 
 /**

@@ -1,0 +1,9 @@
+/** A node's own view of its cluster. */
+
+import type { ClusterState } from '../../../server/cluster/cluster-state.js';
+import type { TestNode } from './test-node.js';
+
+/** The node's own view of the cluster; null while the node is stopped, and without cluster mode. */
+export function stateOf({ instance }: TestNode): ClusterState | null {
+  return instance.isRunning ? (instance.node.cluster?.state ?? null) : null;
+}

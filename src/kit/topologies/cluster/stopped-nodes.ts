@@ -1,0 +1,63 @@
+/** The place of a stopped node in its cluster, which it keeps until a failover or a move changes it. */
+
+import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
+import type { NodeIdentity } from '../../../server/cluster/membership/node-identity.js';
+import type { Core } from '../../testkit/core.js';
+import { SlotBitmap, type SlotRanges, slotsIn } from '../../../server/cluster/slots/slot-bitmap.js';
+import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
+import type { TestNode } from '../../testkit/nodes/test-node.js';
+
+type Cluster = Pick<Core, 'members' | 'isStopped'>;
+
+/** A node's role, master and slots in one view of the cluster. */
+export type Place = ClusterNode | NodeIdentity;
+
+/**
+ * A stopped node's entry in the view of a healthy node. If no node is healthy, it is the node's own entry at
+ * the time when it stopped. Null if the cluster has forgotten or removed the node, and after stop().
+ */
+export function placeOfStopped({ members, isStopped }: Cluster, node: TestNode): Place | null {
+  const { id } = node;
+  let isDown = true;
+  for (const viewer of members) {
+    const view = viewer.state === 'running' ? stateOf(viewer) : null;
+    if (view?.ok !== true) continue;
+    const seen = view.nodes.get(id);
+    if (seen !== undefined) return seen;
+    isDown = false;
+  }
+  return isDown && !isStopped && members.includes(node) ? node.instance.lastIdentity : null;
+}
+
+/** Returns a function that tells whether a stopped node keeps one of the slots that `place` lists. */
+function slotTestOf(cluster: Cluster, node: TestNode, place: Place): (slot: number) => boolean {
+  // The last claims of other stopped nodes count only if no healthy node can tell which of them has won.
+  const isOwnView = place === node.instance.lastIdentity;
+  const rivals = cluster.members.flatMap((other) => {
+    const rival = stateOf(other)?.myself ?? (isOwnView ? other.instance.lastIdentity : null);
+    return other !== node && rival !== null && rival.configEpoch > place.configEpoch ? rival : [];
+  });
+  return (slot) => !rivals.some(({ slots }) => slots.has(slot));
+}
+
+/** The slots of a stopped node, without those that another node has taken with a greater config epoch. */
+export function slotsOfStopped(cluster: Cluster, node: TestNode): SlotRanges {
+  const place = placeOfStopped(cluster, node);
+  if (place === null || place.isReplica) return [];
+  const isKept = slotTestOf(cluster, node, place);
+  const slots = new SlotBitmap();
+  for (const slot of slotsIn(place.slots.ranges)) if (isKept(slot)) slots.add(slot);
+  return slots.ranges;
+}
+
+/**
+ * The config epoch with which a stopped node keeps a slot; null if it does not. It is the epoch that the
+ * running nodes have heard of, so a promotion of which none of them knows does not count against them.
+ */
+export function epochOfStopped(cluster: Cluster, node: TestNode, slot: number): number | null {
+  const place = placeOfStopped(cluster, node);
+  if (place?.slots.has(slot) !== true || !slotTestOf(cluster, node, place)(slot)) return null;
+  const viewers = cluster.members.filter(({ state }) => state === 'running');
+  if (viewers.length === 0) return place.configEpoch;
+  return Math.max(...viewers.map((viewer) => stateOf(viewer)?.nodes.get(place.id)?.configEpoch ?? 0));
+}

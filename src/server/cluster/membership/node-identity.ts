@@ -1,0 +1,22 @@
+/** A node's id and its place in the cluster, which outlast its process. */
+import type { SlotSet } from '../slots/slot-bitmap.js';
+import type { ClusterNode } from './cluster-node.js';
+
+export interface NodeIdentity {
+  readonly id: string;
+  readonly isReplica: boolean;
+  readonly replicaOf: { readonly id: string } | null;
+  readonly slots: SlotSet;
+  readonly configEpoch: number;
+}
+
+/** Copies the identity from a node's entry. Keeping the entry itself would keep the node's memory too. */
+export function identityOf({ id, isReplica, replicaOf, slots, configEpoch }: ClusterNode): NodeIdentity {
+  return {
+    id,
+    isReplica,
+    replicaOf: replicaOf && { id: replicaOf.id },
+    slots: slots.snapshot(),
+    configEpoch,
+  };
+}
