@@ -4,7 +4,10 @@
  * has no private fields, so an inherited getter would throw.
  */
 
-/** An own property that is not enumerable. Its value is a function, because a copy shares functions. */
+/**
+ * An own property that is not enumerable. Its value is a function, because a copy shares functions. It is
+ * writable only on a copy for a diff, because vitest makes all properties of its copies writable.
+ */
 export const ORIGINAL = '_original';
 
 interface Copyable {
@@ -21,7 +24,8 @@ const preparedPrototypes = new WeakSet<object>();
 
 /** Makes the getters of an object work on its copies. Call it in the constructor. */
 export function supportCopies(original: object): void {
-  Object.defineProperty(original, ORIGINAL, { value: () => original });
+  // It is configurable, so that a user's Proxy may return a bound function for it.
+  Object.defineProperty(original, ORIGINAL, { value: () => original, configurable: true });
   let prototype: object = Object.getPrototypeOf(original);
   while (prototype !== Object.prototype && !preparedPrototypes.has(prototype)) {
     preparedPrototypes.add(prototype);
@@ -30,7 +34,7 @@ export function supportCopies(original: object): void {
   }
 }
 
-/** Returns the object from which this copy was made, or the object itself if it is no copy. */
+/** Returns the object behind a copy or a wrapper, or the object itself if it is neither. */
 export function originalOfCopy<Given extends object>(given: Given): Given {
   return ((given as Copyable)[ORIGINAL]?.() as Given | undefined) ?? given;
 }
@@ -41,10 +45,16 @@ function wrapGetters(prototype: object): void {
     Object.defineProperty(prototype, name, {
       get(this: object): unknown {
         const original = originalOfCopy(this);
-        return original === this ? get.call(this) : showIn(this, name, get.call(original));
+        const value = get.call(original);
+        return original !== this && isForDiff(this) ? showIn(this, name, value) : value;
       },
     });
   }
+}
+
+/** False for a user's wrapper, such as a Proxy or the result of Object.create(), whose getters must stay live. */
+function isForDiff(copy: object): boolean {
+  return Object.getOwnPropertyDescriptor(copy, ORIGINAL)?.writable === true;
 }
 
 /** Adds a property to a copy, so that the diff prints it in place of the summary of toJSON(). */
@@ -66,5 +76,6 @@ function copyOf(value: unknown): unknown {
   if (original === undefined && prototype !== Object.prototype) return value;
   const copy = Object.fromEntries(Object.entries(value).map(([name, part]) => [name, copyOf(part)]));
   if (original === undefined) return copy;
-  return Object.setPrototypeOf(Object.defineProperty(copy, ORIGINAL, { value: original }), prototype);
+  Object.defineProperty(copy, ORIGINAL, { value: original, writable: true });
+  return Object.setPrototypeOf(copy, prototype);
 }

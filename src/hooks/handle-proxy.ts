@@ -17,8 +17,10 @@ export function handleProxy<C extends object>(call: string, prototype: C, curren
       `${call}: '${property}' was read while nothing is running. Use the handle only in tests, and in hooks after beforeAll. If your application needs its address on import, see "Test your application" in node_modules/redis-test-cluster/docs/applications.md.`,
     );
   };
-  // The own property makes vitest's copy for a diff refer to the current cluster.
-  return new Proxy(Object.create(prototype, { [ORIGINAL]: { configurable: true } }) as C, {
+  // The own property makes vitest's copy for a diff refer to the current cluster. It has a getter, because the
+  // trap could not replace a value after Object.freeze().
+  const own = { [ORIGINAL]: { get: () => undefined, configurable: true } };
+  return new Proxy(Object.create(prototype, own) as C, {
     get: (_target, property) => {
       const running = cluster(property);
       const value: unknown = Reflect.get(running, property, running);
