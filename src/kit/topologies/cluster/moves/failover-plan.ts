@@ -36,7 +36,8 @@ export function planFailover(kit: Kit, node: TestNode, options: FailoverOptions)
     );
   const master = node.role === 'master' ? node : node.master;
   if (master === null) return invalid(CALL, `${node.name} is a replica whose master is not in this cluster`);
-  if (master.state === 'paused') invalid(CALL, `${master.name} is paused; resume() it first`);
+  const needsMaster = mode === 'graceful' || mode === 'crash' || options.after !== undefined;
+  if (master.state === 'paused' && needsMaster) invalid(CALL, `${master.name} is paused; resume() it first`);
   if (!master.isRunning && (mode === 'graceful' || mode === 'crash' || oldMaster === 'partitioned'))
     invalid(CALL, `${master.name} is not running; use mode: 'force' or 'takeover', or waitFor('ok')`);
   if (!master.isRunning && options.oldMaster === 'replica')

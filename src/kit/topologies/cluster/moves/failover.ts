@@ -322,9 +322,13 @@ class Failover {
     );
   }
 
-  /** Whether a staleView() fault or a partition keeps the node `viewer` from learning of the promotion. */
+  /** Whether a freeze, a staleView() fault or a partition keeps the node `viewer` from learning of the promotion. */
   #cannotHearOf(promoted: TestNode, viewer: TestNode): boolean {
-    return viewer.instance.busFilter !== null || this.#kit.links.separates('bus', promoted, viewer);
+    return (
+      viewer.state === 'paused' ||
+      viewer.instance.busFilter !== null ||
+      this.#kit.links.separates('bus', promoted, viewer)
+    );
   }
 
   #isSeenByAll(promoted: TestNode): boolean {
