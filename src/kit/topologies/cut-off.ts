@@ -12,14 +12,14 @@ import type { TestNode } from '../testkit/nodes/test-node.js';
  * @param isCutOff whether a former primary cannot learn that it has been replaced.
  */
 export function withoutReplacedSide(
-  { members, links }: Pick<Kit, 'members' | 'links'>,
+  { members, links, nodes }: Pick<Kit, 'members' | 'links' | 'nodes'>,
   primary: TestNode,
   isCutOff: (former: TestNode) => boolean,
 ): readonly TestNode[] {
   if (!links.isCutting) return members;
   const reaches = (one: TestNode, other: TestNode): boolean => !links.separates('replication', one, other);
   const replaced = members.filter(
-    (node) => node !== primary && node.state === 'running' && node.role === 'master' && isCutOff(node),
+    (node) => node !== primary && node.state === 'running' && nodes.isReplaced(node) && isCutOff(node),
   );
   return members.filter(
     (node) =>

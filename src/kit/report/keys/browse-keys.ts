@@ -2,7 +2,6 @@
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import { RedisTestClusterError } from '../../../base/error.js';
-import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
 import {
   type ByteString,
@@ -188,24 +187,21 @@ function missingOf(
   failures: ReadonlyMap<TestNode, Failure>,
   slot?: number,
 ): UiMissing[] {
-  if (failures.size === 0) return [];
-  const isAllStopped = !cluster.nodes.some(({ isRunning }) => isRunning);
-  const { hasClusterMode } = TOPOLOGIES[cluster.parts.topology.kind];
-  // `node.slots` does not help here: it is empty for a stopped master while the cluster is down.
-  const owned = new Map<TestNode | null, [number, number][]>();
-  for (let one = slot ?? 0; one <= (slot ?? SLOT_COUNT - 1) && !isAllStopped; one++) {
-    const owner = ownerOf(cluster, one);
-    const ranges = owned.get(owner) ?? [];
-    const last = ranges.at(-1);
-    if (last?.[1] === one - 1) last[1] = one;
-    else ranges.push([one, one]);
-    owned.set(owner, ranges);
-  }
+  const { nodes, topology } = cluster.parts;
+  const { hasClusterMode } = TOPOLOGIES[topology.kind];
   return cluster.nodes.flatMap((node) => {
     const failure = failures.get(node);
-    if (failure === undefined || !(owned.has(node) || failure.what === 'types' || isAllStopped)) return [];
-    return { master: node.name, ...failure, slots: hasClusterMode ? (owned.get(node) ?? []) : [] };
+    if (failure === undefined) return [];
+    const slots = nodes.isReplaced(node) ? null : slotsWithin(node.slots, slot);
+    const hasKeys = slots !== null && (slots.length > 0 || !hasClusterMode);
+    return hasKeys || failure.what === 'types' ? { master: node.name, ...failure, slots: slots ?? [] } : [];
   });
+}
+
+/** Narrows a master's slots to the one that is searched, if the search names one. */
+function slotsWithin(ranges: SlotRanges, slot: number | undefined): SlotRanges {
+  if (slot === undefined) return ranges;
+  return ranges.some(([first, last]) => first <= slot && slot <= last) ? [[slot, slot]] : [];
 }
 
 /** The master that serves a slot. Without cluster mode, that is the primary. */

@@ -27,7 +27,8 @@ export interface MasterDump {
   readonly definitions?: readonly Definition[];
 }
 
-export function assemble(masters: Masters, dumps: readonly MasterDump[]): ClusterSnapshot {
+export function assemble(masters: Masters, all: readonly MasterDump[]): ClusterSnapshot {
+  const dumps = all.filter(({ node }) => masters.counts(node));
   const owned: DumpedKey[] = [];
   const imported = new Map<string, DumpedKey>();
   for (const { node, keys } of dumps) {

@@ -2,7 +2,6 @@
 import { hashSlotOfBytes } from '../../../../../fixtures/key-slot.js';
 import { type NodeDirectory, noSuchNode } from '../../../../api/node-directory.js';
 import { invalid } from '../../../../base/arguments.js';
-import type { ClusterState } from '../../../../server/cluster/cluster-state.js';
 import { SLOT_COUNT } from '../../../../server/cluster/constants.js';
 import type { SlotRanges } from '../../../../server/cluster/slots/slot-bitmap.js';
 import type { ByteString } from '../../../../server/resp/byte-string.js';
@@ -10,21 +9,26 @@ import { stateOf } from '../../nodes/cluster-state-of.js';
 import type { TestNode } from '../../nodes/test-node.js';
 
 export class Masters {
+  /** The masters to read and write. A replaced one is among them while it answers, so that restore() empties it. */
   readonly nodes: readonly TestNode[];
+  readonly #replaced: ReadonlySet<TestNode>;
   readonly #owners = new Array<TestNode | undefined>(SLOT_COUNT);
   /** The targets of migrating slots. */
   readonly #importers = new Map<number, TestNode>();
 
   /** @throws RedisTestClusterError INVALID_ARGUMENT if a master that holds data is stopped or paused. */
   constructor(call: string, deployment: NodeDirectory<TestNode>) {
-    const running = deployment.nodes.filter(({ isRunning }) => isRunning);
-    const views = running.map(stateOf).filter((state) => state !== null);
-    const masters = running.filter(({ role }) => role === 'master');
+    const { masters } = deployment;
     if (masters.length === 0)
       invalid(call, 'no master is running. Call restart() on it, or fail over to a replica.');
-    this.nodes = views.length === 0 ? [deployment.nodeForSlot(0)] : masters;
+    this.#replaced = new Set(masters.filter((node) => deployment.isReplaced(node)));
+    const hasData = (node: TestNode): boolean => this.counts(node) && node.slots.length > 0;
+    this.nodes = masters.some((node) => stateOf(node) !== null)
+      ? masters.filter((node) => node.state === 'running' || hasData(node))
+      : [deployment.nodeForSlot(0)];
+    const owners = this.nodes.filter((node) => this.counts(node));
     // Where two masters claim a slot, the greater config epoch wins, and then the earlier node.
-    for (const node of this.nodes.toReversed().sort((one, other) => epochOf(one) - epochOf(other))) {
+    for (const node of owners.reverse().sort((one, other) => epochOf(one) - epochOf(other))) {
       if (node.state !== 'running')
         invalid(
           call,
@@ -33,7 +37,12 @@ export class Masters {
       for (const [first, last] of slotsOf(node)) this.#owners.fill(node, first, last + 1);
     }
     for (const node of this.nodes) this.#noteMigrations(call, node);
-    if (this.#owners.includes(undefined)) this.#checkCoverage(call, views);
+    if (this.#owners.includes(undefined)) this.#checkCoverage(call, deployment);
+  }
+
+  /** False for a master that has been replaced, whose keys and functions are outdated. */
+  counts(node: TestNode): boolean {
+    return !this.#replaced.has(node);
   }
 
   /** Whether clients are served this node's copy of the key. A deposed master has keys that no client sees. */
@@ -69,7 +78,12 @@ export class Masters {
     }
   }
 
-  #checkCoverage(call: string, views: readonly ClusterState[]): void {
+  #checkCoverage(call: string, { nodes }: NodeDirectory<TestNode>): void {
+    // Outdated views come last, because they may name a former owner.
+    const isOutdated = (node: TestNode): number => Number(node.state === 'paused' || !this.counts(node));
+    const views = nodes
+      .toSorted((one, other) => isOutdated(one) - isOutdated(other))
+      .flatMap((node) => stateOf(node) ?? []);
     for (let slot = 0; slot < SLOT_COUNT; slot++) {
       if (this.#owners[slot] !== undefined) continue;
       for (const { slots } of views) {
