@@ -152,6 +152,9 @@ const TABLES: Readonly<Record<string, readonly Call[]>> = {
     BITCOUNT b 0 1 BIT more
     BITCOUNT b x 1
     BITCOUNT b 1 x
+    BITCOUNT b 3 x 3
+    BITCOUNT none 3 x 3
+    BITCOUNT none 3 3 3
     BITCOUNT b -1 -5
     BITCOUNT b -1 -5 bogus
     BITCOUNT b -9223372036854775808 9223372036854775807

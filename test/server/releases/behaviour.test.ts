@@ -23,6 +23,17 @@ const ANSWERS: readonly (readonly [
       others: '-ERR invalid cursor\r\n',
     },
   ],
+  [
+    ['SET k abc', 'BITCOUNT k 3 foo 3'],
+    {
+      ...on(['6.2', 'valkey-8.0', 'valkey-8.1', 'valkey-9.0', 'valkey-9.1'], '-ERR syntax error\r\n'),
+      others: '-ERR value is not an integer or out of range\r\n',
+    },
+  ],
+  [
+    ['BITCOUNT none 3 3 3'],
+    { ...on(['6.2', '7.0', '7.2', 'valkey-7.2'], ':0\r\n'), others: '-ERR syntax error\r\n' },
+  ],
   [['ZADD z 0x10 m'], { 'valkey-9.1': '-ERR value is not a valid float\r\n', others: ':1\r\n' }],
   [
     ['ZADD z 16 m', 'ZCOUNT z 0x10 +inf'],

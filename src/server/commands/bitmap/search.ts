@@ -1,7 +1,7 @@
 /** Looks through the bits of a string: BITCOUNT and BITPOS. https://redis.io/docs/latest/commands/bitcount/ */
 
 import type { RedisVersion } from '../../releases/releases.js';
-import { since } from '../../releases/since.js';
+import { inValkey, since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { BIT_NOT_ZERO_OR_ONE, NOT_AN_INTEGER, SYNTAX_ERROR } from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -21,8 +21,11 @@ function runBitcount(context: CommandContext, argv: readonly ByteString[]): Repl
   const { version } = context.node;
   const isNew = checksArgumentsFirst(version);
   const range =
-    argv.length === 3 && !needsNoEnd(version) ? SYNTAX_ERROR : parseRange(argv, 2, isNew, version);
+    argv.length === 3 && !needsNoEnd(version)
+      ? SYNTAX_ERROR
+      : parseRange(argv, 2, inValkey(version), version);
   if (range instanceof ErrorReply && isNew) return range;
+  if (!(range instanceof ErrorReply) && range.unit === null && isNew) return SYNTAX_ERROR;
   const value = stringForRead(context, argv[1]!);
   if (value === null) return 0;
   if (value instanceof ErrorReply) return value;
