@@ -23,6 +23,14 @@ function node(args, expected = 0) {
   return stdout;
 }
 
+/** Runs each `node` command of a script in package.json. @param {string} name @returns what they printed */
+function npmRun(name) {
+  return String(scripts[name])
+    .split(' && ')
+    .map((command) => node(command.split(' ').slice(1)))
+    .join('');
+}
+
 /** @param {string} file in test/run/programs @param {string} scenario @returns its result under `run` */
 function underRun(file, scenario) {
   return JSON.parse(node([CLI, 'run', '--', process.execPath, `test/run/programs/${file}`, scenario]));
@@ -65,8 +73,9 @@ async function untilStopped(json) {
 }
 
 const STEPS = {
-  'npm run build': () => node(scripts.build.split(' ').slice(1)),
-  'npm start': () => node(scripts.start.split(' ').slice(1)),
+  'npm run build': () => npmRun('build'),
+  'npm start': () =>
+    assert.match(npmRun('start'), /The failover took .*The same client read every key back/s),
   "README's first test, in vitest": () => {
     writeFileSync(
       `${WORK}/readme.test.ts`,
