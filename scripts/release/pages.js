@@ -5,8 +5,8 @@ import { filesIn } from '../build/cache.js';
 
 /** @param {string} root @returns {Map<string, string>} the texts by their paths, without the steps to install from a clone */
 export function publishedPages(root) {
-  const paths = ['README.md', 'CHANGELOG.md', 'docs', 'examples/README.md'].flatMap((path) =>
-    filesIn(root, path),
+  const paths = ['README.md', 'CHANGELOG.md', 'CHANGELOG-OLDER.md', 'docs', 'examples/README.md'].flatMap(
+    (path) => filesIn(root, path),
   );
   return new Map(
     paths

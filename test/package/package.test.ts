@@ -89,6 +89,7 @@ const PACKAGE_SOURCES = [
   'LICENSE',
   'README.md',
   'CHANGELOG.md',
+  'CHANGELOG-OLDER.md',
 ];
 
 const KNOWN_TO_EXAMPLES = `
@@ -149,6 +150,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
         'package.json',
         'LICENSE',
         'CHANGELOG.md',
+        'CHANGELOG-OLDER.md',
         'dist/src/index.js',
         'dist/src/index.cjs',
         'dist/src/index.d.ts',
