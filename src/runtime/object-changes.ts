@@ -94,6 +94,11 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
     purpose: 'Scoped fixtures are set up before the `beforeEach` hooks.',
   },
   {
+    object: "vitest's runner and its class",
+    properties: 'runTask onBeforeTryTask onAfterRunTask onAfterRunSuite',
+    purpose: 'A call belongs to its test, and cleanups run even if vitest fails to format an error.',
+  },
+  {
     object: 'A timer',
     properties: '_idleStart _idleTimeout _onTimeout',
     purpose:
