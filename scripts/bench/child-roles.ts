@@ -11,6 +11,7 @@ const ROLES = {
   failover: async () => (await import('./children/failover.js')).failOver,
   'idle-heap': async () => (await import('./children/idle-heap.js')).idleHeap,
   'long-advance': async () => (await import('./children/long-advance.js')).advanceLong,
+  'long-real-advance': async () => (await import('./children/long-advance.js')).advanceLongInRealTime,
   'outage-wait': async () => (await import('./children/outage-wait.js')).waitThroughOutages,
   'read-snapshot': async () => (await import('./children/read-snapshot.js')).seedFromDump,
   rollback: async () => (await import('./children/rollback.js')).rollBack,

@@ -1,5 +1,6 @@
-/** Suspended advances beside an idle BullMQ worker on a cluster. Needs --expose-gc. */
+/** Suspended advances beside an idle BullMQ worker on a cluster. advanceLong() needs --expose-gc. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { Queue, Worker } from 'bullmq';
 import { Cluster } from 'ioredis';
 import { importLibrary } from '../built-package.js';
@@ -47,4 +48,39 @@ export async function advanceLong([entry = '', count]: readonly string[]): Promi
   });
   await cluster.stop();
   return result;
+}
+
+/** The CPU times of one round without virtual time. */
+export interface RealTimeRound {
+  readonly plainHourMs: number;
+  readonly monthMs: number;
+  readonly tenMonthsMs: number;
+}
+
+/** @param args [entry of the built package, number of rounds] */
+export async function advanceLongInRealTime([entry = '', count]: readonly string[]): Promise<
+  RealTimeRound[]
+> {
+  const { startCluster } = await importLibrary(entry);
+  const cluster = await startCluster(3, 1, { seed: 1 });
+  const options = { connection: new Cluster(cluster.seeds), prefix: '{bull}' };
+  const [queue, worker] = [new Queue('mail', options), new Worker('mail', async () => undefined, options)];
+  const cpuMsOf = async (durationMs: number, suspend: boolean): Promise<number> => {
+    await cluster.whenBlocked();
+    const { cpuMs } = await costOf(() => cluster.advance(durationMs, { suspend }));
+    // The worker must still take a job.
+    await Promise.all([once(worker, 'completed'), queue.add('welcome', {})]);
+    return cpuMs;
+  };
+  const rounds: RealTimeRound[] = [];
+  while (rounds.length < Number(count))
+    rounds.push({
+      plainHourMs: await cpuMsOf(DAY_MS / 24, false),
+      monthMs: await cpuMsOf(30 * DAY_MS, true),
+      tenMonthsMs: await cpuMsOf(300 * DAY_MS, true),
+    });
+  await worker.close();
+  options.connection.disconnect();
+  await cluster.stop();
+  return rounds;
 }

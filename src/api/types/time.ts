@@ -38,7 +38,8 @@ export interface AdvanceOptions extends StepOptions {
   /**
    * Runs your code only in the first and the last minute (default false). The nodes live through all of the time, and each
    * timer that came due in between fires once. So repeated jobs are left out, and a long job can lose its lock.
-   * It has an effect only in virtual time and under `run`, and cannot be combined with `timers`.
+   * Without virtual time, your timers stay real, and the nodes read no commands in between. It has no effect on real
+   * servers or with `clock: 'follow'`, and cannot be combined with `timers`.
    * @example
    * await cluster.advance('30d', { suspend: true });
    */

@@ -336,6 +336,13 @@ export class ClientListener {
       socket.destroy();
       return;
     }
+    const order = socketOrderOf(this.#pump);
+    // A suspended client could send nothing on a new connection, so the directive `timeout` would close it.
+    if (order.isSuspended) {
+      socket.on('error', () => undefined);
+      order.onData(socket, () => socket.readable && this.#accept(socket, tls, welcome));
+      return;
+    }
     for (const listener of beforeAccept) listener(process.node);
     const refusal = this.#refusalOf(socket);
     if (refusal !== null) {

@@ -2,7 +2,7 @@
  * Restores the order in which clients acted on their sockets. Node.js reports the end of a socket one turn of the event loop
  * after its last data, even if both had arrived together. In between, another client's command would meet a connection that
  * is already closed, and a blocked one would take its job. So data that closely follows another socket's data waits for that
- * turn. A single client never waits.
+ * turn. A single client never waits, except while advance() with `suspend` keeps all data waiting.
  */
 import { nextTurn } from '../../runtime/natives.js';
 import type { RealTimePump } from './real-time-pump.js';
@@ -42,9 +42,25 @@ class SocketOrder {
   #openSockets = 0;
   #turn = 0;
   #isCounting = false;
+  #suspensions = 0;
 
   constructor(pump: RealTimePump) {
     this.#pump = pump;
+  }
+
+  get isSuspended(): boolean {
+    return this.#suspensions > 0;
+  }
+
+  /** Keeps what the clients send from the nodes until `work` has ended. That data is no traffic meanwhile. */
+  async suspendDuring(work: () => Promise<void>): Promise<void> {
+    this.#suspensions++;
+    try {
+      await work();
+    } finally {
+      this.#suspensions--;
+      this.flush();
+    }
   }
 
   onAccepted(socket: object): void {
@@ -60,11 +76,11 @@ class SocketOrder {
 
   onData(socket: object, run: () => void): void {
     const input: Input = { socket, turn: this.#turn, run, end: null };
-    if (this.#waiting.length === 0 && this.#mayRun(input)) this.#run(input);
+    if (this.#waiting.length === 0 && !this.isSuspended && this.#mayRun(input)) this.#run(input);
     else {
       this.#waiting.push(input);
       this.#lastWaiting.set(socket, input);
-      this.#pump.traffic++;
+      if (!this.isSuspended) this.#pump.traffic++;
     }
     this.#countTurns();
   }
@@ -96,7 +112,7 @@ class SocketOrder {
 
   /** Runs all waiting inputs now, because something that was read after them must not overtake them. */
   flush(): void {
-    if (this.#waiting.length === 0) return;
+    if (this.#waiting.length === 0 || this.isSuspended) return;
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#lastWaiting.clear();
@@ -133,7 +149,7 @@ class SocketOrder {
     if (this.#unconfirmed !== null && !this.#isRecent(this.#unconfirmed)) this.#unconfirmed = null;
     for (const [socket, acceptedIn] of this.#accepted)
       if (this.#turn - acceptedIn >= TURNS_AFTER_ACCEPT) this.#accepted.delete(socket);
-    if (this.#waiting.length > 0) this.#release();
+    if (this.#waiting.length > 0 && !this.isSuspended) this.#release();
     this.#countTurns();
   }
 

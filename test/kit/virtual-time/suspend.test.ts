@@ -129,7 +129,7 @@ it('keeps the timeout of inVirtualTime() during a suspension', async () => {
   );
 });
 
-it('is a plain advance() outside virtual time, and refuses fake timers', async () => {
+it('expires keys on time outside virtual time, and refuses fake timers', async () => {
   const nodes = await server({ clock: 'manual' });
   await nodes.primary.command('SET', 'key', 1, 'PX', DAY_MS + 5);
   await nodes.advance('1d', suspend);

@@ -4,6 +4,7 @@ import { Duplex } from 'node:stream';
 import { nextLoopTurn, type RealTimer, startClientTimer } from '../../../runtime/natives.js';
 import { cancelledWriteError } from '../../../runtime/net/system-errors.js';
 import type { RealTimePump } from '../../../server/io/real-time-pump.js';
+import { socketOrderOf } from '../../../server/io/socket-order.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { shakeHands } from '../../../server/virtual-network/client-handshake.js';
 import { type ClientInput, ClientLink } from '../../../server/virtual-network/client-link.js';
@@ -122,7 +123,10 @@ export class MemorySocket extends Duplex implements ClientSocket {
     // A flowing stream would emit the reply inside write(), before the client has queued its command.
     const wasFlowing = this.readableFlowing === true;
     if (wasFlowing) this.pause();
-    this.#pump.input(() => this.#link?.receive(chunk));
+    const order = socketOrderOf(this.#pump);
+    const receive = (): void => this.#link?.receive(chunk);
+    if (order.isSuspended) order.onData(this, receive);
+    else this.#pump.input(receive);
     if (wasFlowing) this.resume();
     if (this.#tcp?.isDisturbed === true && this.#tcp.client.unacknowledgedBytes > BUFFER_BYTES)
       this.#onRoom = done;
@@ -223,7 +227,7 @@ export class MemorySocket extends Duplex implements ClientSocket {
   #tellEnd(): void {
     if (this.#advertisedEnd) return;
     this.#advertisedEnd = true;
-    this.#pump.input(() => this.#link?.onClosed());
+    socketOrderOf(this.#pump).onEnd(this, () => this.#link?.onClosed());
   }
 }
 

@@ -1,6 +1,8 @@
 /** The options that would shorten what a test is waiting for, for messages about a timeout or a slow clock. */
+import type { Clients } from '../clients/clients.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
+import type { Time } from './time.js';
 import { clockOwners } from './time-control.js';
 
 /** The failure detection timeout that messages suggest, as the manual does. */
@@ -10,12 +12,24 @@ const USE_SUSPEND =
 
 export interface WaitingNodes extends Core {
   readonly links: { silences(traffic: 'replication', one: TestNode, other: TestNode): boolean };
+  readonly time: Pick<Time, 'wouldSuspendAt'>;
+  readonly clients: Pick<Clients, 'latestOf'>;
 }
 
 export function remediesFor(kits: readonly WaitingNodes[]): string[] {
   const running = kits.filter(({ isStopped }) => !isStopped);
-  const isAdvancing = running.some(({ pump }) => clockOwners.get(pump)?.couldSuspend === true);
-  return [...(isAdvancing ? [USE_SUSPEND] : []), ...new Set(running.flatMap(remedyForFailover))];
+  return [
+    ...(running.some(couldSuspend) ? [USE_SUSPEND] : []),
+    ...new Set(running.flatMap(remedyForFailover)),
+  ];
+}
+
+/** Outside virtual time, `suspend` helps only if clients send commands after the first minute of an advance. */
+function couldSuspend({ pump, members, clients, time }: WaitingNodes): boolean {
+  return (
+    clockOwners.get(pump)?.couldSuspend ??
+    members.some((node) => clients.latestOf(node).some(({ atMs }) => time.wouldSuspendAt(atMs)))
+  );
 }
 
 function remedyForFailover({ topology, links }: WaitingNodes): string[] {

@@ -49,6 +49,8 @@ export class Time {
   /** Moves the nodes' time. It is #virtual, unless the nodes are real servers with a clock of their own. */
   readonly #control: BackendTime;
   readonly #waits = new RealTimeWaits();
+  /** The pending advances outside virtual time that `suspend` would shorten, and the date it would begin at. */
+  readonly #unsuspended = new Set<{ readonly fromMs: number }>();
   /** The clock mode before the first pause() or resume(); null until then. */
   #firstMode: ClockMode | null = null;
   /** Jumps to the clients' deadlines with `clock: 'skipping'`; null in other modes. */
@@ -78,6 +80,11 @@ export class Time {
 
   get hasCommonClock(): boolean {
     return clockOwners.get(this.#kit.pump)?.isCommon === true;
+  }
+
+  /** Whether `suspend` would have kept a command at this date of the nodes out of a pending advance(). */
+  wouldSuspendAt(timeMs: number): boolean {
+    return [...this.#unsuspended].some(({ fromMs }) => timeMs > fromMs);
   }
 
   now(): number {
@@ -132,13 +139,26 @@ export class Time {
 
   async #advanceBy(durationMs: number, options: AdvanceOptions): Promise<void> {
     const skipsIdle = options.skipIdle ?? true;
-    const owner = clockOwners.get(this.#kit.pump);
+    const hasOwner = clockOwners.has(this.#kit.pump);
+    const canSuspend =
+      durationMs > 2 * AWAKE_MS && options.timers === undefined && (hasOwner || this.#movesOwnClock);
     const advance = () =>
-      options.suspend && owner !== undefined && durationMs > 2 * AWAKE_MS
-        ? this.#virtual.advanceSuspended(owner, durationMs, skipsIdle)
+      options.suspend && canSuspend
+        ? this.#virtual.advanceSuspended(durationMs, skipsIdle)
         : this.#control.advanceBy(durationMs, inStep(options), skipsIdle);
-    await (durationMs > 0 && options.timers === undefined ? this.twoClocks.during(advance) : advance());
+    const unsuspended = { fromMs: this.#control.nowMs + AWAKE_MS };
+    if (canSuspend && !hasOwner && !options.suspend) this.#unsuspended.add(unsuspended);
+    try {
+      await (durationMs > 0 && options.timers === undefined ? this.twoClocks.during(advance) : advance());
+    } finally {
+      this.#unsuspended.delete(unsuspended);
+    }
     this.#kit.assertRunning();
+  }
+
+  /** False for real servers, and with `clock: 'follow'`, also while that clock is paused. */
+  get #movesOwnClock(): boolean {
+    return this.#control === this.#virtual && (this.#firstMode ?? this.#kit.pump.mode) !== 'follow';
   }
 
   async next(): Promise<number> {
