@@ -6,7 +6,6 @@ import { compareWith } from './against.js';
 import { benchAdvance } from './parts/advance.js';
 import { benchCalls } from './parts/calls.js';
 import { benchClusterSuite, benchTraffic } from './parts/cluster-suite.js';
-import { benchCurves } from './parts/curves.js';
 import { benchData } from './parts/data.js';
 import { benchDump } from './parts/dump.js';
 import { benchEngines } from './parts/engines.js';
@@ -79,7 +78,6 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   run: benchRun,
   'run-overhead': benchRunOverhead,
   'first-jobs': benchFirstJobs,
-  curves: benchCurves,
   engines: benchEngines,
   relay: benchRelay,
   profile: benchProfile,

@@ -36,7 +36,6 @@ export const PARTS = [
   'run',
   'run-overhead',
   'first-jobs',
-  'curves',
   'engines',
   'relay',
   'profile',
