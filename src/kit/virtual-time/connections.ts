@@ -7,6 +7,7 @@ import {
   type Endpoint,
   markConnected,
   markConnecting,
+  readerOf,
   wasUnreferenced,
   withAddressesOf,
 } from '../../runtime/internals/sockets.js';
@@ -291,7 +292,8 @@ export class Connections {
       // that event.
       if (isAdopted) socket.emit('connect');
     };
-    ports.adopt(socket, { findSocket, wrap, hasEnded: () => server.hasEnded });
+    const holdingSocket = () => (this.referenced.has(client.socket) ? readerOf(client.socket) : undefined);
+    ports.adopt(socket, { findSocket, wrap, hasEnded: () => server.hasEnded, holdingSocket });
     isAdopted = true;
     socket.emit('connect');
     markConnected(client.socket, local, remote);

@@ -15,6 +15,7 @@ import {
   welcomeOf,
 } from '../virtual-network/client-link.js';
 import type { FindSocket } from '../virtual-network/client-tcp.js';
+import { noteAccepted } from './accepted-clients.js';
 import { certificateNamesOf } from './certificate-names.js';
 import { watchForDrop } from './dropped-clients.js';
 import { watchHandshake } from './handshake-timeout.js';
@@ -40,6 +41,8 @@ export interface InMemory {
   wrap(secure: () => void): void;
   /** The client has sent its FIN. */
   hasEnded(): boolean;
+  /** Returns the client's socket, if that keeps the process alive. */
+  readonly holdingSocket: () => Socket | undefined;
 }
 
 export class ClientListener {
@@ -410,6 +413,12 @@ export class ClientListener {
       link.onClosed();
     };
     order.onAccepted(socket);
+    noteAccepted({
+      host: process,
+      link,
+      socket,
+      holdingSocket: this.#inMemory.get(peerOf(socket))?.holdingSocket,
+    });
     this.#links.set(socket, link);
     socket.on('close', () => this.#links.delete(socket));
     socket.on('data', (chunk: Buffer) => {

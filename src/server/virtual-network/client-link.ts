@@ -77,7 +77,7 @@ export interface ClientHost {
 
 /** Receives what a client does. */
 export type ClientInput = Pick<ClientLink, 'library' | 'receive' | 'onHalfClose' | 'onClosed'> &
-  Partial<Pick<ClientLink, 'isCutOff'>>;
+  Partial<Pick<ClientLink, 'isCutOff' | 'session' | 'pendingBytes' | 'undeliveredBytes'>>;
 
 /** Intercepts the bytes of each new client connection. It reaches the node through `connect`. */
 export type ConnectionInterceptor = (
@@ -179,6 +179,10 @@ export class ClientLink implements ClientConnection, TcpOwner {
 
   get isLost(): boolean {
     return this.#machine !== this.#process.machine;
+  }
+
+  get session(): ClientSession | null {
+    return this.#session;
   }
 
   /** The library name from CLIENT SETINFO, or ''. */

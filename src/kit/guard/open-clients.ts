@@ -1,0 +1,115 @@
+/**
+ * Lets the process exit once the runner has finished, although clients were left open. Nothing is closed: an
+ * idle connection only stops keeping the process alive, until its next write. This module outlives the
+ * test files, so import it through guard.ts, which is loaded outside the sandboxes of Jest.
+ */
+import type { Socket } from 'node:net';
+import { escaped } from '../../base/arguments.js';
+import { captureCallSites } from '../../runtime/call-sites.js';
+import { type RealTimer, realMonotonicMs, startRealTimer } from '../../runtime/natives.js';
+import { warnOnce } from '../../runtime/warn-once.js';
+import { type HoldingClient, holdingClients } from './client-activity.js';
+
+/** The real time between two looks at the connections. */
+const POLL_MS = 20;
+/** The real time for which a connection must have been in use, before a warning names it. */
+const STUCK_MS = 1000;
+/**
+ * The real time after which idle connections get their warning, although the process has not run out of work.
+ * An open client may have a timer, as in ioredis 4.
+ */
+const LINGERING_MS = 2500;
+/** Enough stack frames to get from a listener of 'newListener' to the caller of process.on(). */
+const LISTENER_FRAMES = 10;
+const MAX_NAMED = 10;
+const TOPIC = 'open clients';
+const CLOSE_THEM = 'Close each client in a hook, for example with disconnect().';
+
+/** The sockets that kept the process alive, and were unref()ed here. */
+const released = new Set<Socket>();
+const watched = new WeakSet<Socket>();
+let busySinceMs = new Map<Socket, number>();
+let finishedAtMs: number | null = null;
+let isListening = false;
+let poll: RealTimer | null = null;
+
+/**
+ * Releases the idle connections once the runner has set its exit code.
+ * @param functionName that of the runner's function which adds a listener for 'exit' to set the code.
+ */
+export function releaseClientsAfter(functionName: string): void {
+  if (isListening) return;
+  isListening = true;
+  process.on('newListener', function onListener(event) {
+    if (event !== 'exit') return;
+    if (captureCallSites(onListener, LISTENER_FRAMES).some((site) => site.getFunctionName() === functionName))
+      releaseClientsWhile(() => true);
+  });
+}
+
+/** From now on, releases the idle connections whenever the runner has nothing left to run. */
+export function releaseClientsWhile(hasFinished: () => boolean): void {
+  if (poll !== null) return;
+  // It counts the connections before another listener can use or close them.
+  process.prependListener('beforeExit', warnOfReleased);
+  const look = (): void => {
+    poll = startRealTimer(POLL_MS, look);
+    if (hasFinished()) releaseIdle();
+    else retainClients();
+  };
+  poll = startRealTimer(POLL_MS, look);
+}
+
+/** Makes the released connections keep the process alive again, as for a test that was defined late. */
+export function retainClients(): void {
+  for (const socket of released) retain(socket);
+  busySinceMs.clear();
+  finishedAtMs = null;
+}
+
+function releaseIdle(): void {
+  const clients = holdingClients();
+  for (const { socket, activity } of clients) if (activity === null) release(socket);
+  const busy = clients.filter(({ activity }) => activity !== null);
+  const nowMs = realMonotonicMs();
+  busySinceMs = new Map(busy.map(({ socket }) => [socket, busySinceMs.get(socket) ?? nowMs]));
+  if ([...busySinceMs.values()].some((sinceMs) => nowMs - sinceMs >= STUCK_MS)) warnOfBusy(busy);
+  finishedAtMs ??= nowMs;
+  if (busy.length === 0 && nowMs - finishedAtMs >= LINGERING_MS) warnOfReleased();
+}
+
+function release(socket: Socket): void {
+  released.add(socket.unref());
+  if (watched.has(socket)) return;
+  watched.add(socket);
+  socket.on('close', () => released.delete(socket));
+  for (const name of ['write', 'end'] as const) {
+    const send = socket[name];
+    const value = (...args: unknown[]): unknown => {
+      retain(socket);
+      return Reflect.apply(send, socket, args);
+    };
+    Object.defineProperty(socket, name, { value, configurable: true, writable: true });
+  }
+}
+
+function retain(socket: Socket): void {
+  if (released.delete(socket)) socket.ref();
+}
+
+function warnOfReleased(): void {
+  if (released.size === 0) return;
+  warnOnce(
+    `The tests have left ${released.size} connection(s) to the nodes open, so on a real Redis the runner would hang. Here an idle connection does not keep the process alive. ${CLOSE_THEM}`,
+    TOPIC,
+  );
+}
+
+function warnOfBusy(busy: readonly HoldingClient[]): void {
+  const lines = busy.slice(0, MAX_NAMED).map(({ activity }) => `\n  ${escaped(activity ?? '')}`);
+  const more = busy.length > MAX_NAMED ? `\n  and ${busy.length - MAX_NAMED} more` : '';
+  warnOnce(
+    `The tests have left ${released.size + busy.length} connection(s) to the nodes open, so the runner hangs, as it would on a real Redis. ${CLOSE_THEM} These may still be in use, and keep the process alive:${lines.join('')}${more}`,
+    TOPIC,
+  );
+}
