@@ -20,7 +20,7 @@ export function checkValue(call: string, schema: Schema, value: unknown, path = 
     for (const [index, item] of value.entries()) checkValue(call, form.item, item, `${path}[${index}]`);
   if (form?.type === 'strict_object' && (isPlainObject(value) || formsOf(schema).length === 1)) {
     const { entries = {} } = form;
-    checkOptions(`${call} ${path}`.trim(), value, Object.keys(entries));
+    checkOptions(`${call} ${path}`.trim(), value, Object.keys(entries), firstTakes(entries, value));
     for (const [name, entry] of Object.entries(entries))
       checkValue(call, entry, (value as Record<string, unknown>)[name], pathTo(path, name));
   }
@@ -38,6 +38,11 @@ export function checkValue(call: string, schema: Schema, value: unknown, path = 
 /** Checks an options object. */
 export function checkFields(call: string, entries: Entries, options: unknown): void {
   checkValue(call, v.strictObject(entries), options);
+}
+
+/** The `accepts` of checkOptions() for options of which only the first is worth advising. */
+export function firstTakes(entries: Entries, value: unknown): (name: string) => boolean {
+  return (name) => name === Object.keys(entries)[0] && v.is(entries[name] as Schema, value);
 }
 
 /** For an object that is none of several alternatives. */

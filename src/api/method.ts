@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { checkOptions, isPlainObject } from '../base/arguments.js';
 import type { AttachPermission, Capability, TopologyKind } from './capabilities.js';
+import { checkValue } from './check-value.js';
 import type { Entries, Schema } from './schema.js';
 import { formsOf, isOptional } from './structure.js';
 
@@ -98,6 +99,10 @@ export function paramsOf(call: string, method: Method, args: readonly unknown[])
     method.ignores === undefined ? args[next] : without(args[next] ?? undefined, method.ignores, 2);
   if (options === undefined || optionNames.length === 0) return params;
   if (method.canBeHook && typeof options !== 'boolean' && !isPlainObject(options)) return params;
+  // In a call such as setData('visits', 5), the first argument is the mistake, and no option would help.
+  if (typeof options !== 'object')
+    for (const [name, value] of Object.entries(params))
+      if (typeof value === 'string') checkValue(call, schema.entries[name] as Schema, value, name);
   checkOptions(call, options, optionNames, (name) => v.is(schema.entries[name] as Schema, options));
   return { ...params, ...options };
 }

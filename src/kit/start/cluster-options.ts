@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net';
 import { types } from 'node:util';
-import { checkFields } from '../../api/check-value.js';
+import { checkFields, firstTakes } from '../../api/check-value.js';
 import { fileTimeOptions } from '../../api/file-time-options.js';
 import { lacking } from '../../api/refusals.js';
 import { MAX_NODES, startOptions, testOptions } from '../../api/start-options.js';
@@ -299,7 +299,9 @@ export function checkStartOptions(call: string, options: unknown, known: readonl
     if (!known.includes(name) && Object.hasOwn(DIRECTIVES, directive) && !OWN_DIRECTIVES.has(directive))
       fail(`unknown option ${name}; directives of redis.conf go into config: { ${show(directive)}: ... }`);
   }
-  checkOptions(call, options, known, undefined, pointerToVirtualTime);
+  const { masters, replicas } = startOptions();
+  const first = known[0] === 'masters' ? { masters } : { replicas };
+  checkOptions(call, options, known, firstTakes(first, options), pointerToVirtualTime);
 }
 
 /**

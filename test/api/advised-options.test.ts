@@ -1,0 +1,56 @@
+/** The error about a value in place of an options object advises only an option that takes that value. */
+import { expect, it } from 'vitest';
+import { startCluster, startSentinel, startServer } from '../../src/index.js';
+
+const messageOf = (call: Promise<unknown>) =>
+  call.then(
+    () => 'no error',
+    ({ message }: Error) => message,
+  );
+
+it('advises the option of a method, and the call then passes', async () => {
+  await using server = await startServer({ clock: 'manual' });
+  expect(await messageOf(server.setData({ cart: 'book' }, '30m' as never))).toBe(
+    "setData(): takes an options object, got '30m'; write { ttl: '30m' }",
+  );
+  await server.setData({ cart: 'book' }, { ttl: '30m' });
+  expect(await server.primary.command('TTL', 'cart')).toBe(1800);
+});
+
+it('advises no option of a method that would refuse the value', async () => {
+  await using server = await startServer({ clock: 'manual' });
+  expect(await messageOf(server.setData({ cart: 'book' }, 'book' as never))).toBe(
+    "setData(): takes an options object, got 'book'",
+  );
+  expect(await messageOf(server.waitFor('ok', -1 as never))).toBe(
+    'waitFor(): takes an options object, got -1',
+  );
+});
+
+it.each(['book', '30m', 5])(
+  'names the first argument of setData() if it gets a key and %j',
+  async (value) => {
+    await using server = await startServer({ clock: 'manual' });
+    expect(await messageOf(server.setData('cart' as never, value as never))).toBe(
+      "setData(): data must be an object with a property for each key, got 'cart'",
+    );
+    await server.setData({ cart: value });
+    expect(await server.primary.command('GET', 'cart')).toBe(String(value));
+  },
+);
+
+it.each([
+  ['startServer()', startServer],
+  ['startSentinel()', startSentinel],
+])('advises replicas for a number in %s, but not for a release', async (call, start) => {
+  expect(await messageOf(start('7.2' as never))).toBe(`${call}: takes an options object, got '7.2'`);
+  expect(await messageOf(start(1 as never))).toBe(
+    `${call}: takes an options object, got 1; write { replicas: 1 }`,
+  );
+  await using started = await start({ replicas: 1 });
+  expect(started.replicas).toHaveLength(1);
+});
+
+it('advises no option for a release in place of the options of startCluster()', async () => {
+  expect(await messageOf(startCluster(3, 1, '7.2' as never))).toMatch(/got '7\.2'\.?$/);
+});
