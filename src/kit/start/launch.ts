@@ -78,8 +78,10 @@ async function launchOnce<Handle extends Deployment>(
     handle = await how.form(foundationOf(options, how.topology, log, backend), readyAtMs);
     if (how.hasSockets && hasFixedPortAtLocalhost(options.given))
       (await import('./shared-localhost.js')).assertLocalhostIsFree(handle.parts);
-    if (Object.keys(options.files).length > 0)
+    if (Object.keys(options.files).length > 0) {
       (await import('./misused-dumps.js')).warnOfMisusedDumps(options, handle.parts);
+      (await import('./unread-config.js')).warnOfUnreadConfig(options);
+    }
     const { time, life, clients } = handle.parts;
     const earlyMs = readyAtMs - time.now();
     if (backend.kind === 'built-in' && earlyMs > 0) await time.advance(earlyMs);
