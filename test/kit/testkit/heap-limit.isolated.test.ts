@@ -5,14 +5,26 @@ import { beforeEach, expect, it, vi } from 'vitest';
 import { readSnapshot } from '../../../src/index.js';
 import { encodeListpack } from '../../../src/server/rdb/listpack.js';
 import { RdbWriter } from '../../../src/server/rdb/rdb-writer.js';
+import { SLOW } from '../../support/slow.js';
 
 const MB = 2 ** 20;
 const TOO_LARGE = /too large for Node.js's heap of 64 MB.* match: .*--max-old-space-size=256\.$/;
 
+let warnings: unknown[];
+
 beforeEach(() => {
-  vi.spyOn(v8, 'getHeapStatistics').mockReturnValue({ ...v8.getHeapStatistics(), heap_size_limit: 64 * MB });
-  syncBuiltinESMExports();
+  warnings = [];
+  vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(message));
+  setHeap(64);
+  return () => void vi.unstubAllEnvs();
 });
+
+function setHeap(totalMb: number, nodeOptions = ''): void {
+  const statistics = { ...v8.getHeapStatistics(), heap_size_limit: totalMb * MB };
+  vi.spyOn(v8, 'getHeapStatistics').mockReturnValue(statistics);
+  syncBuiltinESMExports();
+  vi.stubEnv('NODE_OPTIONS', nodeOptions);
+}
 
 /** A file of that size, with a small string, and a list whose million elements are compressed to little. */
 function dumpOf(bytes: number): Buffer {
@@ -30,6 +42,28 @@ function dumpOf(bytes: number): Buffer {
 
 it('reads up to 32 MB whatever the heap can hold', async () => {
   expect((await readSnapshot(dumpOf(32 * MB))).keys).toHaveLength(2);
+});
+
+it.each([
+  ['an RDB file', async () => dumpOf(MB)],
+  ['a JSON file', async () => Buffer.from(JSON.stringify(await readSnapshot(dumpOf(MB))))],
+])('warns of %s below 32 MB that may not fit, until either remedy is followed', SLOW, async (_, make) => {
+  const file = await make();
+  warnings = [];
+  expect((await readSnapshot(file)).keys).toHaveLength(2);
+  const [warning, ...others] = warnings.splice(0);
+  expect(warning).toMatch(/^readSnapshot\(\): .*argument 1 may be too large/);
+  expect(warning).toMatch(TOO_LARGE);
+  expect((await readSnapshot(file, { match: 'small' })).keys).toHaveLength(1);
+  const [, flag, oldMb] = /NODE_OPTIONS=(.*=(\d+))\.$/.exec(String(warning)) ?? [];
+  setHeap(Number(oldMb) + 192, flag);
+  expect((await readSnapshot(file)).keys).toHaveLength(2);
+  expect([...others, ...warnings]).toEqual([]);
+});
+
+it('counts at most 48 MB of the young generation', async () => {
+  setHeap(16 + 192, '--max-old-space-size=4096 --max_old_space_size=16');
+  await expect(readSnapshot(dumpOf(32 * MB + 1))).rejects.toThrow(TOO_LARGE);
 });
 
 it('refuses a larger file by the number of its elements, unless a selection leaves them out', async () => {

@@ -1,4 +1,5 @@
 /** readSnapshot() with gzip files, folders and a selection of keys. */
+import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,6 +21,9 @@ function watchWarnings(): () => unknown[] {
   onTestFinished(() => warning.mockRestore());
   return () => warning.mock.calls.map(([message]) => message);
 }
+
+/** Bytes that do not compress. */
+const hashOf = (number: number) => createHash('sha256').update(String(number)).digest();
 
 const keysIn = async (...args: unknown[]) =>
   (await readSnapshot(...(args as string[]))).keys.map(
@@ -64,7 +68,15 @@ describe('readSnapshot()', () => {
     const folder = folderWith({ 'dump.rdb': rdb(stringKey('a')) });
     mkdirSync(join(folder, 'appendonlydir'));
     await expectRefusal([folder], /folder of an append-only file.*redis-cli --rdb/);
-    expect(await keysIn(join(folder, 'dump.rdb'))).toEqual(['0 a']);
+    const message = await readSnapshot(folder).catch(String);
+    const [, advised] = /Or pass '(.*)', which may lack the latest writes\.$/.exec(message as string) ?? [];
+    expect(advised).toBe(join(folder, 'dump.rdb'));
+    expect(await keysIn(advised)).toEqual(['0 a']);
+  });
+
+  it("does not advise an AOF's base file in place of its folder", async () => {
+    const folder = folderWith({ 'appendonly.aof.1.base.rdb': rdb('') });
+    await expectRefusal([folder], /redis-cli --rdb dump\.rdb\.$/);
   });
 
   it('seeds a cluster from database 1 of a dump only with fromDb', async () => {
@@ -75,6 +87,52 @@ describe('readSnapshot()', () => {
     );
     await cluster.restore(await readSnapshot(dump, { fromDb: 1 }));
     expect(await cluster.keys()).toEqual(['a']);
+  });
+});
+
+describe('a packed file in a folder', () => {
+  const [first, second] = [rdb(stringKey('a')), rdb(stringKey('b'))];
+  const zstd = Buffer.from('28b52ffd0000', 'hex');
+  const tarWith = (name: string) => Buffer.from(`${name.padEnd(257, '\0')}ustar`.padEnd(1024, '\0'));
+
+  it.each([
+    ['2.gz', gzipSync(second)],
+    ['2.large', gzipSync(Buffer.concat([second, ...Array.from({ length: 500 }, (_, n) => hashOf(n))]))],
+    ['2.rdb.zst', zstd],
+    ['2.xz', Buffer.from('fd377a585a00', 'hex')],
+    ['2.rdb.bz2', Buffer.from('BZh91AY')],
+    ['2.zip', Buffer.from('PK\x03\x04')],
+    ['2.tar', tarWith('data/dump.rdb')],
+    ['2.tgz', gzipSync(tarWith('data/dump.rdb'))],
+  ])('named %s is not read, and warns until it is replaced with its RDB file', async (name, content) => {
+    const warnings = watchWarnings();
+    const folder = folderWith({ '1.rdb': first, [name]: content });
+    expect(await keysIn(folder)).toEqual(['0 a']);
+    expect(warnings()).toEqual([
+      `readSnapshot(): '${join(folder, name)}' looks like a packed dump, but is not read, because a folder stands only for its .rdb and .rdb.gz files. Replace it with its unpacked .rdb file, or move it out of the folder.`,
+    ]);
+    rmSync(join(folder, name));
+    writeFileSync(join(folder, '2.rdb'), second);
+    expect(await keysIn(folder)).toEqual(['0 a', '0 b']);
+    expect(warnings()).toHaveLength(1);
+  });
+
+  it('does not warn if it is no dump, has been unpacked, or is an argument too', async () => {
+    const warnings = watchWarnings();
+    const folder = folderWith({
+      '1.rdb': first,
+      '1.rdb.zst': zstd,
+      '2.gz': gzipSync(second),
+      'redis.log.1.gz': gzipSync('DB loaded from dump.rdb'),
+      'redis.log.2.zst': zstd,
+      'settings.tar': tarWith('redis.conf'),
+      'damaged.gz': Buffer.from('1f8bffffffffffffffffffff', 'hex'),
+      '.hidden.zst': zstd,
+      empty: '',
+    });
+    mkdirSync(join(folder, 'older.zip'));
+    expect(await keysIn(folder, join(folder, '2.gz'))).toEqual(['0 a', '0 b']);
+    expect(warnings()).toEqual([]);
   });
 });
 

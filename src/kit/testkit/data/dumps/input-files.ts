@@ -1,10 +1,11 @@
 /** Checks the arguments of readSnapshot(), and reads the files that they name. */
 import { readdir, readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { show } from '../../../../base/arguments.js';
 import { refuse, type Totals } from './limits.js';
+import { warnOfPackedDumps } from './packed-dumps.js';
 
 export interface InputFile {
   /** The file's name in messages: its quoted path, or its position among the arguments. */
@@ -29,6 +30,8 @@ export const MAKE_DUMP = 'Make an RDB file with redis-cli --rdb dump.rdb';
 export async function readInputFiles(sources: readonly unknown[], totals: Totals): Promise<InputFile[]> {
   if (sources.length === 0) refuse("it needs at least one file, as in readSnapshot('dump.rdb')");
   const readers: (() => Promise<InputFile>)[] = [];
+  const passedOver = new Set<string>();
+  const taken = new Set<string>();
   for (const [index, source] of sources.entries()) {
     const position = `argument ${index + 1}`;
     if (ArrayBuffer.isView(source)) {
@@ -37,7 +40,10 @@ export async function readInputFiles(sources: readonly unknown[], totals: Totals
       readers.push(async () => ({ name: position, bytes }));
       continue;
     }
-    for (const path of await filesAt(pathOf(source, position))) {
+    const { dumps, others } = await filesAt(pathOf(source, position));
+    for (const path of others) passedOver.add(path);
+    for (const path of dumps) {
+      taken.add(resolve(path));
       const name = `'${path}'`;
       const stats = await stat(path).catch(unreadable(path));
       if (!stats.isFile()) refuse(`${name} is not a regular file. Pass the path of each RDB file`);
@@ -45,25 +51,38 @@ export async function readInputFiles(sources: readonly unknown[], totals: Totals
       readers.push(async () => ({ name, bytes: await readFile(path).catch(unreadable(path)) }));
     }
   }
+  await warnOfPackedDumps([...passedOver].filter((path) => !taken.has(resolve(path))));
   const files: InputFile[] = [];
   for (const read of readers) files.push(unpacked(await read(), totals));
   return files;
 }
 
-/** The paths of a folder's RDB files, or the path itself if it is not a folder. */
-async function filesAt(path: string): Promise<string[]> {
-  if (!(await stat(path).catch(unreadable(path))).isDirectory()) return [path];
-  const names = await readdir(path).catch(unreadable(path));
-  if (names.some((name) => PART_OF_AOF.test(name) || AOF_NAMES.includes(name)))
+/** The paths of a folder's RDB files and of its other entries, or the path itself if it is not a folder. */
+async function filesAt(path: string): Promise<{ dumps: string[]; others: string[] }> {
+  if (!(await stat(path).catch(unreadable(path))).isDirectory()) return { dumps: [path], others: [] };
+  const names = (await readdir(path).catch(unreadable(path))).sort();
+  const dumps = names.filter((name) => RDB_NAME.test(name) && !PART_OF_AOF.test(name));
+  if (names.some((name) => PART_OF_AOF.test(name) || AOF_NAMES.includes(name))) {
+    const dump = dumps.find((name) => name === 'dump.rdb') ?? dumps[0];
+    const instead =
+      dump === undefined ? '' : `. Or pass '${join(path, dump)}', which may lack the latest writes`;
     refuse(
-      `'${path}' is not a regular file, but the folder of an append-only file (AOF). Start a server on it. ${MAKE_DUMP}`,
+      `'${path}' is not a regular file, but the folder of an append-only file (AOF). Start a server on it. ${MAKE_DUMP}${instead}`,
     );
-  const dumps = names.filter((name) => RDB_NAME.test(name)).sort();
+  }
   if (dumps.length === 0)
     refuse(
       `'${path}' is not a regular file, and has no .rdb or .rdb.gz files. Pass the path of each RDB file, or the folder of each master`,
     );
-  return dumps.map((name) => join(path, name));
+  // A file such as shard.rdb.zst is no loss if it has been unpacked to shard.rdb.
+  const stems = new Set(dumps.map(stemOf));
+  const others = names.filter((name) => !name.startsWith('.') && !stems.has(stemOf(name)));
+  return { dumps: dumps.map((name) => join(path, name)), others: others.map((name) => join(path, name)) };
+}
+
+/** A file's name without .rdb and the extension of a packer. */
+function stemOf(name: string): string {
+  return name.replace(/(?:\.rdb)?(?:\.[a-z][a-z\d]{1,3})?$/i, '');
 }
 
 function unreadable(path: string): (error: Error) => never {

@@ -10,15 +10,17 @@ import type { InputFile } from './input-files.js';
 import { refuse, type Totals } from './limits.js';
 import type { Selection } from './selection.js';
 
-export function readJsonSnapshot(file: InputFile, selection: Selection, totals: Totals): ClusterSnapshot {
-  const { isLarge } = totals;
-  if (isLarge) totals.checkHeap(file.name, heapBytesOfJson(file.bytes));
+export async function readJsonSnapshot(
+  file: InputFile,
+  selection: Selection,
+  totals: Totals,
+): Promise<ClusterSnapshot> {
+  // A selection does not make the parsing cheaper, so it could not end a warning about it.
+  if (totals.isLarge) await totals.checkHeap(file.name, heapBytesOfJson(file.bytes));
   const whole = parse(file);
   const saved = selection.isPartial ? { ...whole, keys: selectedKeys(whole, selection) } : whole;
-  if (isLarge) {
-    for (const key of saved.keys) count(file, key, totals);
-    totals.checkHeap(file.name);
-  }
+  for (const key of saved.keys) count(file, key, totals);
+  await totals.checkHeap(file.name);
   return saved;
 }
 
@@ -48,7 +50,9 @@ function selectedKeys({ keys }: ClusterSnapshot, selection: Selection): SavedKey
 function count({ name }: InputFile, key: SavedKey, totals: Totals): void {
   const reader = new RdbReader(Buffer.from(key[1], 'base64'));
   try {
-    totals.addKey(name, nameOf(key), reader.byte(), reader);
+    // No limit applies to the values of a small JSON file.
+    if (totals.isLarge) totals.addKey(name, nameOf(key), reader.byte(), reader);
+    else totals.estimateKey(nameOf(key), reader.byte(), reader);
   } catch (error) {
     // restore() names the damaged key, or leaves a value of an unknown type to a real server.
     if (!(error instanceof RdbFormatError)) throw error;

@@ -19,11 +19,6 @@ import type { Selection } from './selection.js';
 /** The highest value of the directive `databases`. */
 const MOST_DATABASES = 2 ** 31 - 1;
 
-/** Whether a real search module saves its indexes or its spelling dictionaries under this module type. */
-export function isRealSearchType(typeName: string): boolean {
-  return typeName === 'ft_index0' || typeName === 'scdtype00';
-}
-
 /** The options of the newest release that could have written the file, with all modules. */
 export function optionsFor(file: InputFile): ReadRdbOptions {
   const version = newestReleaseFor(file);
@@ -60,7 +55,7 @@ export function surveyFile(file: InputFile, selection: Selection, totals: Totals
       return true;
     },
     onKey: () => true,
-    skipsModuleAux: isRealSearchType,
+    skipsModuleAux: () => true,
   };
   const onDecompress = (length: number): void => {
     lastLength = length;

@@ -16,17 +16,17 @@ export function readSnapshot(
  * to Redis 8.8 and Valkey 9.1, and the snapshot fits any topology.
  *
  * TTLs count from the second in which each file was written, or from now if the file lacks that time. Every
- * master gets the function libraries and search indexes of all files. A real server's search indexes are left
- * out with a warning, and its time series are refused. The base file of an AOF warns, because it lacks the
- * later writes.
+ * master gets the function libraries and search indexes of all files. What a real server's modules keep
+ * outside of keys, such as search indexes, is left out with a warning, and its time series are refused. The
+ * base file of an AOF warns, because it lacks the later writes.
  *
  * Together, the files can have 128 MB when unpacked. RDB files can hold 1,000,000 keys, and their compressed
  * values can expand to 512 MB. Above 32 MB of files or 256 MB of expanded values, the data must also fit into
- * Node.js's heap, on masters and one replica each.
+ * Node.js's heap, on masters and one replica each. Smaller data that may not fit warns.
  * @param files paths, file URLs or bytes: one RDB file per shard, or the JSON of one snapshot. Each can be
  * compressed with gzip. A folder stands for its `.rdb` and `.rdb.gz` files.
  * @throws RedisTestClusterError INVALID_ARGUMENT if a file is unreadable, damaged, too large or of another
- * kind, or has data of an unknown module; if two files have the same key, or differ in a library or an index.
+ * kind, or has keys of an unknown module; if two files have the same key, or differ in a library or an index.
  * @example
  * await cluster.restore(await readSnapshot('shard-1.rdb', 'shard-2.rdb'));
  */
