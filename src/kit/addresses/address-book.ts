@@ -13,6 +13,7 @@ import {
 } from '../routing/hosts.js';
 import { addressesIn, type NamedAddress, type Variables } from './environment.js';
 import { type OwnChange, OwnServers, type OwnTable } from './own-servers.js';
+import { restVariableIn } from './rest-services.js';
 import { REDIS_PORT, SENTINEL_PORT } from './urls.js';
 
 /**
@@ -166,6 +167,11 @@ export class AddressBook {
    */
   isMeantAsReal(address: Address): boolean {
     return this.own.stateOf(address) !== undefined || this.#known(address)?.[0] === REAL;
+  }
+
+  /** The name of the variable that has this address as the URL of a REST service, such as Upstash. */
+  restVariableOf(address: Address): string | undefined {
+    return restVariableIn(this.#environments(), address);
   }
 
   hasName(name: string): boolean {

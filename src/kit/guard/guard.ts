@@ -8,6 +8,7 @@ import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worke
 import { TestFiles } from '../../runners/test-files.js';
 import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
+import { warnOnce } from '../../runtime/warn-once.js';
 import { noteListeners } from '../addresses/listeners.js';
 import type { Replacement } from '../addresses/urls.js';
 import { patchChildren } from '../processes/children.js';
@@ -32,7 +33,13 @@ import type { Expectation } from './expectations.js';
 import { nativeReplacement, patchGlide } from './native-clients.js';
 import { RemoteTcp } from './remote-tcp.js';
 import { warnOfOpenSockets } from './too-late.js';
-import { type RefusalSource, refuseUnlisted, refuseWithoutNodes, UnlistedConnections } from './unlisted.js';
+import {
+  type RefusalSource,
+  refuseUnlisted,
+  refuseWithoutNodes,
+  restWarningOf,
+  UnlistedConnections,
+} from './unlisted.js';
 
 interface Guard {
   readonly files: TestFiles<Boundary>;
@@ -45,6 +52,8 @@ export interface Membership {
   readonly boundary: Boundary;
   readonly linkOf: LinkSource;
   readonly refusalOf: RefusalSource;
+  /** Has the launcher print a text, once for the whole run. */
+  readonly notice: (text: string) => void;
   /** Called before a native client, such as valkey-glide, connects without a Node.js socket. */
   onNativeClient(expected: Expectation): void;
 }
@@ -188,7 +197,12 @@ function installed(): Guard {
         const boundary = boundaryOf([options]);
         const address = addressIn(options);
         if (isRouted) boundary?.noteConnecting(socket);
-        else if (boundary?.book.isMeantAsReal(address) === false) unlisted.watch(socket, address);
+        else if (boundary?.book.isMeantAsReal(address) === false) {
+          unlisted.watch(socket, address);
+          const variable = boundary.book.restVariableOf(address);
+          if (variable !== undefined)
+            (state.membership?.notice ?? warnOnce)(restWarningOf(address, variable));
+        }
       },
       onTlsAround(socket, secure) {
         unlisted.watchInstead(socket, secure);

@@ -112,6 +112,15 @@ export function refuseUnlisted(
   return systemError('write', 'ECONNREFUSED', `: ${text}`);
 }
 
+/**
+ * The warning about a connection to a REST service. It quotes nothing else of the URL, which can hold a token.
+ * @param variable the name of the variable that has the service's URL.
+ */
+export function restWarningOf(address: Address, variable: string): string {
+  const setting = settingText({ passThrough: [textOf(address)] });
+  return `A connection goes to ${textOf(address)}, the address in ${variable}. REST clients, such as that of Upstash, are not redirected to the nodes, so a test's FLUSHALL deletes the real data there. If that database is meant for tests, listing its address in the option passThrough ends this warning, as in ${setting} in package.json. "redis-test-cluster run" then skips no time from the first connection on, because keys expire there in real time.`;
+}
+
 /** Warns and creates the connection error for a child process that cannot find the nodes of its parent. */
 export function refuseWithoutNodes(address: Address): Error {
   const text = `A connection to ${textOf(address)} was refused, because this process cannot reach the launcher of redis-test-cluster run, or the test file, that has started it. If that has ended, restart this process, for example the daemon of a task runner. Otherwise pass NODE_OPTIONS on unchanged, and let the process read the temporary folder.`;

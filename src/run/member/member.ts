@@ -83,6 +83,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
       };
     },
     refusalOf: (address, expected) => redirects.refusalOf(address, expected),
+    notice: (text) => journal.appendOnce({ kind: 'notice', text }),
     onNativeClient: (expected) => noteNativeAttempt(journal, redirects.boundary.book, expected),
   });
   noteListeners(patches, () => redirects.boundary.book);
