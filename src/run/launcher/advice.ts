@@ -8,8 +8,10 @@ import type { Expectation } from '../../kit/guard/expectations.js';
 import { settingText } from '../../kit/guard/unlisted.js';
 import { type Address, textOf } from '../../kit/routing/hosts.js';
 import { readOptions, type SetupOptions } from '../../project/options.js';
+import type { Composition } from '../stand-ins/compose/compose.js';
 import { type ComposeProject, composeProjectsFrom } from '../stand-ins/compose/projects.js';
 import { quoteForTerminal, type RunArguments } from './arguments.js';
+import { isListed } from './options.js';
 
 type Topology = Expectation['topology'];
 
@@ -52,17 +54,22 @@ export async function adviceFor(
 
 /**
  * Returns advice on replacing a skipped Compose service with nodes, while keeping the file's other services.
- * @param missingTopologies the topologies that may replace a skipped service.
  */
 export function skippedServiceAdviceFor(
   attempts: readonly ClientAttempt[],
-  missingTopologies: readonly Topology[],
+  { missingTopologies, seats }: Composition,
 ): string | null {
+  const setting = { ...readOptions(undefined, [process.cwd()]) };
+  // Port 6379 of any host leads to the first server. The setting can take over such an address, but not one
+  // that a started service or the option `addresses` has.
+  const taken = [...seats.flatMap(({ addresses }) => addresses), ...(setting.addresses ?? [])];
   const unmet = attempts.filter(
-    ({ topology, found }) => found === null && missingTopologies.includes(topology),
+    (attempt) =>
+      !isMet(attempt) &&
+      missingTopologies.some((topology) => topology === attempt.topology) &&
+      !isListed(textOf(attempt.address), taken),
   );
   if (unmet.length === 0) return null;
-  const setting = { ...readOptions(undefined, [process.cwd()]) };
   for (const { topology, address, name } of unmet) {
     const present = setting[topology];
     Object.assign(setting, { [topology]: { name, ...present, ...listing(present?.addresses, [address]) } });

@@ -72,7 +72,8 @@ export function optionsOf(
   };
 }
 
-function isListed(address: string, list: readonly string[]): boolean {
+/** Whether a list in the options has this `host:port`, which must be canonical. */
+export function isListed(address: string, list: readonly string[]): boolean {
   const listed = list.map((one) => one.replace(/^127\.0\.0\.1:/, 'localhost:'));
   return listed.includes(address) || listed.includes(address.replace(/.*:/, '*:'));
 }

@@ -172,7 +172,7 @@ export class Tree {
     const { adviceFor, passwordAdviceFor, skippedServiceAdviceFor } = await import('./advice.js');
     const advice =
       composition !== undefined
-        ? skippedServiceAdviceFor(attempts, composition.missingTopologies)
+        ? skippedServiceAdviceFor(attempts, composition)
         : ((await adviceFor(attempts, ports, given, hasFailed)) ??
           (hasFailed ? passwordAdviceFor(this.nodes.lackingPassword) : null));
     if (advice !== null) this.#summary.notice(advice);

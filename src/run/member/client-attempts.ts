@@ -3,6 +3,8 @@ import { type EventEmitter, errorMonitor } from 'node:events';
 import type { AddressBook } from '../../kit/addresses/address-book.js';
 import { type Expectation, expectationAt } from '../../kit/guard/expectations.js';
 import { addressIn } from '../../kit/routing/connect.js';
+import { presentRules } from '../../kit/routing/router.js';
+import { firstAnswer } from '../../kit/routing/rule.js';
 import { connectArguments } from '../../runtime/internals/sockets.js';
 import type { Patches } from '../../runtime/patches.js';
 import type { Journal } from './journal.js';
@@ -16,9 +18,11 @@ export function noteClientAttempts(patches: Patches, journal: Journal): void {
   }
   patches.intercept('net.Socket.prototype.connect', (real, self, args) => {
     const socket = self as EventEmitter;
-    const address = addressIn(connectArguments(args)[0]);
+    const { host, port } = addressIn(connectArguments(args)[0]);
+    // An ioredis Cluster looks up the hostname of a seed, and then connects to the made-up IP address.
+    const address = { host: firstAnswer(presentRules(), (rule) => rule.realHostOf?.(host)) ?? host, port };
     if (!ports.has(socket)) socket.on(errorMonitor, onError);
-    ports.set(socket, address.port);
+    ports.set(socket, port);
     const expectation = expectationAt(address);
     if (expectation !== null) journal.appendOnce({ kind: 'expected', expectation });
     return real.apply(self, args);

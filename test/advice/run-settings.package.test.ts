@@ -1,0 +1,255 @@
+/**
+ * Each setting that `run` prints. A row makes the mistake, takes the setting from the output, pastes it once,
+ * and the suite then passes without that advice.
+ */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { Project, type Settings } from '../run/project.js';
+import { freePort, freePorts } from '../support/ports.js';
+
+const project = new Project();
+
+interface Row extends Settings {
+  /** The arguments of clients.cjs, such as `cluster@cache.invalid:7000`. */
+  readonly clients: readonly string[];
+  /** Matches the advice. Its group is the text to paste. */
+  readonly advice: RegExp;
+  /** The options that the project has after the paste. */
+  readonly pasted: object;
+  /** Turns the text to paste into options. Default: it is the field of package.json. */
+  readonly paste?: (text: string) => object;
+  /** The exit code of the first run. Default 1. */
+  readonly code?: number;
+}
+
+const fieldOf = (text: string): object => JSON.parse(`{${text}}`).redisTestCluster;
+/** Matches a sentence that goes on with a setting for package.json. */
+const inline = (start: string) =>
+  new RegExp(`${start}.*?("redisTestCluster": .*?) (?:in|to|into) package\\.json`);
+const AT_END = /put this setting into package\.json:\n\n {2}(.*)\n\n$/;
+const BESIDE_SERVICES = /keep --compose, and put this setting into package\.json:\n\n {2}(.*)\n\n$/;
+const HOST = 'cache.invalid';
+
+/** A Compose file with one server, and a service `shards` that has no stand-in. */
+const withSkippedService = (ports: string[] = []): Settings => ({
+  flags: ['--compose', 'compose.yml'],
+  files: {
+    'compose.yml': JSON.stringify({
+      services: { primary: { image: 'redis' }, shards: { image: 'redis', command: 'create-shards', ports } },
+    }),
+  },
+});
+
+/** Starts an HTTP server outside of the run, and returns its address. */
+async function startService(): Promise<string> {
+  const server = createServer((_request, response) => response.end('{"result":"OK"}'));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close().closeAllConnections());
+  return `localhost:${(server.address() as AddressInfo).port}`;
+}
+
+const ROWS: Record<string, (port: number) => Row | Promise<Row>> = {
+  'a server at an unlisted port': (port) => ({
+    clients: [`server@127.0.0.1:${port}`],
+    advice: AT_END,
+    pasted: { addresses: [`localhost:${port}`] },
+  }),
+  'a server at an unlisted port, in the warning about its connection': (port) => ({
+    clients: [`server@${HOST}:${port}`],
+    advice: inline('A Redis client could not connect'),
+    pasted: { addresses: [`${HOST}:${port}`] },
+  }),
+  'an unlisted address at which something listens': async () => {
+    const address = await startService();
+    return {
+      clients: [`server@${address}`],
+      advice: inline('was refused before its first command'),
+      pasted: { addresses: [address] },
+    };
+  },
+  'a Cluster with a local seed': async () => {
+    const port = await freePorts(6);
+    return {
+      clients: [`cluster@127.0.0.1:${port}`],
+      advice: AT_END,
+      pasted: { server: {}, cluster: { port } },
+    };
+  },
+  'a Cluster with hostnames as its seeds': (port) => ({
+    clients: [`cluster@a.${HOST}:${port},b.${HOST}:${port}`],
+    advice: AT_END,
+    pasted: { server: {}, cluster: { addresses: [`a.${HOST}:${port}`, `b.${HOST}:${port}`] } },
+  }),
+  'a Cluster with a hostname, in the warning about its connection': (port) => ({
+    clients: [`cluster@${HOST}:${port}`],
+    advice: inline('A Redis client could not connect'),
+    pasted: { cluster: { addresses: [`${HOST}:${port}`] } },
+  }),
+  'a Cluster with a hostname at port 6379': () => ({
+    clients: [`cluster@${HOST}:6379`],
+    advice: AT_END,
+    pasted: { cluster: { addresses: [`${HOST}:6379`] } },
+  }),
+  'a Cluster with a hostname at port 6379, beside a client of a server': () => ({
+    clients: [`cluster@${HOST}:6379`, 'server@127.0.0.1:6379'],
+    advice: AT_END,
+    pasted: { server: {}, cluster: { addresses: [`${HOST}:6379`] } },
+  }),
+  'a Cluster with a hostname that a variable names': (port) => ({
+    clients: [`cluster@${HOST}:${port}`],
+    env: { REDIS_CLUSTER_NODES: `${HOST}:${port}` },
+    advice: AT_END,
+    pasted: { cluster: { addresses: [`${HOST}:${port}`] } },
+  }),
+  'a Cluster that has reached a server, in the warning about its command': () => ({
+    clients: [`cluster@${HOST}:6379`],
+    advice: inline('A Cluster client has reached a node that is not part of a cluster'),
+    pasted: { cluster: {} },
+  }),
+  'a cluster of node-redis with a hostname': (port) => ({
+    clients: [`node-redis@${HOST}:${port}`],
+    advice: AT_END,
+    pasted: { server: {}, cluster: { addresses: [`${HOST}:${port}`] } },
+  }),
+  'Sentinels with a hostname': (port) => ({
+    clients: [`sentinel@${HOST}:${port}`],
+    advice: AT_END,
+    pasted: { sentinel: { name: 'mymaster', addresses: [`${HOST}:${port}`] } },
+  }),
+  'Sentinels at port 26379, in the warning about their connection': () => ({
+    clients: [`sentinel@${HOST}:26379`],
+    advice: inline('that is an address for Sentinels'),
+    pasted: { sentinel: {} },
+  }),
+  'a Sentinel client that has reached a server, in the warning about its command': () => ({
+    clients: [`sentinel@${HOST}:6379`],
+    advice: inline('A Sentinel client has reached a node that is not a Sentinel'),
+    // The warning goes on to ask for the client's addresses, unless their port is 26379.
+    paste: (text) => fieldOf(text.replace('{}', `{ "addresses": ["${HOST}:6379"] }`)),
+    pasted: { sentinel: { addresses: [`${HOST}:6379`] } },
+  }),
+  'Sentinels with a hostname at port 6379': () => ({
+    clients: [`sentinel@${HOST}:6379`],
+    advice: AT_END,
+    pasted: { sentinel: { name: 'mymaster', addresses: [`${HOST}:6379`] } },
+  }),
+  'a Cluster at the published port of a skipped Compose service': (port) => ({
+    ...withSkippedService([`${port}:7000`]),
+    clients: [`cluster@127.0.0.1:${port}`, 'server@primary:6379'],
+    advice: BESIDE_SERVICES,
+    pasted: { cluster: { addresses: [`localhost:${port}`] } },
+  }),
+  'a Cluster with the name of a skipped Compose service': () => ({
+    ...withSkippedService(),
+    clients: ['cluster@shards:6379', 'server@primary:6379'],
+    advice: BESIDE_SERVICES,
+    pasted: { cluster: { addresses: ['shards:6379'] } },
+  }),
+  'a Cluster with another hostname beside a skipped Compose service': (port) => ({
+    ...withSkippedService(),
+    clients: [`cluster@${HOST}:${port}`, 'server@primary:6379'],
+    advice: BESIDE_SERVICES,
+    pasted: { cluster: { addresses: [`${HOST}:${port}`] } },
+  }),
+  'a Cluster with another hostname at port 6379 beside a skipped Compose service': () => ({
+    ...withSkippedService(),
+    clients: [`cluster@${HOST}:6379`, 'server@primary:6379'],
+    advice: BESIDE_SERVICES,
+    pasted: { cluster: { addresses: [`${HOST}:6379`] } },
+  }),
+  'Sentinels beside a skipped Compose service': () => ({
+    ...withSkippedService(),
+    clients: ['sentinel@shards:26379', 'server@primary:6379'],
+    advice: BESIDE_SERVICES,
+    pasted: { sentinel: { name: 'mymaster', addresses: ['shards:26379'] } },
+  }),
+  'a test that expects the cluster to announce its seed': async () => {
+    const port = await freePorts(6);
+    const cluster = { addresses: [`localhost:${port}`] };
+    return {
+      clients: [`announced@127.0.0.1:${port}`],
+      options: { cluster },
+      advice: /add ("port": \d+) to the option cluster/,
+      paste: (text) => ({ cluster: { ...cluster, ...JSON.parse(`{${text}}`) } }),
+      pasted: { cluster: { ...cluster, port } },
+    };
+  },
+  'a password in the code': () => ({
+    clients: ['password@127.0.0.1:6379'],
+    advice: /add the password to package\.json:\n\n {2}(.*)\n\n$/,
+    paste: (text) => fieldOf(text.replace('YOUR_PASSWORD', 'in-code')),
+    pasted: { server: { password: 'in-code' } },
+  }),
+  'two URLs of which only one has a password': () => ({
+    clients: ['variables@QUEUE_REDIS_URL,CACHE_REDIS_URL'],
+    env: { QUEUE_REDIS_URL: 'redis://:secret@queue.invalid', CACHE_REDIS_URL: `redis://${HOST}` },
+    advice: inline('The environment has a password for'),
+    pasted: { servers: 2 },
+  }),
+  'a command of a module that is off': () => ({
+    clients: ['json@127.0.0.1:6379'],
+    options: { server: { version: '7.4' } },
+    advice: inline("belongs to the module 'json'"),
+    pasted: { server: { modules: true } },
+  }),
+  'a test that expects an address to fail': () => ({
+    clients: [`failing@${HOST}:6379`],
+    advice: inline('If a test expects an address to fail'),
+    pasted: { unreachable: [`${HOST}:6379`] },
+  }),
+  'a service outside of the command that keeps the clock at real speed': async () => ({
+    clients: [`waiting@${await startService()}`],
+    flags: ['--verbose'],
+    code: 0,
+    advice: /outside the command\..* or set (outsidePeers: '.*')\./,
+    paste: (text) => Object.fromEntries([text.replaceAll("'", '').split(': ')]),
+    pasted: { outsidePeers: 'replies-only' },
+  }),
+  'a REST client that reaches its database': async () => {
+    const address = await startService();
+    return {
+      clients: [`rest@${address}`],
+      env: { UPSTASH_REDIS_REST_URL: `http://${address}` },
+      code: 0,
+      advice: inline('the address in UPSTASH_REDIS_REST_URL'),
+      pasted: { passThrough: [address] },
+    };
+  },
+};
+
+const start = (clients: readonly string[], settings: Settings) =>
+  project.start([process.execPath, project.path('clients.cjs'), ...clients], settings).outcome;
+
+it.each(Object.entries(ROWS))('one paste suffices for %s', { timeout: 120_000 }, async (_, rowAt) => {
+  const { clients, advice, pasted, paste = fieldOf, code = 1, ...settings } = await rowAt(await freePort());
+  const first = await start(clients, settings);
+  expect(first).toMatchObject({ code, stderr: expect.stringMatching(advice) });
+  const options = paste(advice.exec(first.stderr)?.[1] as string);
+  expect(options).toEqual(pasted);
+  const second = await start(clients, { ...settings, options });
+  expect(second).toMatchObject({ code: 0, stderr: expect.not.stringMatching(advice) });
+  expect(second.stderr).not.toMatch(/Warning|package\.json/);
+});
+
+it('one paste suffices for the command that starts a Compose file', { timeout: 120_000 }, async () => {
+  const port = await freePort();
+  const clients = [`cluster@127.0.0.1:${port}`];
+  const files = {
+    'compose.yml': `services: { all: { image: grokzen/redis-cluster, ports: ['${port}:7000'] } }`,
+  };
+  const first = await start(clients, { files });
+  const flags = /npx redis-test-cluster run (.*?) -- .*\n\n$/.exec(first.stderr)?.[1]?.split(' ') ?? [];
+  expect([first.code, flags]).toEqual([1, ['--compose', 'compose.yml']]);
+  expect(await start(clients, { files, flags })).toMatchObject({ code: 0 });
+});
+
+it('prints no setting for a Cluster at the address of a started Compose service', {
+  timeout: 120_000,
+}, async () => {
+  expect(await start(['cluster@primary:6379'], withSkippedService())).toMatchObject({
+    code: 1,
+    stderr: expect.not.stringMatching(BESIDE_SERVICES),
+  });
+});
