@@ -1,6 +1,6 @@
 /** The options of explore(), checked and completed. */
 import * as v from 'valibot';
-import { checkFields } from '../../api/check-value.js';
+import { checkFields, firstTakes } from '../../api/check-value.js';
 import {
   duration,
   flag,
@@ -109,7 +109,7 @@ export function planOf(options: unknown, isProgram = false): Plan {
   } satisfies Record<keyof ExploreSettings, unknown>;
   const { bus: _bus, formed: _formed, ...shared } = startOptions();
   const ofSentinel = sentinelOptions();
-  checkOptions(CALL, options, Object.keys({ ...own, ...shared, ...ofSentinel }));
+  checkOptions(CALL, options, Object.keys({ ...own, ...shared, ...ofSentinel }), firstTakes(own, options));
   checkFields(CALL, { ...shared, ...ofSentinel, ...own }, options);
   const given = options as Given;
   const { seed = 1, concurrency = 1 } = given;

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { readSnapshot, startCluster } from '../../../src/index.js';
+import { type ClusterOptions, readSnapshot, startCluster } from '../../../src/index.js';
+import { needs, redisServer } from '../../support/needs.js';
 import { expectRefusal, moduleId, rdb, stringKey, text } from './dump-files.js';
 
 function folderWith(files: Record<string, string | Uint8Array>): string {
@@ -88,6 +89,23 @@ describe('readSnapshot()', () => {
     await cluster.restore(await readSnapshot(dump, { fromDb: 1 }));
     expect(await cluster.keys()).toEqual(['a']);
   });
+
+  async function followFromDb(options: ClusterOptions): Promise<void> {
+    await using cluster = await startCluster(1, 0, options);
+    for (const first of ['\0', '\x02']) {
+      const dump = rdb(`\xfe${first}${stringKey('a')}\xfe\x03${stringKey('b')}`);
+      const message = await cluster.restore(await readSnapshot(dump)).catch(String);
+      const [, db] = /use readSnapshot\(file, \{ fromDb: (\d+) \}\)\.$/.exec(String(message)) ?? [];
+      await cluster.restore(await readSnapshot(dump, { fromDb: Number(db) }));
+      expect(await cluster.keys()).toEqual(['a']);
+    }
+  }
+
+  it('takes the fromDb that a cluster advises when it refuses a second database', () => followFromDb({}));
+
+  it('takes the fromDb that real servers advise for a second database', needs(redisServer()), () =>
+    followFromDb({ engine: redisServer().path }),
+  );
 });
 
 describe('a packed file in a folder', () => {

@@ -20,9 +20,21 @@ export function withFormat(content: Omit<ClusterSnapshot, 'format'>): ClusterSna
   return { format: needsSecond ? FORMAT_2 : FORMAT_1, ...content };
 }
 
-/** Throws INVALID_ARGUMENT for a restore() that has not changed anything yet. */
-export function refuseRestore(reason: string): never {
-  return invalid('restore()', `${reason}. Nothing was changed.`);
+/**
+ * Throws INVALID_ARGUMENT for a restore() that has not changed anything yet.
+ * @param advice whole sentences that end the message, with a space before them.
+ */
+export function refuseRestore(reason: string, advice = ''): never {
+  return invalid('restore()', `${reason}. Nothing was changed.${advice}`);
+}
+
+/** The advice for a snapshot with keys in a database that the nodes lack. It names the lowest one in use. */
+export function fromDbAdvice({ keys }: ClusterSnapshot): string {
+  const db = keys.reduce(
+    (lowest, [, , , details]) => Math.min(lowest, details?.db ?? 0),
+    Number.POSITIVE_INFINITY,
+  );
+  return ` To take only one database of a dump, as database 0, use readSnapshot(file, { fromDb: ${db} }).`;
 }
 
 /** Checks the structure of a snapshot. Payloads are checked when they are decoded. */

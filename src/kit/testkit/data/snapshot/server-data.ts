@@ -16,6 +16,7 @@ import { CommandClient } from '../../nodes/command-client.js';
 import type { TestNode } from '../../nodes/test-node.js';
 import { scanKeys } from '../scan-keys.js';
 import { assemble, type DumpedKey, libraryPayload, type MasterDump } from './assemble.js';
+import { fromDbAdvice } from './format.js';
 import type { Masters } from './masters.js';
 import { type Plan, planRestore, type Target } from './plan.js';
 import { decode, holdsTimes } from './values.js';
@@ -24,6 +25,7 @@ type Command = readonly CommandArgument[];
 
 /** The number of keys or commands per round trip. */
 const BATCH = 2000;
+const LACKS_DATABASE = /SELECT is not allowed in cluster mode|DB index is out of range/;
 /**
  * The flush is synchronous, because memory that is freed in the background, as Valkey does by default, still
  * counts against maxmemory.
@@ -58,7 +60,8 @@ export class ServerData {
       plans = await this.#plan(saved);
       await this.#onEach((client, _node, index) => this.#dryRun(client, plans[index] as Plan));
     } catch (error) {
-      throw explained('restore()', error, 'Nothing was changed.');
+      const advice = LACKS_DATABASE.test(String(error)) ? fromDbAdvice(saved) : '';
+      throw explained('restore()', error, `Nothing was changed.${advice}`);
     }
     try {
       await this.#write(plans);
