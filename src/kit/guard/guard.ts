@@ -41,6 +41,9 @@ import {
   UnlistedConnections,
 } from './unlisted.js';
 
+/** Loads open-clients.ts with the guard, outside the sandboxes. */
+export { releaseClientsAfter, releaseClientsWhile, retainClients } from './open-clients.js';
+
 interface Guard {
   readonly files: TestFiles<Boundary>;
   readonly patches: Patches;
