@@ -31,6 +31,13 @@ export interface Runner {
   readonly isFirstWorker?: boolean;
   /** A warning for the user if the runner's version or configuration may not work. */
   readonly warning?: string | undefined;
+  /**
+   * The name of the runner's function that adds a listener for 'exit' to set the exit code. The runner calls
+   * it after its global teardown, if it then waits for the process to run out of work.
+   */
+  readonly setsExitCode?: string;
+  /** For a runner without that function: whether no test or hook is left. Ask it only after the last hook. */
+  readonly hasFinished?: (() => boolean) | undefined;
   /** Calls `register` once the hooks can be used. Default: at once. */
   whenReady?(register: () => void): void;
   /** Calls `end` after the file, also if no hook has run. */

@@ -46,6 +46,7 @@ export const jestAdapter: RunnerAdapter = {
       endsWithFile: true,
       configFiles: /^(jest\.config\.(json|[cm]?[jt]s)|package\.json)$/,
       isFirstWorker: process.env['JEST_WORKER_ID'] === '1',
+      setsExitCode: 'readResultsAndExit',
       whenReady: (register) => whenJestHasHooks(hooks, register),
       // Jest runs no hook in a file whose tests are all skipped.
       afterFile: (end) => void afterJestFile.add(end),

@@ -55,7 +55,7 @@ export const mocha: RunnerAdapter = {
     if (!isMainThread || !/[\\/]node_modules[\\/]mocha[-\d]*[\\/]/.test(mainFile())) return undefined;
     const into = (name: keyof MochaHooks) => (hook: () => Promise<void>) => mochaHooks[name].push(hook);
     const hooks = { before: into('beforeAll'), after: into('afterAll'), beforeEach: into('beforeEach') };
-    return { hooks, folders: [process.cwd()], endsWithFile: false };
+    return { hooks, folders: [process.cwd()], endsWithFile: false, setsExitCode: 'exitMochaLater' };
   },
   testOf: (self) => (isMochaContext(self) ? mochaTestOf(self) : undefined),
 };

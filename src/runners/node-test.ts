@@ -37,6 +37,7 @@ interface NodeTest {
     readonly parent: object | null;
     readonly activeSubtests?: number;
     readonly pendingSubtests?: readonly object[];
+    readonly hooks?: { readonly after?: readonly NodeTest[] };
   };
   runInAsyncScope(fn: Callable, self: unknown, ...args: unknown[]): unknown;
 }
@@ -46,6 +47,8 @@ const functions = new WeakMap<object, (resource: NodeTest, run: () => unknown) =
 const tests = new WeakMap<object, RunningTest>();
 let ownsFunctions = false;
 let heldHooks: Promise<unknown> | null = null;
+/** The root of the file's tests, once our after hook has run there. */
+let endedRoot: NodeTest['parentTest'];
 
 /** The real setImmediate(), taken before mock.timers can replace it. A simulated browser has no global of that name. */
 const unmockedImmediate = timers.setImmediate;
@@ -69,7 +72,9 @@ export const nodeTest: RunnerAdapter = {
     if (context === undefined && !hasTestFlag && !importsNodeTest(mainFile())) return undefined;
     // node:test is loaded now, so that it captures the real timers and clocks.
     const hooks = given ?? (process.getBuiltinModule('node:test') as TestHooks);
-    return { hooks, folders: [process.cwd()], endsWithFile: false };
+    // In watch mode, the parent process does not wait for this one to exit.
+    const hasFinished = 'WATCH_REPORT_DEPENDENCIES' in process.env ? undefined : hasRootFinished;
+    return { hooks, folders: [process.cwd()], endsWithFile: false, hasFinished };
   },
   testOf: (_self, context) => (isNodeTestContext(context) ? nodeTestOf(context) : undefined),
 };
@@ -210,15 +215,29 @@ export function holdingNodeTestHooks(start: () => Promise<void>): Promise<void> 
  */
 export async function endAfterNodeTests(end: () => Promise<void>, defineAgain: () => void): Promise<void> {
   const root = (executionAsyncResource() as NodeTest).parentTest;
+  if (root?.parent === null) endedRoot = root;
   if (root?.parent !== null || !mayAwaitAtTopLevel()) return await end();
-  const hasTests = (): boolean => (root.activeSubtests ?? 0) + (root.pendingSubtests?.length ?? 0) > 0;
   // The module is in the loader's cache, so this only waits until it has been evaluated.
   await importModule(pathToFileURL(mainFile()).href).catch(() => undefined);
   // A test is queued a few microtasks after its definition.
   await new Promise((resolve) => unmockedImmediate(resolve));
-  if (!hasTests()) return await end();
+  if (!hasTests(root)) return await end();
   // The hook is defined in a later turn, because one defined inside a running after hook would run at once.
-  unmockedImmediate(() => (hasTests() ? defineAgain() : void end()));
+  unmockedImmediate(() => (hasTests(root) ? defineAgain() : void end()));
+}
+
+function hasTests({
+  activeSubtests = 0,
+  pendingSubtests = [],
+}: NonNullable<NodeTest['parentTest']>): boolean {
+  return activeSubtests + pendingSubtests.length > 0;
+}
+
+/** Whether all tests and after hooks of the file have ended. A hook that fails skips the later ones. */
+function hasRootFinished(): boolean {
+  const after = endedRoot?.hooks?.after;
+  if (endedRoot === undefined || after === undefined || hasTests(endedRoot)) return false;
+  return after.every(({ passed }) => passed) || after.some(({ error }) => error);
 }
 
 /**

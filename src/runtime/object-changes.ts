@@ -48,6 +48,11 @@ export const OBJECT_CHANGES: readonly ObjectChange[] = [
       'The package reads the traffic to learn whether the clock must wait for a reply. One received chunk may be split into several `data` events.',
   },
   {
+    object: 'The socket of a client that is still open under the setup entry when the runner has finished',
+    properties: 'write end',
+    purpose: 'The socket keeps the process alive only from a write until its reply.',
+  },
+  {
     object: 'A TLS socket around a redirected socket',
     properties: '_emitTLSError connecting',
     purpose: 'The TLS socket connects or fails when the redirected socket does.',

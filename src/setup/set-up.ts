@@ -2,7 +2,13 @@
 import { relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { RedisTestClusterError } from '../base/error.js';
-import { followParent, guardFile } from '../kit/guard/guard.js';
+import {
+  followParent,
+  guardFile,
+  releaseClientsAfter,
+  releaseClientsWhile,
+  retainClients,
+} from '../kit/guard/guard.js';
 import { ENTRY, readOptions, type SetupOptions } from '../project/options.js';
 import type { MochaHooks, Runner } from '../runners/adapter.js';
 import { whenJestHasHooks } from '../runners/jest.js';
@@ -66,6 +72,7 @@ export async function setUp(
     await install(own, runner?.endsWithFile === true).finally(bringFakesBack);
   }
   if (runner === null) return mochaHooks;
+  if (runner.setsExitCode !== undefined) releaseClientsAfter(runner.setsExitCode);
   const { folders } = runner;
   const join = (): void => register(runner, own, given, folders);
   if (runner.whenReady === undefined) join();
@@ -183,7 +190,7 @@ async function install(own: Installed, endsWithFile: boolean): Promise<void> {
 }
 
 function register(runner: Runner, own: Installed, given: unknown, folders: readonly string[]): void {
-  const { hooks, endsWithFile } = runner;
+  const { hooks, endsWithFile, hasFinished } = runner;
   const { installation } = own;
   const { session } = installation;
   const { around, beforeEach } = hooksOf(ENTRY, 'setUpTests(options, hooks)', hooks, 'reset');
@@ -211,6 +218,7 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
     // Mocha and node:test wait for the process to run out of work.
     if (!endsWithFile && runner.file === undefined)
       startRealTimer(LINGERING_MS, () => own.pending === null && installation.warnOfLeftTimers());
+    if (hasFinished !== undefined) releaseClientsWhile(hasFinished);
     if (!endsWithFile || installed !== own) return;
     // Clients that were left open keep their nodes.
     await ((await installation.hasClients()) ? session.close() : closeLatest());
@@ -219,6 +227,7 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
   runner.afterFile?.(end);
   beforeEach((test, isInHook) => {
     if (!endsWithFile) test.sharedFile ??= runner.file;
+    if (hasFinished !== undefined && own.pending === null) retainClients();
     return installation.beginTest(test, isInHook);
   });
 }
