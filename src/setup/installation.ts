@@ -12,8 +12,10 @@ import { noteCodeUse, saveCodeCache } from '../loading/code-cache.js';
 import { Deployments } from '../project/deployments.js';
 import { ENTRY, type SetupOptions } from '../project/options.js';
 import { endCallsOf, type RunningTest, stopAfterCalls } from '../runners/running-test.js';
+import { keepFromJest } from '../runtime/clocks/date.js';
 import { nextLoopTurn, outsideVirtualTime, realNowMs } from '../runtime/natives.js';
 import { warn } from '../runtime/warning.js';
+import { remediesForFakedTicks } from '../server/io/fake-timers.js';
 import { releasePort } from '../server/io/reserved-port.js';
 import { VirtualClock } from '../server/time/virtual-clock.js';
 import { clientWaitMs } from '../session/client-wait.js';
@@ -79,6 +81,8 @@ export class Installation {
       if (reservation === null) await deployments.start();
       if (betweenTests === 'rollback') this.#rollback = new Rollback(ENTRY, handles);
       const { virtualTime = handles.every(({ hasVirtualTime }) => hasVirtualTime) } = this.options;
+      // Nodes that follow fake timers read Date, also after the file if a client was left open.
+      if (!virtualTime) keepFromJest(Date);
       const lazyDeployment =
         reservation !== null && virtualTime
           ? { clock: new VirtualClock(realNowMs()), seed: reservation.seed, strict: reservation.strict }
@@ -153,6 +157,11 @@ export class Installation {
   /** @param isInHook false for a concurrent test of Jest. */
   async beginTest(test: RunningTest, isInHook: boolean): Promise<void> {
     this.#redirectNotes.beginTest(test);
+    // Without nodes and without virtual time, no other note explains a timeout.
+    if (this.#time.scope === null && this.#reservation !== null)
+      test.noteOnFailure(() =>
+        test.outcome === 'timed out' && this.#reservation !== null ? remediesForFakedTicks().join('\n') : '',
+      );
     await this.session.beginTest(test, isInHook);
   }
 

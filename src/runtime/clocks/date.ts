@@ -61,7 +61,7 @@ function keepSourceText(patches: Patches, RealDate: DateConstructor): void {
  * After a file, Jest 30 deletes the properties of each value that was assigned to a global, unless the value has this mark.
  * Nodes and clients that outlive their file still need Date, so the mark is never removed.
  */
-function keepFromJest(RealDate: DateConstructor): void {
+export function keepFromJest(RealDate: DateConstructor): void {
   if (!(Symbol.for('$$jest-deletion-mode') in threadGlobals)) return;
   const mark = Symbol.for('$$jest-protect-from-deletion');
   Reflect.defineProperty(RealDate, mark, { value: [], configurable: true, writable: true });
