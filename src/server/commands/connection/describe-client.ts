@@ -147,13 +147,19 @@ function seconds(nowMs: number, sinceMs: number): number {
 
 /** Bytes of a request as clients write it. */
 export function requestLength(argv: readonly ByteString[]): number {
-  return bulksOf(argv).reduce(
-    (sum, arg) => sum + headerLength(arg.length) + arg.length + 2,
-    headerLength(argv.length),
-  );
+  return requestLengthOfBulks(bulksOf(argv));
+}
+
+/** Like requestLength(), for arguments of which only the lengths need to be known. */
+export function requestLengthOfBulks(bulks: readonly { readonly length: number }[]): number {
+  let sum = headerLength(bulks.length);
+  for (const { length } of bulks) sum += headerLength(length) + length + 2;
+  return sum;
 }
 
 /** A sign, the number, and a line break. */
 function headerLength(count: number): number {
-  return String(count).length + 3;
+  let length = 4;
+  for (let limit = 10; count >= limit; limit *= 10) length++;
+  return length;
 }
