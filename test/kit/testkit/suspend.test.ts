@@ -1,6 +1,5 @@
 /** advance() with `suspend` outside virtual time. test/kit/virtual-time/suspend.test.ts has it inside. */
 import { once } from 'node:events';
-import { setImmediate } from 'node:timers/promises';
 import { Queue, Worker } from 'bullmq';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -13,6 +12,7 @@ import {
   startServer,
   type TestNode,
 } from '../../../src/index.js';
+import { nextLoopTurn } from '../../../src/runtime/natives.js';
 import { SLOW } from '../../support/slow.js';
 import { openStill } from '../control/http/control-client.js';
 import { client } from '../virtual-time/helpers.js';
@@ -111,7 +111,7 @@ it('skips a month of a partition beside a client that keeps sending', async () =
   nodes.isolate(nodes.nodes.find(({ role }) => role === 'replica')!);
   const sent: Promise<number>[] = [];
   const advancing = nodes.advance('30d', suspend);
-  for (; nodes.now() < START_TIME + DAY_MS; await setImmediate())
+  for (; nodes.now() < START_TIME + DAY_MS; await nextLoopTurn())
     if (nodes.now() > START_TIME + 61_000) sent.push(redis.incr('{b}count'));
   await advancing;
   expect(sent).not.toEqual([]);
