@@ -6,11 +6,12 @@ export function httpSource(token: string): Source {
   return {
     isAlive: true,
     hasKeys: true,
-    async call<T>(method: string, params: object = {}): Promise<T> {
+    async call<T>(method: string, params: object = {}, signal?: AbortSignal): Promise<T> {
       const response = await fetch(`/v1/${method}`, {
         method: 'POST',
         headers: { Authorization: `Bearer ${token}` },
         body: JSON.stringify(params),
+        signal: signal ?? null,
       }).catch((cause: unknown) => {
         throw new Error('The cluster does not answer any more: it was stopped, or its process stopped.', {
           cause,

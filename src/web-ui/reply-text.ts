@@ -18,6 +18,8 @@ export function splitWords(line: string): string[] {
 export function replyText(reply: unknown, indent = ''): string {
   if (reply === null || reply === undefined) return '(nil)';
   if (typeof reply === 'number') return `(integer) ${reply}`;
+  // A command that fails inside a transaction has an error among the replies of EXEC.
+  if (typeof reply === 'object' && 'error' in reply) return `(error) ${reply.error}`;
   if (!Array.isArray(reply)) return String(reply).trimEnd();
   if (reply.length === 0) return '(empty array)';
   const width = String(reply.length).length;

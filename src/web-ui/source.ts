@@ -6,8 +6,12 @@ export interface Source {
   readonly isAlive: boolean;
   /** False for a report, which has no names or values of keys. */
   readonly hasKeys: boolean;
-  /** Calls a method of the HTTP API. @throws Error with the cluster's message. */
-  call<T>(method: string, params?: object): Promise<T>;
+  /**
+   * Calls a method of the HTTP API.
+   * @param signal abandons the call.
+   * @throws Error with the cluster's message.
+   */
+  call<T>(method: string, params?: object, signal?: AbortSignal): Promise<T>;
   /** Reports the events in the log, and then each new one. */
   listen(onEvents: (events: readonly ApiEvent[]) => void): void;
 }

@@ -31,6 +31,7 @@ export async function runCommand(
         const [, kind, address] = /^(MOVED|ASK) \d+ (\S+)$/.exec((error as Error).message) ?? [];
         const target = params.follow === true && address !== undefined ? nodeAt(cluster, address) : undefined;
         if (target === undefined || redirects === MAX_REDIRECTS) throw error;
+        if (await isPartOfTransaction(node, params.args)) throw error;
         node = target;
         isAsking = kind === 'ASK';
       }
@@ -38,6 +39,17 @@ export async function runCommand(
   } finally {
     signal?.removeEventListener('abort', abandon);
   }
+}
+
+/**
+ * Whether a command that the node has just redirected belongs to a transaction. The node discards that
+ * transaction, so no other node may run a part of it.
+ */
+async function isPartOfTransaction(node: TestNode, [name]: readonly CommandArgument[]): Promise<boolean> {
+  const word = ArrayBuffer.isView(name) ? Buffer.from(name).toString() : String(name);
+  if (word.toUpperCase() === 'EXEC') return true;
+  // Only the node knows, because other callers share the connection. A queued PING is discarded too.
+  return (await node.command('PING').catch(() => null)) === 'QUEUED';
 }
 
 /**

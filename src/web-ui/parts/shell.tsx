@@ -3,20 +3,10 @@
 import { signal, useSignal } from '@preact/signals';
 import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { replyText, splitWords } from '../reply-text.js';
-import { isStandalone, picture, refresh, selected, shortName, source } from '../store.js';
+import { enter, type Line, lines } from '../shell-lines.js';
+import { isStandalone, picture, selected, shortName } from '../store.js';
 import { Scroll } from './scroll.js';
 
-interface Line {
-  readonly id: number;
-  readonly node: string;
-  readonly input: string;
-  readonly output: string;
-  readonly isError: boolean;
-}
-
-const MAX_LINES = 200;
-const lines = signal<readonly Line[]>([]);
 const followsRedirects = signal(false);
 
 export function Shell(): JSX.Element {
@@ -28,25 +18,14 @@ export function Shell(): JSX.Element {
   const count = lines.value.length;
   useEffect(() => {
     if (count > 0) bottom.current?.scrollIntoView({ block: 'nearest' });
-  }, [count]);
+  }, [lines.value]);
 
-  const run = async (): Promise<void> => {
+  const run = (): void => {
     const text = input.value.trim();
     if (text === '') return;
     input.value = '';
     place.value = 0;
-    let output: string;
-    let isError = false;
-    try {
-      const params = { node, args: splitWords(text), follow: followsRedirects.value };
-      output = replyText(await source.value?.call('command', params));
-    } catch (error) {
-      output = (error as Error).message;
-      isError = true;
-    }
-    const id = (lines.value.at(-1)?.id ?? 0) + 1;
-    lines.value = [...lines.value, { id, node, input: text, output, isError }].slice(-MAX_LINES);
-    await refresh();
+    enter(node, text, followsRedirects.value);
   };
   /** The arrow keys step through the history. */
   const recall = (event: TargetedKeyboardEvent<HTMLInputElement>): void => {
@@ -64,7 +43,11 @@ export function Shell(): JSX.Element {
           {lines.value.map((line) => (
             <div key={line.id}>
               <div class="prompt">{`${shortName(line.node)}> ${line.input}`}</div>
-              <pre class={line.isError ? 'bad' : ''}>{line.output}</pre>
+              {line.reply === null ? (
+                <Waiting line={line} />
+              ) : (
+                <pre class={line.reply.isError ? 'bad' : ''}>{line.reply.text}</pre>
+              )}
             </div>
           ))}
           <div ref={bottom} />
@@ -74,7 +57,7 @@ export function Shell(): JSX.Element {
         class="joined"
         onSubmit={(event) => {
           event.preventDefault();
-          void run();
+          run();
         }}
       >
         <select
@@ -120,9 +103,24 @@ export function Shell(): JSX.Element {
               followsRedirects.value = event.currentTarget.checked;
             }}
           />
-          Follow MOVED and ASK redirects
+          Follow MOVED and ASK redirects, except inside MULTI
         </label>
       )}
     </div>
+  );
+}
+
+/** Stands in for a reply that has not come yet, and says why if the page knows. */
+function Waiting({ line }: { readonly line: Line }): JSX.Element {
+  const isFirst = lines.value.find(({ node, reply }) => node === line.node && reply === null) === line;
+  const isPaused = picture.value?.nodes.find(({ name }) => name === line.node)?.state === 'paused';
+  const awaited = !isFirst ? 'the earlier command' : isPaused ? 'the paused node' : 'the reply';
+  return (
+    <p class="waiting">
+      {`Waiting for ${awaited}… `}
+      <button type="button" class="link-button" onClick={line.cancel}>
+        Cancel
+      </button>
+    </p>
   );
 }

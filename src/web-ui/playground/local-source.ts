@@ -11,7 +11,8 @@ export function localSource(cluster: Cluster, isAlive = true): Source {
   return {
     isAlive,
     hasKeys: true,
-    call: async <T>(method: string, params: object = {}) => (await session.call(method, params)) as T,
+    call: async <T>(method: string, params: object = {}, signal?: AbortSignal) =>
+      (await session.call(method, params, signal)) as T,
     listen(onEvents) {
       let waiting: ApiEvent[] = [];
       session.listen(0, (event) => {

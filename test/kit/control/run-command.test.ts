@@ -1,0 +1,51 @@
+/** Redirects that a command of the HTTP API or of the command line follows. */
+import { expect, it } from 'vitest';
+import { keyForSlot } from '../../../src/index.js';
+import { ApiSession } from '../../../src/kit/control/http/api-session.js';
+import { startStill } from '../testkit/testkit.js';
+
+const key = keyForSlot(0);
+
+async function start() {
+  const cluster = await startStill();
+  const [owner, other] = [cluster.nodeForSlot(0), cluster.nodeForSlot(16_383)];
+  const session = new ApiSession(cluster);
+  const on =
+    (node: { readonly name: string }) =>
+    (...args: string[]) =>
+      session.call('command', { node: node.name, args, follow: true });
+  return { cluster, owner, other, onOwner: on(owner), onOther: on(other) };
+}
+
+it('follows no MOVED inside MULTI, and follows it again afterwards', async () => {
+  const { owner, onOther } = await start();
+  await onOther('MULTI');
+  await expect(onOther('SET', key, 'inside')).rejects.toThrow(`MOVED 0 ${owner.name}`);
+  await expect(onOther('EXEC')).rejects.toThrow('EXECABORT');
+  expect(await owner.command('GET', key)).toBeNull();
+  await onOther('SET', key, 'outside');
+  expect(await owner.command('GET', key)).toBe('outside');
+});
+
+it('follows no ASK inside a MULTI that the test has sent', async () => {
+  const { cluster, owner, other, onOwner } = await start();
+  await cluster.migrateSlot({ slot: 0, to: other, pauseAt: 'migrating' });
+  await owner.command('MULTI');
+  await expect(onOwner('SET', key, 'inside')).rejects.toThrow(`ASK 0 ${other.name}`);
+  expect(await other.command('DBSIZE')).toBe(0);
+});
+
+it('does not follow the redirect of an EXEC whose slot has moved', async () => {
+  const { cluster, other, onOwner } = await start();
+  await onOwner('MULTI');
+  await onOwner('SET', key, 'inside');
+  await cluster.migrateSlot({ slot: 0, to: other });
+  await expect(onOwner('exec')).rejects.toThrow(`MOVED 0 ${other.name}`);
+});
+
+it('follows a redirect once a closed connection has ended the transaction', async () => {
+  const { other, onOther } = await start();
+  await onOther('MULTI');
+  other.forgetConnection();
+  expect(await onOther('SET', key, 'outside')).toBe('OK');
+});

@@ -1,0 +1,102 @@
+/** The Shell tab, in a real browser. */
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Page } from 'playwright-core';
+import { expect, it } from 'vitest';
+import { keyForSlot } from '../../src/index.js';
+import { startStill } from '../kit/testkit/testkit.js';
+import { accessibilityViolations, describeWithBrowser, openPage } from './browser.js';
+
+const key = keyForSlot(0);
+const PATIENT = { timeout: 30_000 };
+
+async function enter(page: Page, node: string, ...commands: string[]): Promise<void> {
+  await page.getByRole('tab', { name: 'Shell' }).click();
+  await page.getByLabel('Node', { exact: true }).selectOption(node);
+  for (const command of commands) {
+    await page.getByLabel('Command').fill(command);
+    await page.getByLabel('Command').press('Enter');
+  }
+}
+
+/** Each line's command, and what stands below it. */
+const linesOn = (page: Page) => async () =>
+  (await page.locator('.shell-lines > :has(.prompt)').allInnerTexts()).map((line) =>
+    line
+      .replace(/^\d+> /, '')
+      .trim()
+      .split(/\n+/),
+  );
+
+describeWithBrowser('the Shell', () => {
+  it('shows a blocking command at once, and puts each reply below its own line', async () => {
+    const cluster = await startStill();
+    const page = await openPage((await cluster.openControl()).address);
+    const { name } = cluster.nodeForSlot(0);
+    await enter(page, name, `BLPOP ${key} 5`, 'ECHO behind');
+    await enter(page, cluster.nodeForSlot(16_383).name, 'ECHO elsewhere');
+    await expect.poll(linesOn(page), PATIENT).toEqual([
+      [`BLPOP ${key} 5`, 'Waiting for the reply… Cancel'],
+      ['ECHO behind', 'Waiting for the earlier command… Cancel'],
+      ['ECHO elsewhere', 'elsewhere'],
+    ]);
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Advance' }).click();
+    await expect.poll(linesOn(page), PATIENT).toEqual([
+      [`BLPOP ${key} 5`, '(nil)'],
+      ['ECHO behind', 'behind'],
+      ['ECHO elsewhere', 'elsewhere'],
+    ]);
+  });
+
+  it('can resume a paused node while more commands wait than a browser has connections', async () => {
+    const cluster = await startStill();
+    const page = await openPage((await cluster.openControl()).address);
+    const node = cluster.nodeForSlot(0);
+    node.pause();
+    await enter(page, node.name, ...new Array<string>(7).fill(`INCR ${key}`));
+    await page.getByText('Waiting for the paused node').waitFor();
+    await page.getByRole('button', { name: 'Resume', exact: true }).click();
+    await expect
+      .poll(() => page.locator('.shell pre').allInnerTexts(), PATIENT)
+      .toEqual([1, 2, 3, 4, 5, 6, 7].map((count) => `(integer) ${count}`));
+  });
+
+  it.each(['a control address', 'the playground'])('cancels waiting commands at %s', async (where) => {
+    const cluster = where === 'the playground' ? null : await startStill();
+    const playground = pathToFileURL(resolve(import.meta.dirname, '../../dist/playground/index.html'));
+    const page = await openPage((await cluster?.openControl())?.address ?? playground.href);
+    const node = cluster?.nodeForKey('foo').name ?? '127.0.0.1:7002';
+    await enter(page, node, 'BLPOP foo 0', 'RPUSH foo never', 'RPUSH foo kept', 'LRANGE foo 0 -1');
+    await page.getByRole('button', { name: 'Cancel' }).nth(1).click();
+    await page.getByRole('button', { name: 'Cancel' }).first().click();
+    await expect.poll(linesOn(page), PATIENT).toEqual([
+      ['BLPOP foo 0', 'Cancelled by closing the connection. The node may still run the command.'],
+      ['RPUSH foo never', 'Cancelled before it was sent.'],
+      ['RPUSH foo kept', '(integer) 1'],
+      ['LRANGE foo 0 -1', '1) kept'],
+    ]);
+  });
+
+  it('follows no redirect inside MULTI, and shows an error among the replies of EXEC', async () => {
+    const cluster = await startStill();
+    const page = await openPage((await cluster.openControl()).address);
+    const owner = cluster.nodeForSlot(0);
+    await page.getByRole('tab', { name: 'Shell' }).click();
+    await page.getByLabel('Follow MOVED and ASK').check();
+    await enter(page, cluster.nodeForSlot(16_383).name, 'MULTI', `SET ${key} inside`, 'EXEC');
+    await page.getByText('EXECABORT').waitFor();
+    await enter(page, owner.name, 'MULTI', `GET ${key}`, `RENAME ${key} ${key}`, 'EXEC');
+    await expect
+      .poll(() => page.locator('.shell pre').allInnerTexts(), PATIENT)
+      .toEqual([
+        'OK',
+        `MOVED 0 ${owner.name}`,
+        expect.stringMatching(/^EXECABORT/),
+        'OK',
+        'QUEUED',
+        'QUEUED',
+        '1) (nil)\n2) (error) ERR no such key',
+      ]);
+  });
+});
