@@ -33,26 +33,19 @@ export function angleOf(slot: number): number {
   return (slot / SLOTS) * 2 * Math.PI;
 }
 
-/** Masters in the order of their slots, each with its replicas behind it. */
+/** Places the shards in the order of their slots. Roles play no part, so no node moves in a failover. */
 export function placeNodes(nodes: readonly UiNode[]): readonly PlacedNode[] {
   if (nodes.some(({ role }) => role === 'sentinel')) return placeGroup(nodes);
-  const groups = new Map<string, UiNode[]>();
-  const masters = nodes.filter(({ role, master }) => role === 'master' || master === null);
-  masters.sort((one, other) => firstSlot(one) - firstSlot(other));
-  for (const master of masters) groups.set(master.name, [master]);
-  for (const node of nodes) {
-    if (masters.includes(node)) continue;
-    const group = groups.get(node.master ?? '');
-    if (group === undefined) groups.set(node.name, [node]);
-    else group.push(node);
-  }
+  const shards = new Map<string, UiNode[]>();
+  for (const node of nodes) shards.set(node.shard, [...(shards.get(node.shard) ?? []), node]);
+  const groups = [...shards.values()].sort((one, other) => firstSlot(one) - firstSlot(other));
   const isRow = nodes.length <= MAX_IN_A_ROW;
   // Each shard gets room in proportion to its nodes. The ring shows who owns which slots.
-  const shares = [...groups.values()].map((group) => (isRow ? group.length : Math.max(1, group.length - 1)));
+  const shares = groups.map((group) => (isRow ? group.length : Math.max(1, group.length - 1)));
   const total = shares.reduce((sum, share) => sum + share, 0);
   const size = Math.max(4, Math.min(18, 500 / Math.max(total, 1)));
   let before = 0;
-  return [...groups.values()].flatMap((group, index) => {
+  return groups.flatMap((group, index) => {
     const share = shares[index] as number;
     const width = (share / total) * 2 * Math.PI;
     const middle = (before / total) * 2 * Math.PI + width / 2;
@@ -61,7 +54,7 @@ export function placeNodes(nodes: readonly UiNode[]): readonly PlacedNode[] {
       const [inRow, of] = isRow
         ? [place, group.length]
         : [Math.max(0, place - 1), Math.max(1, group.length - 1)];
-      // In two rows the masters are outside, where their names have room.
+      // In two rows, each shard's first node is outside, where its name has room.
       const isOutside = !isRow && place === 0;
       const step = Math.min(width / of, 0.42);
       const angle = isOutside ? middle : middle + (inRow - (of - 1) / 2) * step;
@@ -86,8 +79,8 @@ function placeGroup(nodes: readonly UiNode[]): readonly PlacedNode[] {
   return [...row(data, 0, 1), ...row(sentinels, Math.PI, -1)];
 }
 
-function firstSlot({ slots }: UiNode): number {
-  return slots[0]?.[0] ?? SLOTS;
+function firstSlot(shard: readonly UiNode[]): number {
+  return Math.min(...shard.map(({ slots }) => slots[0]?.[0] ?? SLOTS));
 }
 
 /** The nodes on the side of the line that has fewer of them; none if the line separates no nodes. */

@@ -136,6 +136,30 @@ describeWithBrowser('the Keys tab', () => {
     expect(await page.getByText(/slot/i).allInnerTexts()).toEqual([]);
   });
 
+  it("fits an opened value and every column into a phone's width, as the Nodes tab does", async () => {
+    const cluster = await startStill();
+    const key = 'session:0123456789abcdef0123456789abcdef';
+    await cluster.nodeForKey(key).command('HSET', key, 'address', 'a long value '.repeat(9));
+    await cluster.nodeForKey(key).command('EXPIRE', key, 5000);
+    const page = await openKeys(cluster);
+    await page.setViewportSize({ width: 360, height: 740 });
+    const cutOff = () =>
+      page
+        .getByRole('tabpanel')
+        .evaluate((panel) =>
+          [...panel.querySelectorAll('td')]
+            .filter((cell) => cell.getBoundingClientRect().right > panel.getBoundingClientRect().right)
+            .map((cell) => cell.textContent),
+        );
+    await click(page, key);
+    await page.getByText('a long value').waitFor();
+    expect(await cutOff()).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await page.getByRole('tab', { name: 'Nodes' }).click();
+    await page.getByText('0–5460').waitFor();
+    expect(await cutOff()).toEqual([]);
+  });
+
   it('works in the playground', async () => {
     const file = pathToFileURL(resolve(import.meta.dirname, '../../dist/playground/index.html')).href;
     const page = await openPage(`${file}#scene=slot-migration`, { offline: true });

@@ -13,12 +13,13 @@ import type { ClientSession } from '../../server/node/clients/client-session.js'
 import { commandName, shownArguments } from '../testkit/faults/command-call.js';
 import type { LatestCommand } from '../testkit/faults/latest-commands.js';
 import { Partition, type PartitionSides } from '../testkit/faults/link-faults.js';
+import { stateOf } from '../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
-import { stateOf } from '../topologies/cluster/cluster-state-of.js';
 import type { Deployment } from '../topologies/deployment.js';
 import type { SentinelTopology } from '../topologies/sentinel/sentinel-topology.js';
 import { countKeys, type UiKeys, uiKeysOf } from './ui-keys.js';
 import { type UiGroup, type UiSentinel, uiGroupOf, uiSentinelOf } from './ui-sentinels.js';
+import { shardsOf, successorOf } from './ui-state-shards.js';
 
 export interface UiState {
   readonly topology: TopologyKind;
@@ -50,7 +51,12 @@ export interface UiNode extends Omit<NodeSummary, 'slots' | 'role'> {
   readonly role: NodeSummary['role'] | 'sentinel';
   /** A Sentinel's view of its group. Absent for a data node or a stopped Sentinel. */
   readonly sentinel?: UiSentinel;
+  /** The name of the first node of its shard, which a failover does not change. A Sentinel has its own. */
+  readonly shard: string;
+  /** The master that clients use instead of this one. Null for a replica, and for a master that counts. */
+  readonly replacedBy: string | null;
   readonly slots: SlotRanges;
+  /** Like `currentEpoch`, `offset` and `clients`, it is 0 for a stopped node. */
   readonly configEpoch: number;
   readonly currentEpoch: number;
   /** Whether the node reports cluster_state:ok. */
@@ -61,6 +67,8 @@ export interface UiNode extends Omit<NodeSummary, 'slots' | 'role'> {
   /** Whether the node is a replica whose link to its master is up. */
   readonly isLinked: boolean;
   readonly keys: number;
+  /** False if `keys` is 0 only because the node cannot be asked: it is stopped, or a paused real server. */
+  readonly hasKeyCount: boolean;
   readonly clients: number;
   /** Migrating slots: `42 to 127.0.0.1:7001`. */
   readonly moving: readonly string[];
@@ -142,23 +150,27 @@ export async function uiStateOf(
   // Count the keys first, because that also refreshes the state of real servers.
   const keys = await Promise.all(cluster.nodes.map(countKeys));
   const views = viewsOf(nodes);
+  const shards = shardsOf(cluster);
   const clients = nodes.flatMap((node) => clientsOf(node));
   const messages = cluster.inFlight();
+  const uiNodes = nodes.map((node, index): UiNode => {
+    const sentinel = group && uiSentinelOf(group, node);
+    return {
+      ...uiNodeOf(node, views[index] ?? '', keys[index]?.total ?? 0),
+      shard: (shards.get(node) ?? node).name,
+      replacedBy: successorOf(cluster, node)?.name ?? null,
+      ...(sentinel && { sentinel }),
+    };
+  });
   return {
     topology: topology.kind,
     seed: cluster.seed,
-    version: nodes.find(({ isRunning }) => isRunning)?.version ?? '',
+    version: (nodes.find(({ isRunning }) => isRunning) ?? nodes[0])?.version ?? '',
     nowMs: cluster.now(),
     startMs: cluster.parts.events.timelineStartMs,
     isFlowing: cluster.parts.pump.mode !== 'manual',
     problem: cluster.problem('ok'),
-    nodes: nodes.map((node, index) => {
-      const sentinel = group && uiSentinelOf(group, node);
-      return {
-        ...uiNodeOf(node, views[index] ?? '', keys[index]?.total ?? 0),
-        ...(sentinel && { sentinel }),
-      };
-    }),
+    nodes: uiNodes,
     ...(group && { group: uiGroupOf(group) }),
     clients: clients.slice(0, MAX_CLIENTS).map((session) => uiClientOf(cluster, session)),
     clientCount: clients.length,
@@ -174,7 +186,9 @@ export async function uiStateOf(
       return { number: handles.numberOf(message), ...fields, from: from?.name ?? null, to: to?.name ?? null };
     }),
     messageCount: messages.length,
-    keys: uiKeysOf(keys.filter((_, index) => nodes[index]?.role === 'master')),
+    keys: uiKeysOf(
+      keys.filter((_, index) => uiNodes[index]?.role === 'master' && uiNodes[index].replacedBy === null),
+    ),
   };
 }
 
@@ -211,7 +225,7 @@ function flagsOf(seen: ClusterNode): string[] {
   return flags;
 }
 
-function uiNodeOf(node: TestNode, sees: string, keys: number): UiNode {
+function uiNodeOf(node: TestNode, sees: string, keys: number): Omit<UiNode, 'shard' | 'replacedBy'> {
   const state = stateOf(node);
   const running = node.isRunning ? node.instance.node : null;
   const master = node.master?.isRunning === true ? node.master.instance.node : null;
@@ -226,6 +240,7 @@ function uiNodeOf(node: TestNode, sees: string, keys: number): UiNode {
     lag: running === null || master === null ? null : Math.max(0, master.replication.offset() - offset),
     isLinked: running?.isReplica === true && running.replication.isMasterLinkUp(),
     keys,
+    hasKeyCount: node.state === 'running' || (node.isRunning && node.instance.builtIn !== null),
     clients: running === null ? 0 : clientsOf(node).length,
     moving: state === null ? [] : movingOf(state),
     sees,

@@ -93,7 +93,7 @@ function KeyList(): JSX.Element {
       ) : (
         <>
           <Pager label="keys" summary={amount(total, 'key')} offset={offset} total={total} go={go} />
-          <table class="keys-found" aria-label="Keys">
+          <table class="keys-found stacked" aria-label="Keys">
             <thead>
               <tr>
                 <th>Name</th>
@@ -155,15 +155,15 @@ function KeyRow({ of }: { readonly of: UiKey }): JSX.Element {
           </button>
         </td>
         <td>{type ?? '?'}</td>
-        <td>{type === null ? '?' : ttlMs === null ? 'none' : ttlText(ttlMs)}</td>
+        <td data-label="TTL">{type === null ? '?' : ttlMs === null ? 'none' : ttlText(ttlMs)}</td>
         {slot !== null && (
-          <td>
+          <td data-label="Slot">
             <button type="button" class="link-button" onClick={() => findSlot(slot)}>
               {slot}
             </button>
           </td>
         )}
-        <td>
+        <td data-label="Master">
           {shortName(master)}
           {isStale && <small title="Another master has taken over. This copy will be lost."> (stale)</small>}
         </td>

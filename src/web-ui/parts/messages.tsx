@@ -30,7 +30,7 @@ export function Messages(): JSX.Element {
         </p>
       ) : (
         <Scroll label="Messages in flight">
-          <table>
+          <table class="stacked">
             <thead>
               <tr>
                 <th>Message</th>
@@ -44,9 +44,9 @@ export function Messages(): JSX.Element {
               {messages.map((message) => (
                 <tr key={message.number} title={message.summary}>
                   <td>{message.type}</td>
-                  <td>{shortName(message.from)}</td>
-                  <td>{shortName(message.to)}</td>
-                  <td>
+                  <td data-label="From">{shortName(message.from)}</td>
+                  <td data-label="To">{shortName(message.to)}</td>
+                  <td data-label="Arrives">
                     {message.dueAtMs === null ? 'held' : sinceStart(message.dueAtMs, now?.startMs ?? 0)}
                   </td>
                   {isAlive.value && (

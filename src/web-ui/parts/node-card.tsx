@@ -21,9 +21,12 @@ import { Scroll } from './scroll.js';
 import { opinionOf } from './sentinels.js';
 import { Choice } from './timeline.js';
 
+const UNKNOWN = 'unknown';
+
 export function NodeCard(): JSX.Element | null {
   const node = selectedNode.value;
   if (node === null) return null;
+  const isStopped = node.state === 'stopped';
   return (
     <section class="card" aria-label={`Node ${node.name}`} style={`--hue: ${hueOf(node)}`}>
       <div class="card-head">
@@ -50,14 +53,19 @@ export function NodeCard(): JSX.Element | null {
         </Fact>
         {!isStandalone.value && (
           <>
-            <Fact name="Slots">{slotsText(node)}</Fact>
-            <Fact name="Epoch">{`${node.configEpoch} (current ${node.currentEpoch})`}</Fact>
+            {node.replacedBy !== null && <Fact name="Replaced by">{shortName(node.replacedBy)}</Fact>}
+            <Fact name="Slots">{claimText(node)}</Fact>
+            <Fact name="Epoch">
+              {isStopped ? UNKNOWN : `${node.configEpoch} (current ${node.currentEpoch})`}
+            </Fact>
           </>
         )}
         {node.role !== 'sentinel' && (
           <>
-            <Fact name="Offset">{`${node.offset}${node.lag === null ? '' : `, ${node.lag} bytes behind`}`}</Fact>
-            <Fact name="Keys">{node.keys}</Fact>
+            <Fact name="Offset">
+              {isStopped ? UNKNOWN : `${node.offset}${node.lag === null ? '' : `, ${node.lag} bytes behind`}`}
+            </Fact>
+            <Fact name="Keys">{node.hasKeyCount ? node.keys : UNKNOWN}</Fact>
           </>
         )}
         {node.sentinel !== undefined && (
@@ -69,9 +77,7 @@ export function NodeCard(): JSX.Element | null {
         {node.moving.length > 0 && <Fact name="Migrating slots">{node.moving.join(', ')}</Fact>}
       </dl>
       {isAlive.value && <Controls node={node} />}
-      {isAlive.value && node.state !== 'stopped' && !isStandalone.value && (
-        <View key={node.name} node={node} />
-      )}
+      {isAlive.value && !isStopped && !isStandalone.value && <View key={node.name} node={node} />}
     </section>
   );
 }
@@ -99,6 +105,11 @@ export function slotsText({ slots }: Pick<UiNode, 'slots'>): string {
   if (slots.length === 0) return 'none';
   const shown = slots.slice(0, 6).map(([first, last]) => (first === last ? `${first}` : `${first}–${last}`));
   return `${shown.join(', ')}${slots.length > 6 ? `, and ${slots.length - 6} more ranges` : ''}`;
+}
+
+/** The slots of a node. A paused or partitioned master still claims those that its successor has taken. */
+export function claimText(node: UiNode): string {
+  return `${slotsText(node)}${node.replacedBy !== null && node.slots.length > 0 ? ' (stale)' : ''}`;
 }
 
 /** A standalone server has one primary, so only a replica to promote is named. */
@@ -195,7 +206,7 @@ function View({ node }: { readonly node: UiNode }): JSX.Element {
     >
       <summary>Its view of the other nodes</summary>
       <Scroll label="View of this node">
-        <table>
+        <table class="stacked">
           <thead>
             <tr>
               <th>Node</th>
@@ -210,9 +221,9 @@ function View({ node }: { readonly node: UiNode }): JSX.Element {
               <tr key={one.id} class={one.flags.some((flag) => flag.endsWith('fail')) ? 'bad' : ''}>
                 <td>{shortName(one.name)}</td>
                 <td>{one.flags.join(', ')}</td>
-                <td>{one.master === null ? '–' : shortName(one.master)}</td>
-                <td>{one.configEpoch}</td>
-                <td>{one.isLinked ? 'up' : 'down'}</td>
+                <td data-label="Master">{one.master === null ? '–' : shortName(one.master)}</td>
+                <td data-label="Epoch">{one.configEpoch}</td>
+                <td data-label="Link">{one.isLinked ? 'up' : 'down'}</td>
               </tr>
             ))}
           </tbody>

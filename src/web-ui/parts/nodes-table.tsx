@@ -4,13 +4,13 @@ import type { JSX } from 'preact';
 import type { UiNode } from '../../kit/report/ui-state.js';
 import { hueOf } from '../colours.js';
 import { isStandalone, picture, selected, shortName } from '../store.js';
-import { roleText, slotsText } from './node-card.js';
+import { claimText, roleText } from './node-card.js';
 import { Scroll } from './scroll.js';
 
 export function NodesTable(): JSX.Element {
   return (
     <Scroll label="Nodes">
-      <table>
+      <table class="stacked">
         <thead>
           <tr>
             <th>Node</th>
@@ -39,6 +39,7 @@ export function NodesTable(): JSX.Element {
 
 /** Renders again only when the node has changed. */
 function Row({ node }: { readonly node: UiNode }): JSX.Element {
+  const isStopped = node.state === 'stopped';
   return (
     <tr
       class={node.state === 'running' ? '' : 'bad'}
@@ -60,13 +61,26 @@ function Row({ node }: { readonly node: UiNode }): JSX.Element {
       <td>{node.state}</td>
       {!isStandalone.value && (
         <>
-          <td>{node.role === 'master' ? slotsText(node) : '–'}</td>
-          <td class="number">{node.configEpoch}</td>
+          <td data-label="Slots">{node.role === 'master' ? claimText(node) : '–'}</td>
+          <td class="number" data-label="Epoch">
+            {isStopped ? '–' : node.configEpoch}
+          </td>
         </>
       )}
-      <td class="number">{node.lag === null ? '–' : `${node.lag} B${node.isLinked ? '' : ', link down'}`}</td>
-      <td class="number">{node.role === 'sentinel' ? '–' : node.keys}</td>
-      <td class="number">{node.clients}</td>
+      <td class="number" data-label="Lag">
+        {lagText(node)}
+      </td>
+      <td class="number" data-label="Keys">
+        {node.role === 'sentinel' || !node.hasKeyCount ? '–' : node.keys}
+      </td>
+      <td class="number" data-label="Clients">
+        {isStopped ? '–' : node.clients}
+      </td>
     </tr>
   );
+}
+
+function lagText({ role, state, lag, isLinked }: UiNode): string {
+  if (lag !== null) return `${lag} B${isLinked ? '' : ', link down'}`;
+  return role === 'replica' && state !== 'stopped' && !isLinked ? 'link down' : '–';
 }

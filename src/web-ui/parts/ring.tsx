@@ -10,7 +10,7 @@ import { act, isAlive, isStandalone, picture, selected, shortName } from '../sto
 import { roleText } from './node-card.js';
 import { blocks, Partitions, partitionsOf, smallerSide } from './partitions.js';
 import { Arrows, captionOf, OLD_PRIMARY } from './sentinels.js';
-import { Slots } from './slot-ring.js';
+import { hasUnservedSlots, Slots } from './slot-ring.js';
 
 interface Drawn {
   readonly from: Point;
@@ -101,6 +101,8 @@ export function Ring(): JSX.Element | null {
       </svg>
       <figcaption>
         {`Filled circles are ${now.group === undefined ? 'masters' : 'primaries'}, and hollow circles are replicas. `}
+        {now.nodes.some(hasUnservedSlots) &&
+          'No node serves the slots of a faded arc, because their master is stopped or paused. '}
         {now.group !== undefined &&
           'An arrow points at the node that a Sentinel gives to clients. A plain line is replication. '}
         {now.nodes.some(
@@ -114,14 +116,14 @@ export function Ring(): JSX.Element | null {
   );
 }
 
-/** The notable nodes first, then as many masters as fit. */
+/** The notable nodes first, then as many nodes of the outer row as fit. */
 function withRoomForName(
   placed: readonly PlacedNode[],
   isNotable: (node: UiNode) => boolean,
 ): ReadonlySet<PlacedNode> {
   const chosen: PlacedNode[] = [];
-  const masters = placed.filter(({ node }) => node.role === 'master');
-  for (const place of [...placed.filter(({ node }) => isNotable(node)), ...masters])
+  const outer = placed.filter(({ node }) => node.name === node.shard);
+  for (const place of [...placed.filter(({ node }) => isNotable(node)), ...outer])
     if (chosen.every(({ angle }) => Math.abs(angle - place.angle) >= NAME_ANGLE)) chosen.push(place);
   return new Set(chosen);
 }
@@ -307,15 +309,16 @@ export function describe(node: UiNode): string {
 }
 
 function Middle({ now }: { readonly now: UiState }): JSX.Element {
-  const masters = now.nodes.filter(({ role, state }) => role === 'master' && state !== 'stopped').length;
-  const down = now.nodes.filter(({ state }) => state === 'stopped').length;
+  const running = now.nodes.filter(({ state }) => state === 'running');
+  const masters = running.filter(({ role }) => role === 'master').length;
+  const down = ['stopped', 'paused'].flatMap((state) => {
+    const { length } = now.nodes.filter((node) => node.state === state);
+    return length === 0 ? [] : `${length} ${state}`;
+  });
   const lines = [
-    `${counted(masters, 'master')}, ${counted(now.nodes.length - masters - down, 'replica')}`,
-    ...(down === 0 ? [] : [`${down} stopped`]),
-    counted(
-      now.nodes.reduce((sum, { role, keys }) => sum + (role === 'master' ? keys : 0), 0),
-      'key',
-    ),
+    `${counted(masters, 'master')}, ${counted(running.length - masters, 'replica')}`,
+    ...(down.length === 0 ? [] : [down.join(', ')]),
+    keysText(now.nodes),
   ];
   return (
     <g class="middle">
@@ -326,4 +329,12 @@ function Middle({ now }: { readonly now: UiState }): JSX.Element {
       ))}
     </g>
   );
+}
+
+/** The number of keys on the masters, without the old copies on those that have been replaced. */
+function keysText(nodes: readonly UiNode[]): string {
+  const masters = nodes.filter(({ role, replacedBy }) => role === 'master' && replacedBy === null);
+  const total = masters.reduce((sum, { keys }) => sum + keys, 0);
+  if (masters.length > 0 && masters.every(({ hasKeyCount }) => hasKeyCount)) return counted(total, 'key');
+  return total === 0 ? 'keys unknown' : `at least ${counted(total, 'key')}`;
 }

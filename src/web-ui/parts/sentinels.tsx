@@ -100,7 +100,7 @@ export function SentinelsTable(): JSX.Element | null {
     <section class="card sentinels" aria-label="Sentinels">
       <h2>{`What the Sentinels know about ${name}`}</h2>
       <Scroll label="Views of the Sentinels">
-        <table>
+        <table class="stacked">
           <thead>
             <tr>
               <th>Sentinel</th>
@@ -140,11 +140,15 @@ function Row({ node }: { readonly node: UiNode }): JSX.Element {
         </button>
       </td>
       <td>{activityOf(node)}</td>
-      <td class={sentinel === undefined || sentinel.opinion === 'up' ? '' : 'broken'}>
+      <td data-label="Primary" class={sentinel === undefined || sentinel.opinion === 'up' ? '' : 'broken'}>
         {sentinel === undefined ? '–' : `${shortName(sentinel.primary)}, ${opinionOf(sentinel)}`}
       </td>
-      <td class="number">{sentinel?.configEpoch ?? '–'}</td>
-      <td>{listed(sentinel?.down.map(shortName) ?? [], MAX_LISTED) || '–'}</td>
+      <td class="number" data-label="Epoch">
+        {sentinel?.configEpoch ?? '–'}
+      </td>
+      <td data-label="Others that are sdown">
+        {listed(sentinel?.down.map(shortName) ?? [], MAX_LISTED) || '–'}
+      </td>
     </tr>
   );
 }

@@ -47,8 +47,16 @@ interface Claim {
   readonly rank: number;
 }
 
+/** Whether the node has slots that no node serves, because it is down and has not been replaced. */
+export function hasUnservedSlots({ state, slots, replacedBy }: UiNode): boolean {
+  return state !== 'running' && slots.length > 0 && replacedBy === null;
+}
+
+/** A replaced master keeps a claim only while it runs, because clients can then still reach it. */
 function claimsOf(nodes: readonly UiNode[]): readonly Claim[] {
-  const claims = nodes.flatMap((node) => node.slots.map(([first, last]) => ({ node, first, last })));
+  const claims = nodes
+    .filter(({ state, replacedBy }) => state === 'running' || replacedBy === null)
+    .flatMap((node) => node.slots.map(([first, last]) => ({ node, first, last })));
   return claims.map((claim) => {
     const rivals = claims.filter(({ first, last }) => first <= claim.last && claim.first <= last);
     return { ...claim, rivals: rivals.length, rank: rivals.indexOf(claim) };
@@ -65,13 +73,18 @@ function Claimed({ node, first, last, rivals, rank }: Claim): JSX.Element {
   const { x, y } = at(middle, inner + width / 2);
   const isBelow = Math.cos(middle) < 0;
   const degrees = (middle * 180) / Math.PI + (isBelow ? 180 : 0);
+  const isUnserved = hasUnservedSlots(node);
+  const owner = isUnserved ? `${node.name}, which is ${node.state}` : node.name;
   return (
-    <g style={`--hue: ${hueOf(node)}`}>
+    <g
+      class={isUnserved ? 'claim unserved' : node.replacedBy === null ? 'claim' : 'claim stale'}
+      style={`--hue: ${hueOf(node)}`}
+    >
       <path
         class={selected.value === node.name ? 'slots chosen' : 'slots'}
         d={arc(from, to, inner, inner + width)}
       >
-        <title>{`slots ${first} to ${last}: ${node.name}${rivals > 1 ? ', also claimed by other masters' : ''}`}</title>
+        <title>{`slots ${first} to ${last}: ${owner}${rivals > 1 ? ', also claimed by other masters' : ''}`}</title>
       </path>
       {to - from >= SHORTEST_NAMED && rivals <= 2 && (
         <text

@@ -32,9 +32,14 @@ export function FindSlot({ open }: { readonly open: (slot: number) => void }): J
 }
 
 function ownerOf(slot: number): UiNode | undefined {
-  return picture.value?.nodes.find(({ slots }) =>
-    slots.some(([first, last]) => slot >= first && slot <= last),
+  return picture.value?.nodes.find(
+    ({ slots, replacedBy }) =>
+      replacedBy === null && slots.some(([first, last]) => slot >= first && slot <= last),
   );
+}
+
+function ownerText({ name, state }: UiNode): string {
+  return state === 'running' ? shortName(name) : `${shortName(name)}, which is ${state}`;
 }
 
 export function Fullest({ open }: { readonly open: (slot: number) => void }): JSX.Element | null {
@@ -77,7 +82,8 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
   const pauseAt = useSignal('');
   const owner = ownerOf(slot);
   const others = (picture.value?.nodes ?? []).filter(
-    (node) => node.role === 'master' && node.state === 'running' && node !== owner,
+    (node) =>
+      node.role === 'master' && node.state === 'running' && node.replacedBy === null && node !== owner,
   );
   const begin = async (): Promise<void> => {
     const params = {
@@ -90,7 +96,7 @@ export function Slot({ slot }: { readonly slot: number }): JSX.Element {
   };
   return (
     <section class="card">
-      <h2>{`Slot ${slot}: ${owner === undefined ? 'not served' : shortName(owner.name)}`}</h2>
+      <h2>{`Slot ${slot}: ${owner === undefined ? 'not served' : ownerText(owner)}`}</h2>
       {isAlive.value && others.length > 0 && (
         <div class="controls">
           <Choice

@@ -22,7 +22,7 @@ export const SCENES: readonly Scene[] = [
     name: 'master-dies',
     title: 'A master dies',
     watch:
-      'The first master was killed. After the node timeout of 15 s the others mark it PFAIL; when most masters agree, it is marked FAIL and its replica asks for votes. The slots change colour after about 20 s of virtual time.',
+      'The first master was killed. After the node timeout of 15 s the others mark it PFAIL; when most masters agree, it is marked FAIL and its replica asks for votes. The replica serves the slots after about 20 s of virtual time.',
     masters: 3,
     replicas: 1,
     begin: (cluster) => masterOf(cluster, 0).kill(),

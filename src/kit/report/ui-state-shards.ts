@@ -1,0 +1,35 @@
+/** Which nodes belong together in the web UI. It needs no history, so a report groups them as a live page does. */
+import { TOPOLOGIES } from '../../api/topologies.js';
+import type { TestNode } from '../testkit/nodes/test-node.js';
+import type { Deployment } from '../topologies/deployment.js';
+
+/** The master that has the keys of a replaced master; null for any other node. */
+export function successorOf({ parts }: Deployment, node: TestNode): TestNode | null {
+  const { nodes, topology } = parts;
+  if (topology.primary !== undefined)
+    return topology.dataNodes.includes(node) && nodes.isReplaced(node) ? topology.primary : null;
+  // A stopped master loses its slots in a failover. One that is frozen or cut off goes on claiming them.
+  const hasLostSlots = node.state === 'stopped' && node.role === 'master' && node.slots.length === 0;
+  const claimed = hasLostSlots ? node.instance.lastIdentity?.slots.ranges : node.slots;
+  const slot = claimed?.[0]?.[0];
+  if (slot === undefined || !(hasLostSlots || nodes.isReplaced(node))) return null;
+  const isOwned = nodes.nodes.some((other) => other !== node && topology.epochOfClaim(other, slot) !== null);
+  return isOwned ? nodes.nodeForSlot(slot) : null;
+}
+
+/**
+ * Groups each master with its replicas and with the masters that it has replaced.
+ * @returns for each data node, the first node of its shard in the order of `cluster.nodes`.
+ */
+export function shardsOf(cluster: Deployment): ReadonlyMap<TestNode, TestNode> {
+  const { nodes, parts } = cluster;
+  const { hasClusterMode } = TOPOLOGIES[parts.topology.kind];
+  const firsts = new Map(nodes.map((node) => [node, node]));
+  for (const node of nodes) {
+    const relative = (hasClusterMode ? (node.master ?? successorOf(cluster, node)) : nodes[0]) ?? node;
+    const joined = [firsts.get(node), firsts.get(relative)];
+    const first = nodes.find((one) => joined.includes(one)) ?? node;
+    for (const [member, former] of firsts) if (joined.includes(former)) firsts.set(member, first);
+  }
+  return firsts;
+}

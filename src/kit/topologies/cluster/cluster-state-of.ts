@@ -1,1 +1,0 @@
-export { stateOf } from '../../testkit/nodes/cluster-state-of.js';
