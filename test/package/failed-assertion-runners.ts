@@ -17,6 +17,7 @@ const ASSERTIONS = [
   ],
   ['expect(cluster.counters).toMatchObject({ redirects: { moved: 2 } })', '"moved": 0'],
   ["expect(await started(startCluster)).toMatchObject({ url: 'none' })", '"url": "redis://'],
+  ["expect(new Proxy(cluster.masters[0], {})).toMatchObject({ role: 'replica' })", '"role": "master"'],
   ["expect(await started(startServer)).toMatchObject({ url: 'none' })", '"url": "redis://'],
   ["expect(await started(startSentinel)).toMatchObject({ name: 'none' })", '"name": "mymaster"'],
   ["expect(await shared()).toMatchObject({ url: 'none' })", '"url": "redis://'],

@@ -76,6 +76,14 @@ describe('clusterHazards()', () => {
     expect(cluster.clusterHazards()).toMatchObject([{ command: 'PUBSUB NUMSUB', keys: ['u'] }]);
   });
 
+  it('does not expect a command to reach a stopped master', async () => {
+    const cluster = await startStill({ hazards: true, replicas: 0, nodeTimeout: '1s' });
+    await cluster.nodeForSlot(0).kill();
+    await cluster.advance('5s');
+    for (const node of cluster.masters) await clientOf(node).keys('*');
+    expect(cluster).toBeClusterSafe();
+  });
+
   it('lists a pipeline over several slots as advice, which does not fail the matcher', async () => {
     const server = await serverFor({ hazards: true });
     const redis = clientOf(server);

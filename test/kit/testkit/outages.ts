@@ -1,0 +1,98 @@
+/** What the handle reports and allows during an outage. It is the same on built-in, shared and real nodes. */
+import { expect, it } from 'vitest';
+import { type Cluster, type ClusterOptions, keyForNode, keyForSlot, type TestNode } from '../../../src/index.js';
+import { failure } from './testkit.js';
+
+const KEY = keyForSlot(0);
+
+/** Each node's role, slots, master and replicas, and the owners of some slots. */
+export function pictureOf(cluster: Cluster): object {
+  const { nodes } = cluster;
+  return {
+    nodes: nodes.map(({ role, slots, master, replicas }) => [role, slots, master?.port, replicas.length]),
+    owners: [0, 8000, 16_383].map((slot) => cluster.nodeForSlot(slot).port),
+    keys: nodes.filter(({ slots }) => slots.length > 0).map((node) => keyForNode(node)),
+  };
+}
+
+/** @param start starts three masters with one replica each and a short node timeout. */
+export function handlesOutages(start: (options?: ClusterOptions) => Promise<Cluster>): void {
+  /** Freezes the master of slot 0 while it has a key, and promotes its replica. */
+  async function withReplacedMaster(): Promise<{ cluster: Cluster; old: TestNode }> {
+    const cluster = await start();
+    await cluster.setData({ [KEY]: 'old' });
+    const old = cluster.nodeForSlot(0);
+    await old.pause();
+    await cluster.failover(old, { mode: 'takeover' });
+    await cluster.waitFor('ok');
+    return { cluster, old };
+  }
+
+  it('keeps the place of stopped nodes while the cluster is down, and when all are stopped', async () => {
+    const cluster = await start();
+    const before = pictureOf(cluster);
+    const [master, witness] = cluster.masters;
+    for (const node of [...master!.replicas, master!]) await node.kill();
+    await cluster.waitFor(async () => /state:fail/.test(String(await witness!.command('CLUSTER', 'INFO'))));
+    expect(pictureOf(cluster)).toEqual(before);
+    for (const node of cluster.nodes) await node.kill();
+    expect(pictureOf(cluster)).toEqual(before);
+    expect([cluster.masters, cluster.replicas]).toEqual([[], []]);
+  });
+
+  it('gives a stopped, replaced master no slots, even when all nodes are stopped', async () => {
+    const { cluster, old } = await withReplacedMaster();
+    const promoted = cluster.nodeForSlot(0);
+    expect(old.slots).toEqual([[0, 5460]]);
+    for (const node of [old, ...cluster.nodes]) {
+      await node.kill();
+      expect([old.slots, promoted.slots]).toEqual([[], [[0, 5460]]]);
+      expect(cluster.nodeForSlot(0)).toBe(promoted);
+    }
+  });
+
+  it('does not give the slots of a stopped master back to the frozen one that it has replaced', async () => {
+    const { cluster } = await withReplacedMaster();
+    const promoted = cluster.nodeForSlot(0);
+    await promoted.kill();
+    expect(cluster.nodeForSlot(0)).toBe(promoted);
+    await expect(cluster.getData()).rejects.toMatchObject(
+      failure('INVALID_ARGUMENT', 'slot 0 has no running master'),
+    );
+  });
+
+  it('refuses the data of a frozen master that has not been replaced', async () => {
+    const cluster = await start({ replicas: 0 });
+    await cluster.nodeForSlot(0).pause();
+    await expect(cluster.getData()).rejects.toMatchObject(failure('INVALID_ARGUMENT', 'is paused'));
+    await expect(cluster.flush()).rejects.toMatchObject(failure('COMMAND_FAILED', 'is paused'));
+  });
+
+  it.each(['flush', 'restore'])(
+    'works beside a frozen, replaced master, which brings no key back after %s()',
+    async (method) => {
+      const { cluster, old } = await withReplacedMaster();
+      expect(cluster.masters).toContain(old);
+      expect(await cluster.getData()).toEqual({ [KEY]: 'old' });
+      const saved = await cluster.snapshot();
+      expect(saved.keys).toHaveLength(1);
+      await (method === 'flush' ? cluster.flush() : cluster.restore({ ...saved, keys: [] }));
+      await old.resume();
+      await cluster.waitFor('ok');
+      expect([await cluster.keys(), await old.command('DBSIZE')]).toEqual([[], 0]);
+    },
+  );
+
+  it.each(['force', 'takeover'] as const)('fails a frozen master over with the mode %s', async (mode) => {
+    const cluster = await start({ config: { 'cluster-replica-no-failover': 'yes' } });
+    const old = cluster.nodeForSlot(0);
+    const [replica] = old.replicas;
+    await old.pause();
+    await expect(cluster.failover(replica!)).rejects.toMatchObject(failure('INVALID_ARGUMENT', 'is paused'));
+    const { promoted, demoted } = await cluster.failover(replica!, { mode });
+    expect([promoted, demoted, old.state]).toEqual([replica, old, 'paused']);
+    await old.resume();
+    await cluster.waitFor('ok');
+    expect(old.master).toBe(replica);
+  });
+}
