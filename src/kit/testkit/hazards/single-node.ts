@@ -13,8 +13,8 @@ const WRITES = 'It affects one master only. Send it to every master.';
  * A server whose commands are checked for cluster hazards. It is a TestNode, or a built-in server that the
  * `run` command has started in place of a redis-server process or a container.
  */
-export interface WatchedNode extends Pick<TestNode, 'process' | 'master' | 'slots' | 'isRunning'> {
-  readonly instance: Pick<TestNode['instance'], 'node'>;
+export interface WatchedNode extends Pick<TestNode, 'process' | 'master' | 'slots'> {
+  readonly instance: Pick<TestNode['instance'], 'node' | 'isRunning'>;
 }
 
 const EVENTS = 'A node publishes keyspace notifications for its own keys only. Subscribe on every master.';
@@ -77,7 +77,7 @@ export class SingleNodeCalls {
     calls.set(master, (calls.get(master) ?? 0) + 1);
     for (const pattern of patterns) if (keys.size < MAX_EXAMPLES) keys.add(exampleOf(pattern));
     // No client can send the command to a stopped master.
-    const masters = this.#nodes.filter(({ isRunning, slots }) => isRunning && slots.length > 0);
+    const masters = this.#nodes.filter(({ instance, slots }) => instance.isRunning && slots.length > 0);
     // A client that sends to all masters also reaches those without slots.
     if (masters.length > 0 && !masters.includes(master)) calls.delete(master);
     if (masters.every((one) => (calls.get(one) ?? 0) > 0))

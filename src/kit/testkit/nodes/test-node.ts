@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { unlessCancelled } from '../../../api/calls/cancellation.js';
 import type { PendingCalls } from '../../../api/calls/pending-calls.js';
 import { type CallTarget, checkCalls } from '../../../api/check-calls.js';
+import { originalOfCopy } from '../../../api/diff-copies.js';
 import { ShownNode } from '../../../api/shown.js';
 import type {
   ClientFaultSpecOf,
@@ -459,7 +460,8 @@ export class TestNode extends ShownNode {
 
   /** @internal The backend's object for this node, which runs it in this process or as a real server. */
   get instance(): Instance {
-    return this.#instance;
+    // Jest reads every getter for a diff, also on a user's wrapper, and supportCopies() leaves this one out.
+    return #instance in this ? this.#instance : originalOfCopy<TestNode>(this).#instance;
   }
 
   /** @internal Full access to a built-in node, for code that needs the capability `node-state`. */
