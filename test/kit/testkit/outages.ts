@@ -1,6 +1,12 @@
 /** What the handle reports and allows during an outage. It is the same on built-in, shared and real nodes. */
 import { expect, it } from 'vitest';
-import { type Cluster, type ClusterOptions, keyForNode, keyForSlot, type TestNode } from '../../../src/index.js';
+import {
+  type Cluster,
+  type ClusterOptions,
+  keyForNode,
+  keyForSlot,
+  type TestNode,
+} from '../../../src/index.js';
 import { failure } from './testkit.js';
 
 const KEY = keyForSlot(0);

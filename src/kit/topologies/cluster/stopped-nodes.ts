@@ -2,8 +2,8 @@
 
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import type { NodeIdentity } from '../../../server/cluster/membership/node-identity.js';
-import type { Core } from '../../testkit/core.js';
 import { SlotBitmap, type SlotRanges, slotsIn } from '../../../server/cluster/slots/slot-bitmap.js';
+import type { Core } from '../../testkit/core.js';
 import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 
