@@ -1,4 +1,4 @@
-/** Which nodes belong together in the web UI. It needs no history, so a report groups them as a live page does. */
+/** Which nodes belong together in the web UI. It needs no history, so a report gets the same groups. */
 import { TOPOLOGIES } from '../../api/topologies.js';
 import type { TestNode } from '../testkit/nodes/test-node.js';
 import type { Deployment } from '../topologies/deployment.js';
