@@ -98,7 +98,7 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
     return [...this.parts.nodes.nodes];
   }
 
-  /** The running nodes that consider themselves replicas. */
+  /** The nodes that are not stopped and consider themselves replicas. */
   get replicas(): TestNode[] {
     return this.parts.nodes.replicas;
   }
@@ -585,8 +585,8 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
   }
 
   /**
-   * Runs FLUSHALL on every running master.
-   * @throws RedisTestClusterError COMMAND_FAILED when a master is paused or refuses; STOPPED.
+   * Runs FLUSHALL on every running master. It skips a paused master that a failover has replaced.
+   * @throws RedisTestClusterError COMMAND_FAILED when another master is paused, or one refuses; STOPPED.
    */
   flush(): Promise<void> {
     return this.parts.life.flush();

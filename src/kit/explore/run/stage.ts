@@ -4,6 +4,7 @@ import { broadcastPong } from '../../../server/cluster/bus/broadcast.js';
 import type { Database } from '../../../server/keyspace/database.js';
 import { HashValue } from '../../../server/keyspace/values/hash-value.js';
 import { type ByteString, fromByteString, toByteString } from '../../../server/resp/byte-string.js';
+import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
 import type { HealthCondition } from '../../testkit/topology.js';
 import type { Cluster } from '../../topologies/cluster/cluster.js';
@@ -88,7 +89,9 @@ export class Stage {
 
   serves(node: TestNode, slot: number | null, asReplica: boolean): boolean {
     if (slot === null || !this.topology.facts.hasClusterMode) return true;
-    const { slots } = (asReplica ? node.master : null) ?? node;
+    const { slots, isRunning } = (asReplica ? node.master : null) ?? node;
+    // A stopped master keeps its slots, but no command for them is served while the cluster is down.
+    if (!isRunning && !this.handle.nodes.some((one) => stateOf(one)?.ok === true)) return false;
     return slots.some(([first, last]) => first <= slot && slot <= last);
   }
 
