@@ -36,7 +36,7 @@ export const commandArguments = () =>
 
 const command = {
   params: () => ({ args: commandArguments() }),
-  options: () => ({ follow: optional(flag(), 'Follow MOVED and ASK redirects, like redis-cli -c.') }),
+  options: () => ({ follow: optional(flag(), 'Follow MOVED and ASK redirects, except inside MULTI.') }),
   isVariadic: true,
 } as const;
 

@@ -12,12 +12,11 @@ import { argvOf, type Bulk, bytesToBulk } from '../../../server/resp/long-bytes.
 import { piecesToBytes } from '../../../server/resp/pieces.js';
 import { requestPieces } from '../../../server/resp/request-encoder.js';
 import type { ClientHost } from '../../../server/virtual-network/client-link.js';
+import { Deque } from '../../../server/structures/deque.js';
 import { RedisParser } from './reply-parser.js';
 
 /** A reply from the parser: strings are Buffers, and integers are decimal strings. */
 type ParsedReply = Buffer | string | null | ParsedReply[];
-
-import { Deque } from '../../../server/structures/deque.js';
 
 /** The callback of a pending command, which gets its reply or its failure. */
 type Waiting = (answer: ParsedReply | Refusal) => void;
