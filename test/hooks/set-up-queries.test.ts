@@ -6,7 +6,7 @@ import { type Server, serverTest } from '../../src/hooks/vitest.js';
 import { applicationOf } from '../../src/kit/virtual-time/scope.js';
 import { ask } from '../kit/virtual-time/databases/fake-database.js';
 import { POSTGRES_STARTUP, postgres } from '../kit/virtual-time/databases/messages.js';
-import { sleep, timed } from '../kit/virtual-time/helpers.js';
+import { client, sleep, timed } from '../kit/virtual-time/helpers.js';
 
 const HOUR = 3_600_000;
 const database = createServer((socket) =>
@@ -102,7 +102,11 @@ describe.shuffle.each(['beforeAll', 'beforeEach'])('a connection that was opened
     ['NATS', () => ask(db, Buffer.from('CONNECT {}\r\n'))],
   ])('with %s', (_, setUp) => {
     prepare(setUp);
-    base('means real speed', async ({ server }) => expect(await skippedMs(server)).toBe(0));
+    base('means real speed', async ({ server }) => {
+      expect(await skippedMs(server)).toBe(0);
+      // SUBSCRIBE goes to another server, so the fixture would rightly warn that its nodes are unused.
+      await client(server).ping();
+    });
   });
 
   describe('with an explicit outsidePeers', () => {
