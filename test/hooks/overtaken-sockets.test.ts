@@ -70,13 +70,15 @@ const test = serverTest({ virtualTime: true, strict: 'latest' }).extend(
     const socket = connect(port, '127.0.0.1');
     onCleanup(() => void socket.destroy());
     await send(socket);
+    return socket;
   },
 );
 
 test.for([1, 2])(
-  'a socket of a file-scoped fixture is named in test %i',
-  async (_, { subscriber: _socket, task }) => {
+  'a socket of a file-scoped fixture is named in test %i, which uses it',
+  async (_, { subscriber, task }) => {
     await sleep(60_000);
+    await send(subscriber);
     expect(notesOf(task)).toMatch(noteWith('(always-)?real-time'));
   },
 );

@@ -121,7 +121,7 @@ export class FileScope implements FileClockPolicy {
   #transit = { tookMs: 0, fakedMs: 0, hasExpiredKey: false };
   /**
    * The virtual time that Redis round trips have taken in hooks outside the tests, and whether a key has
-   * expired during one. That can explain the failure of any later test.
+   * expired during one. Only the warning about fake timers reports it.
    */
   readonly #hookTransit = { tookMs: 0, hasExpiredKey: false };
   #runningTests = 0;
@@ -284,8 +284,7 @@ export class FileScope implements FileClockPolicy {
     this.#scope?.beginTest();
     this.#missedMs &&= 0;
     this.#runningTests++;
-    this.application.sockets.remoteClients.beginTest();
-    this.application.sockets.contacts.beginTest();
+    this.application.sockets.beginTest();
     this.application.connections.transit.restart();
     this.#transit = { tookMs: 0, fakedMs: 0, hasExpiredKey: false };
     this.#restartBudget();
@@ -329,14 +328,13 @@ export class FileScope implements FileClockPolicy {
   noteOnFailure(error = ''): string {
     const { seed, isSeedGiven } = this.run;
     const { sockets } = this.application;
+    const hasStartTime = this.#kits.some(({ foundation }) => foundation.startTimeMs != null);
     const needsSeed = this.application.random.hasDrawn && isSeedGiven !== true;
     const repeat = needsSeed ? `To repeat its random values, start the nodes with seed: ${seed}.` : null;
     return [
       this.#hang,
-      this.#slowTransit ?? this.#noteOnRoundTrips(),
-      isErrorReply(error) ? null : sockets.noteOnFailure(),
-      sockets.remoteClients.noteOnFailure(),
-      sockets.contacts.noteOnFailure(),
+      this.#slowTransit ?? noteOnExpiries(this.#transit, 'this test'),
+      isErrorReply(error) ? null : sockets.noteOnFailure(hasStartTime),
       repeat,
     ]
       .filter((line) => line !== null)
@@ -438,7 +436,10 @@ export class FileScope implements FileClockPolicy {
     if (this.#transit.fakedMs < NOTABLE_FAKED_TRANSIT_MS) return;
     if (!this.#kits.some((kit) => hasKeyThatExpires(kit, durationMs))) return;
     this.#watchesFakeTimers = false;
-    warn(`Fake timers do not move the clock of a Redis server. ${this.#noteOnRoundTrips()}`);
+    const note =
+      noteOnExpiries(this.#transit, 'this test') ??
+      noteOnExpiries(this.#hookTransit, 'hooks such as beforeAll');
+    warn(`Fake timers do not move the clock of a Redis server. ${note}`);
   }
 
   /**
@@ -536,13 +537,6 @@ export class FileScope implements FileClockPolicy {
     this.onTimeoutStarted?.();
   }
 
-  #noteOnRoundTrips(): string | null {
-    const isOfTest = this.#transit.hasExpiredKey;
-    const { tookMs, hasExpiredKey } = isOfTest ? this.#transit : this.#hookTransit;
-    if (!hasExpiredKey) return null;
-    return `Keys expired while commands were on their way, which took ${tookMs} ms of virtual time in ${isOfTest ? 'this test' : 'hooks such as beforeAll'}. A local server answers sooner. If the test depends on that, lower the option roundTrip, for example to 0.1 (milliseconds).`;
-  }
-
   #reportHang(): void {
     this.#hangsSinceMs ??= realMonotonicMs();
     if (realMonotonicMs() - this.#hangsSinceMs < WARN_AFTER_MS) return;
@@ -562,7 +556,7 @@ export class FileScope implements FileClockPolicy {
       this.#transitsInRow >= POLLING_TRANSITS && realMonotonicMs() - this.#lastTransitMs < RECENT_TRANSIT_MS;
     const polling = isPolling ? ' Its clients were still sending commands, as in a loop that polls.' : '';
     const faked = areTimeoutsFaked() || areTimeoutsMocked() || isNextTickFaked() ? FAKED_TIMERS : '';
-    return `The test was still waiting after ${waitedMs} ms of virtual time.${advice}${polling}${faked}${this.#noteOnHolds(waitedMs) || this.#noteOnSlowClock() || this.#noteOnBusyWaits()}`;
+    return `The test was still waiting after ${waitedMs} ms of virtual time.${advice}${polling}${faked}${this.#noteOnHolds(waitedMs) || this.#noteOnBusyWaits() || this.#noteOnSlowClock()}`;
   }
 
   /**
@@ -602,6 +596,11 @@ export class FileScope implements FileClockPolicy {
     if (heldMs < Math.max(waitedMs, NOTABLE_HOLDS_MS)) return '';
     return ` Real work, such as crypto or file operations, stopped the clock for ${heldMs} ms of real time. If a loop repeats such work until time has passed, let it sleep longer, or set outsidePeers: 'always-real-time'.`;
   }
+}
+
+function noteOnExpiries(transit: { tookMs: number; hasExpiredKey: boolean }, where: string): string | null {
+  if (!transit.hasExpiredKey) return null;
+  return `Keys expired while commands were on their way, which took ${transit.tookMs} ms of virtual time in ${where}. A local server answers sooner. If the test depends on that, lower the option roundTrip, for example to 0.1 (milliseconds).`;
 }
 
 /** Whether the next key or hash field of a node expires within that time. It is gone one millisecond after its deadline. */

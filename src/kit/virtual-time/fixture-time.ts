@@ -57,9 +57,9 @@ export class FixtureTime {
     const { foundation, time, events } = this.#kit;
     this.#testName = test.name;
     if (this.#isSetUpVirtual) {
-      const { overtaken } = applicationOf(this.#kit).sockets;
-      overtaken.beginTest();
-      test.noteOnFailure((error) => (isErrorReply(error) ? '' : (overtaken.noteOnFailure() ?? '')));
+      const { sockets } = applicationOf(this.#kit);
+      sockets.beginTest();
+      test.noteOnFailure((error) => (isErrorReply(error) ? '' : (sockets.overtaken.noteOnFailure() ?? '')));
     }
     if (this.#isSetUpVirtual || foundation.startTimeMs == null) return;
     this.#standStill().watch();

@@ -1,51 +1,70 @@
 /**
  * Explains a failure after the clock has jumped despite a socket that a fixture's set-up has left open. The
- * other program may have been about to send a message, and its own clock has not jumped.
+ * other program may have been about to send a message, and its own clock has not jumped. A socket counts only
+ * if the test or its hooks have used it.
  */
 import type { Socket } from 'node:net';
-import { NOTABLE_SKIP_MS } from './recent-contacts.js';
+import { NOTABLE_SKIP_MS, trafficOf } from './recent-contacts.js';
+
+interface Idle {
+  /** The address of the other program. */
+  readonly address: string;
+  /** The bytes that had passed before the present test. */
+  readonly earlierBytes: number;
+  /** The time that the present test has skipped while the socket was open. */
+  skippedMs: number;
+  needsAlwaysRealTime: boolean;
+}
 
 export class OvertakenSockets {
-  /** By socket, the address of the other program. */
-  readonly #open = new Map<Socket, string>();
-  /** The addresses whose sockets were open during a jump in the present test. */
-  readonly #overtaken = new Set<string>();
+  readonly #sockets = new Map<Socket, Idle>();
   readonly #canPreventJumps: (socket: Socket) => boolean;
-  #skippedMs = 0;
-  #needsAlwaysRealTime = false;
+  readonly #isBystander: (socket: Socket) => boolean;
 
-  /** @param canPreventJumps tells whether a socket would prevent jumps with `outsidePeers: 'real-time'`. */
-  constructor(canPreventJumps: (socket: Socket) => boolean) {
+  /**
+   * @param canPreventJumps tells whether a socket would prevent jumps with `outsidePeers: 'real-time'`.
+   * @param isBystander tells whether a socket leads to a database whose clock cannot have affected the test.
+   */
+  constructor(canPreventJumps: (socket: Socket) => boolean, isBystander: (socket: Socket) => boolean) {
     this.#canPreventJumps = canPreventJumps;
+    this.#isBystander = isBystander;
   }
 
   add(socket: Socket, address: string): void {
-    this.#open.set(socket, address);
+    if (!this.#sockets.has(socket)) this.#watch(socket, address, 0);
   }
 
   beginTest(): void {
-    this.#forgetClosed();
-    this.#overtaken.clear();
-    this.#skippedMs = 0;
-    this.#needsAlwaysRealTime = false;
+    for (const [socket, { address }] of this.#sockets) {
+      if (socket.destroyed) this.#sockets.delete(socket);
+      else this.#watch(socket, address, trafficOf(socket));
+    }
   }
 
   onJumped(durationMs: number): void {
-    this.#forgetClosed();
-    if (this.#open.size === 0) return;
-    this.#skippedMs += durationMs;
-    for (const address of this.#open.values()) this.#overtaken.add(address);
-    this.#needsAlwaysRealTime ||= ![...this.#open.keys()].some(this.#canPreventJumps);
+    if (this.#sockets.size === 0) return;
+    const open = [...this.#sockets].filter(([socket]) => !socket.destroyed);
+    const isPreventable = open.some(([socket]) => this.#canPreventJumps(socket));
+    for (const [, idle] of open) {
+      idle.skippedMs += durationMs;
+      idle.needsAlwaysRealTime ||= !isPreventable;
+    }
   }
 
   noteOnFailure(): string | null {
-    if (this.#skippedMs < NOTABLE_SKIP_MS) return null;
-    const addresses = [...this.#overtaken].join(' and to ');
-    const rule = this.#needsAlwaysRealTime ? 'always-real-time' : 'real-time';
-    return `The clock skipped ${this.#skippedMs} ms beside an idle connection to ${addresses}, where time does not jump. If the test waits for a message from there, or for data there to age, set virtualTime: { outsidePeers: '${rule}' }.`;
+    const overtaken = [...this.#sockets].flatMap(([socket, idle]) =>
+      idle.skippedMs >= NOTABLE_SKIP_MS && trafficOf(socket) > idle.earlierBytes && !this.#isBystander(socket)
+        ? [idle]
+        : [],
+    );
+    if (overtaken.length === 0) return null;
+    const skippedMs = Math.max(...overtaken.map((idle) => idle.skippedMs));
+    const addresses = [...new Set(overtaken.map(({ address }) => address))].join(' and to ');
+    const rule = overtaken.some((idle) => idle.needsAlwaysRealTime) ? 'always-real-time' : 'real-time';
+    return `The clock skipped ${skippedMs} ms beside an idle connection to ${addresses}, where time does not jump. If the test waits for a message from there, or for data there to age, set virtualTime: { outsidePeers: '${rule}' }.`;
   }
 
-  #forgetClosed(): void {
-    for (const socket of this.#open.keys()) if (socket.destroyed) this.#open.delete(socket);
+  #watch(socket: Socket, address: string, earlierBytes: number): void {
+    this.#sockets.set(socket, { address, earlierBytes, skippedMs: 0, needsAlwaysRealTime: false });
   }
 }

@@ -2,6 +2,7 @@
  * The clock jumps although an external service may still be working on a request, so that runs repeat. This
  * file adds a hint about that to a failed test.
  */
+import type { Socket } from 'node:net';
 import { realMonotonicMs } from '../../runtime/natives.js';
 import type { Contact } from '../waiting/socket-end.js';
 
@@ -18,8 +19,13 @@ interface Connection {
   readonly isPaired: boolean;
 }
 
+/** The bytes that have passed in both directions. */
+export function trafficOf({ bytesRead, bytesWritten }: Socket): number {
+  return bytesRead + bytesWritten;
+}
+
 export class RecentContacts {
-  /** The latest contact on each connection to an external service, oldest first. */
+  /** This test's latest contact on each connection to an external service, oldest first. */
   readonly #contacts = new Map<Connection, Contact>();
   #skipped = { ms: 0, address: '' };
 
@@ -40,6 +46,7 @@ export class RecentContacts {
   }
 
   beginTest(): void {
+    this.#contacts.clear();
     this.#skipped.ms = 0;
   }
 

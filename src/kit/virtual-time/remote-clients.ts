@@ -1,6 +1,7 @@
 /** The clients of the nodes in child processes and worker threads. Their timers are real, whether or not they are unref()ed. */
 import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
+import { trafficOf } from './recent-contacts.js';
 
 /**
  * The smallest gap between virtual and real time that gets a hint. The start of a child takes about as long,
@@ -12,9 +13,9 @@ export class RemoteClients {
   /** How far the test's date is ahead of the real one. */
   readGapMs = (): number => 0;
   readonly #started = new Set<EventEmitter>();
-  /** The nodes' ends of the connections that are not in memory. */
-  readonly #accepted = new Set<Socket>();
-  /** The largest gap between virtual and real time in this test while a child or a worker was connected. */
+  /** The nodes' ends of the connections that are not in memory, with their traffic before this test. */
+  readonly #accepted = new Map<Socket, number>();
+  /** The largest gap between virtual and real time in this test while a child or a worker used the nodes. */
   #gapMs = 0;
 
   /**
@@ -40,15 +41,17 @@ export class RemoteClients {
       this.#noteGap();
       this.#accepted.delete(socket);
     };
-    this.#accepted.add(socket.once('close', forget));
+    this.#accepted.set(socket.once('close', forget), 0);
   }
 
   beginTest(): void {
     this.#gapMs = 0;
+    for (const socket of this.#accepted.keys()) this.#accepted.set(socket, trafficOf(socket));
   }
 
   #noteGap(): void {
-    if (this.areConnected) this.#gapMs = Math.max(this.#gapMs, this.readGapMs());
+    const isUsed = [...this.#accepted].some(([socket, before]) => trafficOf(socket) > before);
+    if (this.areConnected && isUsed) this.#gapMs = Math.max(this.#gapMs, this.readGapMs());
   }
 
   noteOnFailure(): string | null {

@@ -17,11 +17,13 @@ afterAll(async () => {
   await server.stop();
 });
 
-it("gives a failed test the gap to the database's clock, once the file has used a database", async () => {
+it("gives a failed test the gap to the database's clock, once it has written to a database", async () => {
   await sleep(3_600_000);
   expect(file.noteOnFailure()).toBe('');
   const port = await pausingDatabase();
-  await session(port);
+  await session(port, 'select 1');
+  expect(file.noteOnFailure()).toBe('');
+  await session(port, 'insert into orders values (1)');
   expect(file.noteOnFailure()).toMatch(
     new RegExp(`^The clock of PostgreSQL at 127.0.0.1:${port} is 3[56]\\d\\d s behind .*'always-real-time'`),
   );
@@ -32,6 +34,9 @@ it("gives a failed test the gap to the database's clock, once the file has used 
     expect(file.noteOnFailure(reply)).not.toContain('PostgreSQL');
   for (const other of ["expected 'BUSY now' to be 'idle'", 'ERROR: no such order', 'no order\nlog: ERR none'])
     expect(file.noteOnFailure(other)).toContain('PostgreSQL');
+  file.beginTest('with only a login');
+  await session(port);
+  expect(file.noteOnFailure()).toBe('');
 });
 
 it("gives a failed test the gap to a child's clock, if the child was connected in that test", async () => {
@@ -73,7 +78,7 @@ it("warns that clock: 'follow' has no effect in a file", async () => {
   expect(String(warnings.mock.calls[0]?.[0])).toMatch(/clock: 'follow' has no effect .* virtualTime: false/);
 });
 
-it('tells a failed test of keys that expired in the round trips of an earlier hook', async () => {
+it('does not tell a failed test of keys that expired in the round trips of an earlier hook', async () => {
   await using own = await startServer();
   const inner = await FileScope.open([own.parts]);
   onTestFinished(() => inner.close());
@@ -82,7 +87,7 @@ it('tells a failed test of keys that expired in the round trips of an earlier ho
   await redis.set('session', 1, 'PX', 20);
   for (let count = 0; count < 30; count++) await redis.ping();
   inner.beginTest('after the hook');
-  expect(inner.noteOnFailure()).toMatch(/Keys expired .* in hooks such as beforeAll\. .* roundTrip/);
+  expect(inner.noteOnFailure()).toBe('');
 });
 
 it('warns when an inner suite skips the time in which a key of this file would have expired', async () => {

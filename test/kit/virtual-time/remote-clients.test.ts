@@ -10,7 +10,7 @@ it.each([
   const [clients, child] = [new RemoteClients(), new EventEmitter()];
   clients.readGapMs = () => gapMs;
   clients.onStarted(child);
-  clients.onAccepted(new Socket());
+  clients.onAccepted(Object.defineProperty(new Socket(), 'bytesRead', { value: 6 }));
   child.emit('exit');
   clients.readGapMs = () => 9000;
   expect(clients.noteOnFailure()).toEqual(note);

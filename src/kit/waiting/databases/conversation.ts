@@ -24,6 +24,10 @@ export class Conversation {
     return this.#protocol?.name ?? null;
   }
 
+  get statementCount(): number {
+    return this.#protocol?.statementCount ?? 0;
+  }
+
   /** Why the database may send something, as the end of "the database, which …". Null: it will not. */
   get whyActive(): string | null {
     const protocol = this.#protocol;

@@ -70,6 +70,10 @@ export class Databases {
   #abandoned: { readonly reason: string; readonly untilMs: number } | null = null;
   #opened = 0;
   #lastUsed: string | null = null;
+  /** The products to which the application has written. A column default of now() takes the real time. */
+  readonly #written = new Set<string | null>();
+  /** By product, the name of each database that has run a statement in this test while its clock was off. */
+  readonly #askedInTest = new Map<string | null, string>();
 
   constructor(application: DatabaseUser) {
     this.#application = application;
@@ -86,11 +90,14 @@ export class Databases {
     const connection: Connection = { conversation, number: ++this.#opened, name: null, trigger: null };
     this.#connections.set(socket, connection);
     tapSocket(socket, (direction, bytes) => {
+      const { statementCount } = conversation;
       conversation.add(direction, bytes);
       if (conversation.product === null) return;
       if (connection.name === null) this.#onRecognised(socket, connection, conversation.product);
       connection.name ??= `${conversation.product} at ${addressOf(socket)}`;
       this.#lastUsed = connection.name;
+      if (conversation.statementCount > statementCount && this.#gap() !== null)
+        this.#askedInTest.set(conversation.product, connection.name);
       if (direction === 'replies') this.#unanswered.delete(socket);
       else if (connection.hasWritten && bytes.length > GOODBYE_BYTES && conversation.whyActive === OWES_REPLY)
         this.#unanswered.set(socket, connection);
@@ -126,14 +133,26 @@ export class Databases {
     return why === null ? null : `${name}, which ${why}`;
   }
 
+  beginTest(): void {
+    this.#askedInTest.clear();
+  }
+
+  /** Whether the socket leads to a database whose clock cannot have affected this test. */
+  isBystander(socket: Socket): boolean {
+    const product = this.#connections.get(socket)?.conversation.product ?? null;
+    return product !== null && !(this.#written.has(product) && this.#askedInTest.has(product));
+  }
+
   /**
-   * A hint for a failed test if a database's clock differs from virtual time. Any test may be affected,
-   * because a column default of now() or another writer cannot be seen on the socket.
+   * A hint for a failed test that may have seen a database's clock. A column default of now() does not show
+   * on the socket, so the evidence is a write in this file, and a statement in this test while that clock was
+   * off.
    */
   noteOnFailure(): string | null {
     const gap = this.#gap();
-    if (this.#lastUsed === null || gap === null) return null;
-    return `The clock of ${this.#lastUsed} is ${gap} virtual time. If this test depends on that clock, or on another program that writes to the database, ${WAY_OUT}.`;
+    const [, name] = [...this.#askedInTest].findLast(([product]) => this.#written.has(product)) ?? [];
+    if (name === undefined || gap === null) return null;
+    return `The clock of ${name} is ${gap} virtual time. If this test depends on that clock, or on another program that writes to the database, ${WAY_OUT}, which makes advance() wait in real time.`;
   }
 
   #allow(realMs: number, reason: string): void {
@@ -161,6 +180,7 @@ export class Databases {
   #onStatement(connection: Connection, statement: string): void {
     const { product } = connection.conversation;
     connection.hasWritten ||= WRITES.test(statement);
+    if (connection.hasWritten) this.#written.add(product);
     connection.hasLocked ||= LOCKS.test(statement);
     const trigger = pushTriggerIn(statement, product === 'MySQL');
     if (trigger?.reach === 'own') connection.trigger = trigger;

@@ -15,7 +15,8 @@ const MORE_TO_COME = 1 << 1;
 /** The byte offset of the first key in the body of an OP_MSG, which names the command. */
 const COMMAND_AT = 26;
 const WRITE = /^(insert|update|delete|findAndModify)\b/;
-const LONGEST_WRITE = 'findAndModify'.length;
+const READ = /^(find|aggregate|count|distinct|getMore)\b/;
+const LONGEST_NAME = 'findAndModify'.length;
 /**
  * The reason given for a pending streaming `hello`. The MongoDB driver clears its pool if that reply takes 40
  * s, so the clock must not jump over it.
@@ -39,6 +40,7 @@ export class MongoDb implements Protocol {
   readonly replies = new Framer(MAX_REPLY_BYTES, messageLength, (message) => {
     if (!hasMoreToCome(message) && --this.#open < 0) throw new CannotFollow(SENT_UNASKED);
   });
+  statementCount = 0;
   readonly #onStatement: OnStatement;
   #open = 0;
   #isMonitor = false;
@@ -54,7 +56,9 @@ export class MongoDb implements Protocol {
   #onRequest(message: Buffer): void {
     if (opCodeOf(message) === OP_COMPRESSED) throw new CannotFollow('uses compression');
     // Documents are not SQL, so only the name of a write and $$NOW are passed on.
-    const write = WRITE.exec(message.toString('latin1', COMMAND_AT, COMMAND_AT + LONGEST_WRITE));
+    const command = message.toString('latin1', COMMAND_AT, COMMAND_AT + LONGEST_NAME);
+    const write = WRITE.exec(command);
+    if (write !== null || READ.test(command)) this.statementCount++;
     if (write !== null) this.#onStatement(write[0]);
     if (message.includes('$$NOW')) this.#onStatement('$$NOW');
     this.#isMonitor = message.includes('maxAwaitTimeMS\0') && message.includes('topologyVersion\0');

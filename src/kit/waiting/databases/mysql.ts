@@ -51,6 +51,7 @@ export class MySql implements Protocol {
   readonly replies = new Framer(MAX_REPLY_BYTES, packetLength, (packet, length) =>
     this.#onReply(packet.subarray(HEADER_BYTES), length - HEADER_BYTES),
   );
+  statementCount = 0;
   readonly #onStatement: OnStatement;
   #reader: Reader | null = null;
   /** Whether EOF packets end definitions and rows. Null before the client's first packet. */
@@ -72,6 +73,7 @@ export class MySql implements Protocol {
     if (packet[3] !== 0) return;
     if (this.#reader !== null) throw new CannotFollow('was sent a command before the end of a reply');
     const command = packet.readUInt8(HEADER_BYTES);
+    if (command === QUERY || command === EXECUTE) this.statementCount++;
     if (command === QUERY || command === PREPARE)
       this.#onStatement(packet.toString('latin1', HEADER_BYTES + 1));
     if (command === QUERY || command === EXECUTE) this.#expect(results(this.#usesEof));

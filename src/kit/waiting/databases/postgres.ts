@@ -54,6 +54,7 @@ export class Postgres implements Protocol {
     (start) => (this.#awaitsSslAnswer ? 1 : typedLength(start)),
     (message) => this.#onReply(typeOf(message)),
   );
+  statementCount = 0;
   readonly #onStatement: OnStatement;
   /**
    * The message types of the client's requests, in order. The first `#ended` of them have been answered. The
@@ -85,6 +86,7 @@ export class Postgres implements Protocol {
       return;
     }
     const type = typeOf(message);
+    if (type === 'Q' || type === 'E') this.statementCount++;
     if (type === 'Q') this.#onStatement(message.toString('latin1', 5));
     if (type === 'P') this.#onParse(message.toString('latin1', 5));
     if (type === 'B' && this.#settings.size > 0) this.#onBind(message);

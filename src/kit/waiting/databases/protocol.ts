@@ -15,6 +15,8 @@ export interface Protocol {
    * answered.
    */
   readonly owed: string | null;
+  /** How many statements the client has run, prepared ones included. A login or a heartbeat is none. */
+  readonly statementCount: number;
 }
 
 export type OnStatement = (text: string) => void;

@@ -181,6 +181,19 @@ it('passes on the name of a write to MongoDB, and no word of a document', () => 
   expect(statements).toEqual(['insert', 'findAndModify']);
 });
 
+describe('the count of statements', () => {
+  const command = (name: string) => send(mongodb(0, `\0\0\0\0\0\x02${name}\0`));
+
+  it.for([
+    ['PostgreSQL', POSTGRES, send(postgres('S')), send(postgres('BE'))],
+    ['MySQL', mysqlStart(0), send(mysql(0, [0x19])), send(mysql(0, [0x17]))],
+    ['MongoDB', MONGODB, command('hello'), command('find')],
+  ] as const)('of %s includes one without SQL text, but no other request', ([, start, other, statement]) => {
+    expect(following([...start, other]).statementCount).toBe(0);
+    expect(following([...start, other, statement]).statementCount).toBe(1);
+  });
+});
+
 describe('the search in statements', () => {
   it.for([
     'DELETE FROM s WHERE expires <= NOW()',
