@@ -8,6 +8,11 @@ import { warnOnce } from '../runtime/warn-once.js';
 /** A note names this many addresses. */
 const MAX_NAMED = 3;
 const LOGIN_ERROR = /\b(WRONGPASS|NOAUTH)\b|called without any password configured/;
+/** Matches what the runners and assertion libraries say when an expected error has not come. */
+const MISSING_ERROR =
+  /instead of reject|Missing expected (rejection|exception)|to be rejected|to throw an error|did not throw/;
+/** Matches the hostnames that tests make up for a server that does not exist. */
+const MADE_UP_HOST = /wrong|invalid(?!at)|\bbad(host)?\b|unreachable|no[nt]-?exist|no-?such|nowhere/i;
 const LOGIN_ADVICE =
   'Built-in nodes know the logins that the environment names. Declare any other in the option config, with requirepass or user, as in "redisTestCluster": { "server": { "config": { "requirepass": "secret" } } } in package.json.';
 
@@ -15,8 +20,13 @@ export class RedirectNotes {
   /** The addresses that were in the environment before any test. */
   readonly #original: Set<string>;
   readonly #checked = new Set<string>();
-  /** For each running test, the doubtful addresses to which a connection has begun. */
-  readonly #used = new Set<Set<string>>();
+  /** The addresses to which the file has connected so far. */
+  readonly #seen = new Set<string>();
+  /**
+   * For each running test, the doubtful addresses to which a connection has begun, and whether each is the
+   * test's own. One that the environment or an earlier connection has named is the application's.
+   */
+  readonly #used = new Set<Map<string, boolean>>();
 
   constructor(book: AddressBook) {
     this.#original = new Set(book.named.map(keyOf));
@@ -24,15 +34,19 @@ export class RedirectNotes {
 
   beginTest(test: RunningTest): void {
     if (!test.willEnd) return;
-    const used = new Set<string>();
+    const used = new Map<string, boolean>();
     this.#used.add(used);
     test.onEnd(() => this.#used.delete(used));
     test.noteOnFailure((error) => {
       if (used.size === 0) return '';
-      const named = [...used].slice(0, MAX_NAMED);
-      const redirected = `redis-test-cluster has redirected this test's connections to ${named.join(', ')}${used.size > MAX_NAMED ? ' and others' : ''} to its nodes.`;
-      if (LOGIN_ERROR.test(error)) return `${redirected} ${LOGIN_ADVICE}`;
-      return `${redirected} If the test expects an address to fail, list it in the option unreachable, as in "redisTestCluster": { "unreachable": [${JSON.stringify(named[0])}] } in package.json.`;
+      if (LOGIN_ERROR.test(error)) return `${redirected([...used.keys()])} ${LOGIN_ADVICE}`;
+      // A test that has not failed with an error has timed out, or still hangs.
+      const awaitsError = test.outcome !== 'failed' || MISSING_ERROR.test(error);
+      const suspects = [...used].flatMap(([address, isOwn]) =>
+        isOwn && (awaitsError || MADE_UP_HOST.test(address)) ? address : [],
+      );
+      if (suspects.length === 0) return '';
+      return `${redirected(suspects)} If the test expects an address to fail, list it in the option unreachable, as in "redisTestCluster": { "unreachable": [${JSON.stringify(suspects[0])}] } in package.json.`;
     });
   }
 
@@ -42,7 +56,10 @@ export class RedirectNotes {
     // The router fails such a connection with ENOTFOUND.
     if (isMalformed(address.host)) return;
     const isPutByTest = source !== 'port' && !this.#original.has(key);
-    if (address.host !== 'localhost' || isPutByTest) for (const used of this.#used) used.add(textOf(address));
+    const isOwn = !this.#original.has(key) && !this.#seen.has(key);
+    this.#seen.add(key);
+    if (address.host !== 'localhost' || isPutByTest)
+      for (const used of this.#used) if (!used.has(textOf(address))) used.set(textOf(address), isOwn);
     if (!isPutByTest || address.host !== 'localhost' || this.#checked.has(key)) return;
     this.#checked.add(key);
     if (isLocalPortInUse(address.port))
@@ -51,4 +68,9 @@ export class RedirectNotes {
         `another server at ${key}`,
       );
   }
+}
+
+function redirected(addresses: readonly string[]): string {
+  const others = addresses.length > MAX_NAMED ? ' and others' : '';
+  return `redis-test-cluster has redirected this test's connections to ${addresses.slice(0, MAX_NAMED).join(', ')}${others} to its nodes.`;
 }
