@@ -84,7 +84,14 @@ function unfollowedRedirect({ members, clients, log }: Kit, { error }: Failure):
     ({ event }) => event.kind === 'promoted' || event.kind === 'slots-moved',
   );
   if (hasChanged && clients.counters.topologyRequests > 0) return undefined;
-  return `${owner.name} serves slot ${slot}, and neither a client for a single server nor node.command() follows MOVED. Use a cluster client, such as new Cluster(cluster.seeds) or createCluster({ rootNodes: cluster.rootNodes }), or send the command to nodeForKey(key). If your application has a single server, test it with useServer().`;
+  // Only a built-in replica shows whether it has redirected node.command(), in its count of errors.
+  const mayHaveRedirected = ({ isRunning, instance }: TestNode): boolean =>
+    isRunning && (instance.builtIn?.node.stats.errors.has('MOVED') ?? true);
+  const replica = owner.replicas.find(members.some(hasRedirected) ? hasRedirected : mayHaveRedirected);
+  const use = replica
+    ? `To read from its replica ${replica.name}, send READONLY there first. Otherwise use`
+    : 'Use';
+  return `${owner.name} serves slot ${slot}, and neither a client for a single server nor node.command() follows MOVED. ${use} a cluster client, such as new Cluster(cluster.seeds) or createCluster({ rootNodes: cluster.rootNodes }), or send the command to nodeForKey(key), where the key includes a client's keyPrefix. If your application has a single server, test it with useServer().`;
 }
 
 function impossibleFailover(kit: Kit): string | undefined {
