@@ -1,6 +1,7 @@
 /**
  * Warns when the reset before a test undoes a fault, an outage or a name that a `beforeAll` hook has set up.
- * A block such as "while Redis is down" would otherwise pass silently against healthy nodes.
+ * A block such as "while Redis is down" would otherwise pass silently against healthy nodes. Lost data
+ * gets a note only if a test fails, because a hook may store it just for a snapshot().
  */
 import type { Kit } from '../kit/testkit/kit.js';
 import { section } from '../kit/testkit/lifecycle/waiting-report.js';
@@ -9,6 +10,7 @@ import type { RunningTest, WithCalls } from '../runners/running-test.js';
 import { beforeSuiteHook, type SuiteHook } from '../runners/suite-hooks.js';
 import { vitestWorker } from '../runners/vitest-worker.js';
 import { warn } from '../runtime/warning.js';
+import { LostData } from './lost-data.js';
 
 const watches = new WeakMap<object, LostSetUp>();
 const warnedFiles = new Set<string | undefined>();
@@ -22,6 +24,9 @@ export class LostSetUp {
   #sinceEvent = 0;
   /** What `beforeAll` hooks have set up since the last reset. */
   readonly #ofHooks = new Set<unknown>();
+  /** What the reset has undone of that, until the next test has shown whether it is set up again. */
+  readonly #undone: string[] = [];
+  readonly #data: LostData;
   /** The file of the latest test, if the nodes serve several files. */
   #sharedFile: string | undefined;
 
@@ -35,6 +40,7 @@ export class LostSetUp {
     const watch = watches.get(parts) ?? new LostSetUp(call, parts as Kit);
     watches.set(parts, watch);
     watch.#ofHooks.clear();
+    watch.#data.beginFile();
     watch.#onHook('beforeAll');
     beforeSuiteHook.watchers.set(watch, (hook) => void watch.#onHook(hook));
   }
@@ -45,11 +51,24 @@ export class LostSetUp {
     if (watch !== undefined) watch.#onTest(test);
   }
 
+  /** Call it when the nodes have been reset for the test, before its `beforeEach` hooks. */
+  static afterReset({ parts }: WithCalls, test: RunningTest): void {
+    const watch = watches.get(parts);
+    if (watch !== undefined) watch.#data.afterReset(test);
+  }
+
   private constructor(call: string, kit: Kit) {
     this.#call = call;
     this.#kit = kit;
-    kit.life.beforeResetBetweenTests = () => this.#warnOfLosses();
-    kit.life.onLastUse(() => beforeSuiteHook.watchers.delete(this));
+    this.#data = new LostData(kit);
+    kit.life.beforeResetBetweenTests = () => this.#beforeReset();
+    kit.life.afterSetData = (dbIndex, entries) => {
+      if (this.#beforeHooks !== null) this.#data.add(dbIndex, entries);
+    };
+    kit.life.onLastUse(() => {
+      beforeSuiteHook.watchers.delete(this);
+      this.#warnOfLosses();
+    });
   }
 
   #onHook(hook: SuiteHook): void {
@@ -65,6 +84,7 @@ export class LostSetUp {
     this.#sharedFile = test.sharedFile;
     this.#endHooks();
     test.watchSuiteHooks?.();
+    test.onEnd(() => this.#warnOfLosses());
   }
 
   #endHooks(): void {
@@ -78,14 +98,22 @@ export class LostSetUp {
     for (const identity of this.#inEffect.keys()) if (!earlier.has(identity)) this.#ofHooks.add(identity);
   }
 
-  #warnOfLosses(): void {
+  #beforeReset(): void {
+    // Some runners do not report the end of a test.
+    this.#warnOfLosses();
+    this.#data.beforeReset();
     // A fixture resets its nodes before its test begins.
     this.#collect();
     if (this.#ofHooks.size === 0) return;
-    const lost = [...this.#inEffect].flatMap(([identity, words]) =>
-      this.#ofHooks.has(identity) ? words : [],
-    );
+    for (const [identity, words] of this.#inEffect) if (this.#ofHooks.has(identity)) this.#undone.push(words);
     this.#ofHooks.clear();
+  }
+
+  /** Leaves out what `beforeEach` or the test has set up again. */
+  #warnOfLosses(): void {
+    if (this.#undone.length === 0) return;
+    const again = new Set(this.#inEffect.values());
+    const lost = this.#undone.splice(0).filter((words) => !again.has(words));
     const file = vitestWorker()?.filepath ?? jestTestPath() ?? this.#sharedFile;
     if (lost.length === 0 || warnedFiles.has(file)) return;
     warnedFiles.add(file);

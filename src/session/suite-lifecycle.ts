@@ -92,6 +92,7 @@ export class SuiteLifecycle {
     for (const handle of this.#handles) if (handle.parts.isStopped !== true) await useInTest(test, handle);
     if (endsOutages) for (const handle of this.#handles) endOutageAfter(test, handle);
     if (prepare !== undefined && isInHook) await this.resetGuard.begin(call, test, () => prepare(test));
+    for (const handle of this.#handles) LostSetUp.afterReset(handle, test);
     await time?.handOver(test, prepare !== undefined);
     if (!test.willEnd) return;
     if (this.#runningTests++ === 0) this.#afterTests = aroundTests?.();

@@ -119,6 +119,8 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   readonly slowLog = new SlowLog();
   readonly commandLogs = { 'large-request': new SlowLog(), 'large-reply': new SlowLog() };
   hotKeys: HotKeys | null = null;
+  /** Tells the test kit of each key that is created. */
+  onKeyAdded: ((dbIndex: number, key: ByteString) => void) | null = null;
   readonly scripting: Scripts | null;
   readonly functions: Functions | null;
   readonly modules: NodeModules;

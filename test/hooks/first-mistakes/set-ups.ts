@@ -168,6 +168,29 @@ export const SET_UPS: readonly SetUp[] = [
     undone: ['NODE was stopped'],
   },
   {
+    file: 'set-again',
+    what: 'leaves out what beforeEach sets up again',
+    code: `${hook()}
+      const setHostname = () => { cluster.pointHostname('redis.test', cluster.nodes[0]); };
+      describe('a hostname', () => {
+        beforeAll(setHostname);
+        beforeEach(setHostname);
+        ${TESTS}
+      });
+      describe('a hostname and a fault', () => {
+        beforeAll(() => { setHostname(); ${INJECT}; });
+        beforeEach(setHostname);
+        ${TESTS}
+      });`,
+    undone: [FAULT],
+  },
+  {
+    file: 'seeded',
+    what: 'does not warn of data, which a hook may store for a snapshot',
+    code: `${hook()} beforeAll(() => cluster.setData({ cart: 'book' })); ${TESTS}`,
+    undone: [],
+  },
+  {
     file: 'every-kind',
     what: 'lists outages, hostnames and certificate names',
     code: `${hook('{ tls: true }')}

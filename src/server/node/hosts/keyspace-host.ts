@@ -26,6 +26,7 @@ interface KeyspaceOwner {
   readonly tracking: Tracking;
   readonly slotMigrations: { onFlush(dbIndex: number | null): void } | null;
   readonly blockedOnKeys: BlockedOnKeys;
+  readonly onKeyAdded: ((dbIndex: number, key: ByteString) => void) | null;
   notify(
     eventClass: NotificationClass,
     event: string,
@@ -98,6 +99,7 @@ export function createKeyspaceHost(
     },
     hasKeyWaiters: () => !node.blockedOnKeys.isEmpty,
     onKeyAdded: (dbIndex, key) => {
+      node.onKeyAdded?.(dbIndex, key);
       if (!node.blockedOnKeys.isEmpty) node.blockedOnKeys.signalReady(dbIndex, key);
     },
     onKeyRemoved: (dbIndex, key) => {

@@ -56,6 +56,7 @@ type Unaffected =
       | 'replaying'
       | 'halted'
       | 'interceptor'
+      | 'onKeyAdded'
       | 'isReplica'
       | 'isStarting'
       | 'isInScript'

@@ -44,6 +44,7 @@ export async function setData(kit: Kit, data: object, { ttl, db = 0 }: SetDataOp
   } finally {
     router.close();
   }
+  kit.life.afterSetData?.(db, entries);
   await kit.time.settle();
   if (kit.backend.kind !== 'built-in') await untilReplicated(kit);
 }
