@@ -1,0 +1,45 @@
+/** Builds the usual cases of the table of notes: one test under a hook. */
+import { Cluster as IoCluster } from 'ioredis';
+import { it, onTestFinished } from 'vitest';
+import { useCluster, useServer } from '../../src/hooks/vitest.js';
+import type { Cluster, Server } from '../../src/index.js';
+import type { Case } from './note-table.js';
+
+export type ServerSetUp = NonNullable<Parameters<typeof useServer>[0]>;
+
+export const VIRTUAL = { virtualTime: true } as const;
+
+interface Extras {
+  readonly timeout?: number;
+  /** Defines the hooks and tests that come before the judged one. */
+  readonly before?: (server: Server) => void;
+}
+
+export function onServer(
+  options: ServerSetUp,
+  body: (server: Server, signal: AbortSignal) => unknown,
+  { before, ...timeout }: Extras = {},
+): Case {
+  return (judged) => {
+    const server = useServer(options);
+    before?.(server);
+    it('runs', { ...judged, ...timeout }, ({ signal }) => body(server, signal));
+  };
+}
+
+/** Three masters with a replica each, in virtual time. */
+export function onCluster(body: (cluster: Cluster) => unknown): Case {
+  return (judged) => {
+    const cluster = useCluster(3, 1, VIRTUAL);
+    it('runs', judged, () => body(cluster));
+  };
+}
+
+export function clusterClient(
+  cluster: Cluster,
+  options: { keyPrefix?: string; maxRedirections?: number } = {},
+): IoCluster {
+  const redis = new IoCluster(cluster.seeds, options).on('error', () => undefined);
+  onTestFinished(() => redis.disconnect());
+  return redis;
+}

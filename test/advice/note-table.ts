@@ -1,0 +1,51 @@
+/** Runs the rows of the table of notes in this process, each case in a describe block with its own nodes. */
+import { afterAll, afterEach, describe, expect, type TestOptions } from 'vitest';
+import { SLOW } from '../support/slow.js';
+
+/** Defines hooks and tests. The one test that is judged must get these options. */
+export type Case = (judged: TestOptions) => void;
+
+export interface NoteRow {
+  readonly name: string;
+  readonly note: RegExp;
+  /** A test that fails with the note. */
+  readonly mistake: Case;
+  /** The same test after each remedy that the note offers. It passes. */
+  readonly remedies: Readonly<Record<string, Case>>;
+  /** Similar tests that fail, and get no note of the table. */
+  readonly nearMisses: Readonly<Record<string, Case>>;
+  /** Whether the row takes a second or more. */
+  readonly isSlow?: boolean;
+}
+
+export function describeNotes(rows: readonly NoteRow[]): void {
+  const notesIn = (text: string) => rows.filter(({ note }) => note.test(text)).map(({ name }) => name);
+  for (const { name, note, mistake, remedies, nearMisses, isSlow } of rows)
+    describe(name, isSlow ? SLOW : {}, () => {
+      describeFailure('the mistake gets the note', mistake, (text) => expect(text).toMatch(note));
+      for (const [remedy, define] of Object.entries(remedies))
+        describe(`the test passes with ${remedy}`, () => define({}));
+      for (const [miss, define] of Object.entries(nearMisses))
+        describeFailure(`${miss} gets no note`, define, (text) => {
+          expect(text).toMatch(/near miss|timed out in/);
+          expect(notesIn(text), text).toEqual([]);
+        });
+    });
+}
+
+/** Ends a near miss, so that the table can tell it from a case that has broken off earlier. */
+export function failAnyway(): never {
+  throw new Error('near miss');
+}
+
+function describeFailure(title: string, define: Case, check: (text: string) => void): void {
+  describe(title, () => {
+    // The notes are added after the afterEach hooks, and vitest then drops the errors of an expected failure.
+    let error: { readonly message: string } | undefined;
+    afterEach(({ task }) => {
+      if (task.fails) error = task.result?.errors?.[0];
+    });
+    afterAll(() => check(error?.message ?? ''));
+    define({ fails: true });
+  });
+}

@@ -1,0 +1,317 @@
+/** The notes on what has happened to the nodes, their data and their addresses. */
+import { rejects } from 'node:assert';
+import { Redis } from 'ioredis';
+import { createCluster } from 'redis';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { useServer } from '../../src/hooks/vitest.js';
+import type { Cluster, ClusterSnapshot, Server, TestNode } from '../../src/index.js';
+import type { SetupOptions } from '../../src/project/options.js';
+import { vitestTestOf } from '../../src/runners/vitest-adapter.js';
+import { Installation } from '../../src/setup/installation.js';
+import { client, retry } from '../kit/virtual-time/helpers.js';
+import { clusterClient, onCluster, onServer } from './cases.js';
+import { type Case, failAnyway, type NoteRow } from './note-table.js';
+
+const ownerOf = (cluster: Cluster) => cluster.nodeForKey('cart');
+const replicaOf = (cluster: Cluster) => ownerOf(cluster).replicas[0] as TestNode;
+const strangerOf = (cluster: Cluster) =>
+  cluster.masters.find((node) => node !== ownerOf(cluster)) as TestNode;
+
+function closed(redis: Redis): Redis {
+  onTestFinished(() => redis.disconnect());
+  return redis.on('error', () => undefined);
+}
+
+async function nodeRedis(
+  cluster: Cluster,
+  options: Omit<Parameters<typeof createCluster>[0], 'rootNodes'> = {},
+) {
+  const redis = createCluster({ rootNodes: cluster.rootNodes, ...options }).on('error', () => undefined);
+  onTestFinished(() => redis.destroy());
+  return await redis.connect();
+}
+
+interface Store {
+  set(key: string, value: string): Promise<unknown>;
+  get(key: string): Promise<unknown>;
+}
+
+const expectCart = async (redis: Store) => expect(await redis.get('cart')).toBe('book');
+
+async function storeCart<Client extends Store>(cluster: Cluster, redis: Client): Promise<Client> {
+  await redis.set('cart', 'book');
+  await cluster.waitFor('in-sync');
+  return redis;
+}
+
+async function crash<Client extends Store>(cluster: Cluster, redis: Client): Promise<Client> {
+  await storeCart(cluster, redis);
+  await ownerOf(cluster).kill();
+  return redis;
+}
+
+/** Lets `read` run after the master of the cart has crashed, beside a kept ioredis client. */
+function afterCrash(read: (cluster: Cluster, redis: Store) => unknown, maxRedirections = 16): Case {
+  return onCluster(async (cluster) =>
+    read(cluster, await crash(cluster, clusterClient(cluster, { maxRedirections }))),
+  );
+}
+
+async function readAfterFailover(cluster: Cluster, redis: Store): Promise<void> {
+  await cluster.waitFor('ok');
+  await expectCart(redis);
+}
+
+function onReplica(read: (replica: TestNode) => unknown): Case {
+  return onCluster(async (cluster) => {
+    await cluster.setData({ cart: 'book' });
+    await read(replicaOf(cluster));
+  });
+}
+
+function withPausedReplica(read: (cluster: Cluster, redis: Store, replica: TestNode) => unknown): Case {
+  return onCluster(async (cluster) => {
+    const replica = replicaOf(cluster);
+    const redis = await storeCart(cluster, clusterClient(cluster));
+    replica.pause();
+    await ownerOf(cluster).kill();
+    await read(cluster, redis, replica);
+  });
+}
+
+function nodeRedisAfterFailover(
+  read: (redis: Store, cluster: Cluster) => unknown,
+  options?: Parameters<typeof nodeRedis>[1],
+): Case {
+  return onCluster(async (cluster) => {
+    const redis = await crash(cluster, await nodeRedis(cluster, options));
+    await cluster.waitFor('ok');
+    await read(redis, cluster);
+  });
+}
+
+const PREFIXED = { keyPrefix: 'shop:' };
+const readonly = /MOVED\. To read from its replica \S+, send READONLY there first\./;
+
+export const LIKELY_CAUSES: readonly NoteRow[] = [
+  {
+    name: 'MOVED that nobody follows',
+    note: /follows MOVED\. Use a cluster client, .* nodeForKey\(key\), where the key includes a client's keyPrefix\./,
+    mistake: onCluster((cluster) => closed(new Redis(ownerOf(cluster).url, PREFIXED)).get('cart')),
+    remedies: {
+      'new Cluster()': onCluster((cluster) => clusterClient(cluster, PREFIXED).get('cart')),
+      'createCluster()': onCluster(async (cluster) => (await nodeRedis(cluster)).get('shop:cart')),
+      'nodeForKey() and the prefix': onCluster((cluster) =>
+        closed(new Redis(cluster.nodeForKey('shop:cart').url, PREFIXED)).get('cart'),
+      ),
+      'useServer()': onServer({}, (server) => closed(new Redis(server.url, PREFIXED)).get('cart')),
+    },
+    nearMisses: {
+      'an injected MOVED': onCluster(async (cluster) => {
+        ownerOf(cluster).inject({ moved: strangerOf(cluster) }, { command: 'GET' });
+        await client(ownerOf(cluster))
+          .get('cart')
+          .catch((cause) => Promise.reject(new Error('near miss', { cause })));
+      }),
+    },
+  },
+  {
+    name: "MOVED from the owner's replica to node.command()",
+    note: readonly,
+    mistake: onReplica((replica) => replica.command('GET', 'cart')),
+    remedies: {
+      READONLY: onReplica(async (replica) => {
+        await replica.command('READONLY');
+        expect(await replica.command('GET', 'cart')).toBe('book');
+      }),
+    },
+    nearMisses: {
+      'another failure after that MOVED': onReplica((replica) =>
+        replica.command('GET', 'cart').catch(failAnyway),
+      ),
+    },
+  },
+  {
+    name: "MOVED from the owner's replica to a client",
+    note: readonly,
+    mistake: onReplica((replica) => expectCart(client(replica))),
+    remedies: {
+      READONLY: onReplica(async (replica) => {
+        const redis = client(replica);
+        await redis.readonly();
+        await expectCart(redis);
+      }),
+    },
+    nearMisses: {
+      'another failure after that MOVED': onReplica((replica) =>
+        client(replica).get('cart').catch(failAnyway),
+      ),
+    },
+  },
+  {
+    name: 'a failover that cannot happen',
+    note: /its failover cannot happen\.\nThe replica \S+ of \S+ is paused\. Call its resume\(\)/,
+    isSlow: true,
+    mistake: withPausedReplica((_, redis) => expectCart(redis)),
+    remedies: {
+      'resume()': withPausedReplica(async (cluster, redis, replica) => {
+        await replica.resume();
+        await readAfterFailover(cluster, redis);
+      }),
+    },
+    nearMisses: { 'another failure during that outage': withPausedReplica(failAnyway) },
+  },
+  {
+    name: 'a client that gives up before the failover',
+    note: /gave up before the master \S+ was replaced\. After a crash, await waitFor\('ok'\).* more retries/,
+    isSlow: true,
+    mistake: afterCrash((_, redis) => expectCart(redis)),
+    remedies: {
+      "waitFor('ok')": afterCrash(readAfterFailover),
+      'more retries in virtual time': afterCrash((_, redis) => expectCart(redis), 1000),
+    },
+    nearMisses: { 'another failure during the failover': afterCrash(failAnyway) },
+  },
+  {
+    name: 'a command that is sent before the failover and awaited after it',
+    note: /gave up during a failover\. Send the command only after waitFor\('ok'\)/,
+    isSlow: true,
+    mistake: afterCrash(async (cluster, redis) => {
+      const reply = redis.get('cart');
+      await Promise.allSettled([reply, cluster.waitFor('ok')]);
+      await reply;
+    }),
+    remedies: { "the command after waitFor('ok')": afterCrash(readAfterFailover) },
+    nearMisses: {
+      'another failure after the failover': afterCrash((cluster) => cluster.waitFor('ok').then(failAnyway)),
+    },
+  },
+  {
+    name: 'node-redis that waits for a dead master',
+    note: /node-redis keeps its commands for the stopped node .* retry the command.* create a new client/,
+    isSlow: true,
+    mistake: onCluster(async (cluster) => expectCart(await crash(cluster, await nodeRedis(cluster)))),
+    remedies: {
+      'a retry': nodeRedisAfterFailover((redis) => retry(() => expectCart(redis))),
+      'a quicker reload of the slot map': nodeRedisAfterFailover((redis) => retry(() => expectCart(redis)), {
+        topologyRefreshOnReconnectionAttemptStrategy: 50,
+      }),
+      'a new client': nodeRedisAfterFailover(async (_, cluster) => expectCart(await nodeRedis(cluster))),
+    },
+    nearMisses: { 'another failure after the crash': nodeRedisAfterFailover(failAnyway) },
+  },
+];
+
+const store = (server: Server) => server.setData({ cart: 'book' });
+const readCart = async (server: Server) => expect(await server.getData()).toEqual({ cart: 'book' });
+const inBeforeAll = { before: (server: Server) => beforeAll(() => store(server)) };
+const expireAndFail = async (server: Server) => {
+  await server.primary.command('EXPIRE', 'cart', 1);
+  await server.advance('2s');
+  failAnyway();
+};
+
+export const LOST_DATA: NoteRow = {
+  name: 'data of beforeAll that the reset has deleted',
+  note: /has deleted what setData\(\) stored in beforeAll: ['"]cart['"]\. .* beforeEach, or set betweenTests: 'rollback'/,
+  mistake: onServer({}, readCart, {
+    before(server) {
+      beforeAll(() => store(server));
+      it('needs no data', () => server.primary.command('SET', 'visits', 1));
+    },
+  }),
+  remedies: {
+    beforeEach: onServer({}, readCart, { before: (server) => beforeEach(() => store(server)) }),
+    'a rollback': onServer({ betweenTests: 'rollback' }, readCart, inBeforeAll),
+  },
+  nearMisses: {
+    'a key that expires after a rollback': onServer({ betweenTests: 'rollback' }, expireAndFail, inBeforeAll),
+    'a key that expires after restore()': onServer({}, expireAndFail, {
+      before(server) {
+        let saved: ClusterSnapshot;
+        beforeAll(async () => {
+          await store(server);
+          saved = await server.snapshot();
+        });
+        beforeEach(() => server.restore(saved));
+      },
+    }),
+    'a key that a client stores again, and that a crash loses': onServer(
+      {},
+      async (server) => {
+        await server.primary.restart({ data: 'lost' });
+        await client(server).set('cart', 'pen');
+        await server.primary.restart({ data: 'lost' });
+        failAnyway();
+      },
+      inBeforeAll,
+    ),
+    'a key that the hook has deleted': onServer({}, failAnyway, {
+      before: (server) => beforeAll(() => store(server).then(() => server.flush())),
+    }),
+    'a key that an inner hook has deleted before a rollback': (judged) => {
+      const server = useServer({ betweenTests: 'rollback' });
+      beforeAll(() => store(server));
+      it('reads it', () => readCart(server));
+      describe('without data', () => {
+        beforeAll(() => server.flush());
+        it('runs', judged, failAnyway);
+      });
+    },
+    'a key of an earlier test': onServer({}, failAnyway, {
+      before: (server) => it('stores it', () => store(server)),
+    }),
+    'a key of an earlier block': (judged) => {
+      const server = useServer();
+      describe('with data', () => {
+        beforeAll(() => store(server));
+        it('needs none of it', () => server.primary.command('PING'));
+      });
+      it('runs', judged, failAnyway);
+    },
+  },
+};
+
+/** Runs the tests under the setup entry. The last one is judged. */
+function underEntry(options: SetupOptions, ...bodies: (() => unknown)[]): Case {
+  return (judged) => {
+    let installation: Installation;
+    beforeAll(async () => {
+      installation = new Installation({ virtualTime: false, ...options });
+      await installation.start();
+    });
+    afterAll(() => installation.close());
+    beforeEach((context) => installation.beginTest(vitestTestOf(context), true));
+    for (const [index, body] of bodies.entries())
+      it(`runs test ${index + 1}`, index === bodies.length - 1 ? judged : {}, body);
+  };
+}
+
+const ping = () => closed(new Redis('redis://cache.test', { retryStrategy: () => null })).ping();
+const expectOutage = () => expect(ping()).rejects.toThrow();
+const logIn = () => closed(new Redis('redis://cache.test')).auth('app', 'secret');
+
+export const REDIRECTS: readonly NoteRow[] = [
+  {
+    name: 'an address that should fail, but is redirected',
+    note: /connections to cache\.test:6379 to its nodes\. .* "unreachable": \["cache\.test:6379"\]/,
+    mistake: underEntry({}, expectOutage),
+    remedies: { 'the option unreachable': underEntry({ unreachable: ['cache.test:6379'] }, expectOutage) },
+    nearMisses: {
+      'a wrong assertion after a connection to that address': underEntry({}, () => ping().then(failAnyway)),
+      'an address that an earlier test has used': underEntry({}, ping, () => rejects(ping(), 'near miss')),
+    },
+  },
+  {
+    name: 'a login that the nodes do not know',
+    note: /connections to cache\.test:6379 to its nodes\. .* option config, with requirepass or user/,
+    mistake: underEntry({}, logIn),
+    remedies: {
+      'the directive user': underEntry({ server: { config: { user: 'app on >secret ~* &* +@all' } } }, logIn),
+      'the directive requirepass': underEntry({ server: { config: { requirepass: 'secret' } } }, () =>
+        closed(new Redis('redis://:secret@cache.test')).ping(),
+      ),
+    },
+    nearMisses: { 'another failure after a refused login': underEntry({}, () => logIn().catch(failAnyway)) },
+  },
+];

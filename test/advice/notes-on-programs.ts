@@ -1,0 +1,258 @@
+/** The notes on other programs, whose clocks do not jump. Their remedies wait in real time. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Server as Listener, type Socket } from 'node:net';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { serverTest } from '../../src/hooks/vitest.js';
+import type { Server, VirtualTimeOptions } from '../../src/index.js';
+import { realNowMs } from '../../src/runtime/natives.js';
+import { POSTGRES_STARTUP, postgres } from '../kit/virtual-time/databases/messages.js';
+import { sleep } from '../kit/virtual-time/helpers.js';
+import { onServer, VIRTUAL } from './cases.js';
+import { type Case, failAnyway, type NoteRow } from './note-table.js';
+
+const ALWAYS_REAL = { virtualTime: { outsidePeers: 'always-real-time' } } as const;
+const IN_2100 = { startTime: '2100-01-01T00:00:00Z' };
+/** The real time after which the service and the broker have done their work. */
+const WORK_MS = 2000;
+const WAIT_MS = 3000;
+/** How much an application's clock that follows real time may differ from it. */
+const TOLERANCE_MS = 500;
+
+async function portOf(listener: Listener): Promise<number> {
+  await once(listener.listen(0, '127.0.0.1').unref(), 'listening');
+  return (listener.address() as AddressInfo).port;
+}
+
+async function ask(socket: Socket, request: Buffer | string): Promise<string> {
+  socket.write(request);
+  return String(await once(socket, 'data'));
+}
+
+/** It answers each request like PostgreSQL, with its time in a notice. */
+const databasePort = await portOf(
+  createServer((socket) =>
+    socket
+      .on('error', () => undefined)
+      .on('data', () => socket.write(Buffer.concat([postgres('N', `<${realNowMs()}>`), postgres('Z')]))),
+  ),
+);
+const INSERT = 'insert into orders (id) values (1)';
+const query = (db: Socket, text: string) => ask(db, postgres('Q', text));
+
+async function logIn(): Promise<Socket> {
+  const db = connect(databasePort, '127.0.0.1');
+  onTestFinished(() => void db.destroy());
+  await ask(db, POSTGRES_STARTUP);
+  return db;
+}
+
+async function expectFreshRow(): Promise<void> {
+  const beforeMs = Date.now();
+  const [, createdAt] = /<([\d.]+)>/.exec(await query(await logIn(), INSERT)) ?? [];
+  expect(Number(createdAt)).toBeGreaterThan(beforeMs - TOLERANCE_MS);
+}
+
+const insertLater = (server: Server) => server.advance(WAIT_MS).then(expectFreshRow);
+
+function startChild(code: string) {
+  return spawn(process.execPath, ['-e', code], { stdio: ['ignore', 'pipe', 'inherit'] });
+}
+
+/** The child prints its date after a command, and then ends or stays connected. */
+const pingingChild = ({ port }: Server, method: 'end' | 'write') =>
+  startChild(
+    `const socket = net.connect(${port}, '127.0.0.1').once('data', () => console.log(String(Date.now())));
+    socket.${method}('PING\\r\\n');`,
+  );
+
+async function askChildLater(server: Server): Promise<void> {
+  await sleep(WAIT_MS);
+  const beforeMs = Date.now();
+  const child = pingingChild(server, 'end');
+  const [[dateMs]] = await Promise.all([once(child.stdout, 'data'), once(child, 'close')]);
+  expect(Number(String(dateMs))).toBeGreaterThan(beforeMs - TOLERANCE_MS);
+}
+
+/** Starts a service that tells whether its work on an item is done. The first request begins that work. */
+function useService(): (item: string) => Promise<string> {
+  let service: ReturnType<typeof startChild>;
+  let port = 0;
+  beforeAll(async () => {
+    service = startChild(`const began = {};
+      net.createServer((socket) => socket.once('data', (item) => {
+        socket.end(String(Date.now() - (began[item] ??= Date.now()) >= ${WORK_MS}));
+      })).listen(0, '127.0.0.1', function () { console.log(String(this.address().port)); });`);
+    port = Number(String(await once(service.stdout, 'data')));
+  });
+  afterAll(() => void service.kill());
+  return async (item) => {
+    const socket = connect(port, '127.0.0.1');
+    const [reply] = await Promise.all([ask(socket, item), once(socket, 'close')]);
+    return reply;
+  };
+}
+
+/** The service starts before the nodes, so it is no child of the code in virtual time. */
+function besideService(define: (isDone: (item: string) => Promise<string>) => Case): Case {
+  return (judged) => define(useService())(judged);
+}
+
+const awaitService = (options: typeof VIRTUAL | typeof ALWAYS_REAL) =>
+  besideService((isDone) =>
+    onServer(options, async () => {
+      await isDone('mail');
+      await sleep(WAIT_MS);
+      expect(await isDone('mail')).toBe('true');
+    }),
+  );
+
+/** It confirms a subscription, and sends a message later. */
+const brokerPort = await portOf(
+  createServer((socket) =>
+    socket
+      .on('error', () => undefined)
+      .once('data', () => {
+        socket.write('subscribed');
+        setTimeout(() => socket.write('message'), WORK_MS).unref();
+      }),
+  ),
+);
+
+async function subscribe(): Promise<{ socket: Socket; messages: string[] }> {
+  const socket = connect(brokerPort, '127.0.0.1');
+  const messages: string[] = [];
+  await ask(socket, 'orders');
+  return { socket: socket.on('data', (message) => messages.push(String(message))), messages };
+}
+
+function awaitMessage(virtualTime: true | VirtualTimeOptions, isUnreferenced = false): Case {
+  return (judged) => {
+    const test = serverTest({ virtualTime, strict: 'latest' });
+    let messages: string[];
+    test.beforeEach(async () => {
+      const subscriber = await subscribe();
+      messages = subscriber.messages;
+      if (isUnreferenced) subscriber.socket.unref();
+      return () => void subscriber.socket.destroy();
+    });
+    test('runs', judged, async () => {
+      await sleep(WAIT_MS);
+      expect(messages).toEqual(['message']);
+    });
+  };
+}
+
+const failAfterJump = () => sleep(60_000).then(failAnyway);
+
+export const OTHER_PROGRAMS: readonly NoteRow[] = [
+  {
+    name: "a database's clock",
+    note: /The clock of PostgreSQL at \S+ is \d+ s behind .*'always-real-time', which makes advance\(\) wait in real time\.$/m,
+    isSlow: true,
+    mistake: onServer(VIRTUAL, insertLater),
+    remedies: { "'always-real-time'": onServer(ALWAYS_REAL, insertLater) },
+    nearMisses: {
+      'a file that only reads': onServer(VIRTUAL, async (server) => {
+        await server.advance('1m');
+        await query(await logIn(), 'select 1').then(failAnyway);
+      }),
+      'a write before the clocks differ': onServer(VIRTUAL, async () => {
+        await query(await logIn(), INSERT).then(failAfterJump);
+      }),
+      'a test without a statement': onServer(VIRTUAL, () => logIn().then(failAfterJump), {
+        before: (server) =>
+          it('writes', async () => {
+            await server.advance('1m');
+            await query(await logIn(), INSERT);
+          }),
+      }),
+    },
+  },
+  {
+    name: "a database's clock beside the option startTime",
+    note: /The clock of PostgreSQL .*'always-real-time'.* Also omit the option startTime\./,
+    mistake: onServer({ ...VIRTUAL, ...IN_2100 }, expectFreshRow),
+    remedies: { "'always-real-time' and no startTime": onServer(ALWAYS_REAL, expectFreshRow) },
+    nearMisses: {
+      'a file that only reads': onServer({ ...VIRTUAL, ...IN_2100 }, async () => {
+        await query(await logIn(), 'select 1').then(failAnyway);
+      }),
+    },
+  },
+  {
+    name: "a child's clock",
+    note: /A child process or a worker thread was connected to the nodes\. .* 'always-real-time'/,
+    isSlow: true,
+    mistake: onServer(VIRTUAL, askChildLater),
+    remedies: { "'always-real-time'": onServer(ALWAYS_REAL, askChildLater) },
+    nearMisses: {
+      'a connected child that is idle in this test': onServer(
+        { ...VIRTUAL, betweenTests: 'flush' },
+        failAnyway,
+        {
+          before: (server) =>
+            beforeAll(async () => {
+              await sleep(60_000);
+              const child = pingingChild(server, 'write');
+              await once(child.stdout, 'data');
+              return () => void child.kill();
+            }),
+        },
+      ),
+    },
+  },
+  {
+    name: 'a service that is still at work',
+    note: /The clock skipped \d+ ms shortly after contact with \S+, .* 'always-real-time'/,
+    isSlow: true,
+    mistake: awaitService(VIRTUAL),
+    remedies: { "'always-real-time'": awaitService(ALWAYS_REAL) },
+    nearMisses: {
+      'a contact of an earlier test': besideService((isDone) =>
+        onServer(VIRTUAL, failAfterJump, { before: () => it('asks', () => isDone('mail')) }),
+      ),
+    },
+  },
+  {
+    name: "an idle connection of a fixture's set-up",
+    note: /skipped \d+ ms beside an idle connection to \S+, .* outsidePeers: 'real-time'/,
+    isSlow: true,
+    mistake: awaitMessage(true),
+    remedies: { "'real-time'": awaitMessage({ outsidePeers: 'real-time' }) },
+    nearMisses: {
+      'a database that the set-up has only emptied': (judged) => {
+        const test = serverTest({ ...VIRTUAL, strict: 'latest' });
+        test.beforeEach(async () => void (await query(await logIn(), 'truncate orders')));
+        test('runs', judged, failAfterJump);
+      },
+      "a connection of an earlier test's set-up": (judged) => {
+        const test = serverTest({ ...VIRTUAL, strict: 'latest' });
+        let subscriber: Awaited<ReturnType<typeof subscribe>> | undefined;
+        test.beforeEach(async () => {
+          subscriber ??= await subscribe();
+        });
+        afterAll(() => void subscriber?.socket.destroy());
+        test('connects', () => undefined);
+        test('runs', judged, failAfterJump);
+      },
+    },
+  },
+  {
+    name: 'such a connection after unref()',
+    note: /skipped \d+ ms beside an idle connection to \S+, .* outsidePeers: 'always-real-time'/,
+    isSlow: true,
+    mistake: awaitMessage(true, true),
+    remedies: { "'always-real-time'": awaitMessage({ outsidePeers: 'always-real-time' }, true) },
+    nearMisses: {
+      'a test that skips no time': (judged) => {
+        const test = serverTest({ ...VIRTUAL, strict: 'latest' });
+        test.beforeEach(async () => {
+          const { socket } = await subscribe();
+          return () => void socket.unref().destroy();
+        });
+        test('runs', judged, failAnyway);
+      },
+    },
+  },
+];
