@@ -99,6 +99,21 @@ describeWithBrowser('an outage', () => {
     expect(await placesOn(page)).toEqual(before);
   });
 
+  it('keeps the last column of the nodes in sight after a crash', async () => {
+    const cluster = await startStill();
+    const page = await open(cluster);
+    await page.setViewportSize({ width: 1300, height: 850 });
+    await page.getByRole('tab', { name: 'Nodes' }).click();
+    await cluster.masters[2]?.kill();
+    await cluster.advance('1s');
+    const table = page.getByRole('tabpanel').locator('table');
+    await table.getByText('link down').waitFor();
+    const hiddenPixels = await table.evaluate(
+      ({ parentElement: box }) => box!.scrollWidth - box!.clientWidth,
+    );
+    expect(hiddenPixels).toBe(0);
+  });
+
   it('shows both claims of a split brain', async () => {
     const { cluster, masters } = await startWithKeys();
     const [heir] = masters[0].replicas as [TestNode];

@@ -67,7 +67,7 @@ function Row({ node }: { readonly node: UiNode }): JSX.Element {
           </td>
         </>
       )}
-      <td class="number" data-label="Lag">
+      <td class={node.isLinked ? 'number' : 'number unlinked'} data-label="Lag">
         {lagText(node)}
       </td>
       <td class="number" data-label="Keys">
