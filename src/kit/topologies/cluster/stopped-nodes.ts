@@ -2,7 +2,12 @@
 
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import type { NodeIdentity } from '../../../server/cluster/membership/node-identity.js';
-import { SlotBitmap, type SlotRanges, slotsIn } from '../../../server/cluster/slots/slot-bitmap.js';
+import {
+  SlotBitmap,
+  type SlotRanges,
+  type SlotSet,
+  slotsIn,
+} from '../../../server/cluster/slots/slot-bitmap.js';
 import type { Core } from '../../testkit/core.js';
 import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -29,24 +34,27 @@ export function placeOfStopped({ members, isStopped }: Cluster, node: TestNode):
   return isDown && !isStopped && members.includes(node) ? node.instance.lastIdentity : null;
 }
 
-/** Returns a function that tells whether a stopped node keeps one of the slots that `place` lists. */
-function slotTestOf(cluster: Cluster, node: TestNode, place: Place): (slot: number) => boolean {
+/** The slots of the other nodes whose config epoch is greater than that of a stopped node. */
+function newerClaims(cluster: Cluster, node: TestNode, place: Place): SlotSet[] {
   // The last claims of other stopped nodes count only if no healthy node can tell which of them has won.
   const isOwnView = place === node.instance.lastIdentity;
-  const rivals = cluster.members.flatMap((other) => {
+  return cluster.members.flatMap((other) => {
     const rival = stateOf(other)?.myself ?? (isOwnView ? other.instance.lastIdentity : null);
-    return other !== node && rival !== null && rival.configEpoch > place.configEpoch ? rival : [];
+    return other !== node && rival !== null && rival.configEpoch > place.configEpoch ? [rival.slots] : [];
   });
-  return (slot) => !rivals.some(({ slots }) => slots.has(slot));
 }
 
 /** The slots of a stopped node, without those that another node has taken with a greater config epoch. */
 export function slotsOfStopped(cluster: Cluster, node: TestNode): SlotRanges {
   const place = placeOfStopped(cluster, node);
   if (place === null || place.isReplica) return [];
-  const isKept = slotTestOf(cluster, node, place);
+  const { ranges } = place.slots;
+  const rivals = newerClaims(cluster, node, place).filter((claim) =>
+    claim.ranges.some(([from, to]) => ranges.some(([first, last]) => from <= last && first <= to)),
+  );
+  if (rivals.length === 0) return ranges;
   const slots = new SlotBitmap();
-  for (const slot of slotsIn(place.slots.ranges)) if (isKept(slot)) slots.add(slot);
+  for (const slot of slotsIn(ranges)) if (!rivals.some((claim) => claim.has(slot))) slots.add(slot);
   return slots.ranges;
 }
 
@@ -56,7 +64,8 @@ export function slotsOfStopped(cluster: Cluster, node: TestNode): SlotRanges {
  */
 export function epochOfStopped(cluster: Cluster, node: TestNode, slot: number): number | null {
   const place = placeOfStopped(cluster, node);
-  if (place?.slots.has(slot) !== true || !slotTestOf(cluster, node, place)(slot)) return null;
+  if (place?.slots.has(slot) !== true) return null;
+  if (newerClaims(cluster, node, place).some((claim) => claim.has(slot))) return null;
   const viewers = cluster.members.filter(({ state }) => state === 'running');
   if (viewers.length === 0) return place.configEpoch;
   return Math.max(...viewers.map((viewer) => stateOf(viewer)?.nodes.get(place.id)?.configEpoch ?? 0));
