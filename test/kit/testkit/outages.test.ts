@@ -5,6 +5,7 @@ import {
   type ClusterOptions,
   connectCluster,
   keyForSlot,
+  keysOnDistinctNodes,
   shareCluster,
   startSentinel,
   startServer,
@@ -26,6 +27,15 @@ describe('the handle of shared nodes', () => {
 
 describe('the handle of a cluster', () => {
   handlesOutages(start);
+
+  it('tells keysOnDistinctNodes() to leave out a frozen master that has been replaced', async () => {
+    const cluster = await start();
+    const frozen = cluster.nodeForSlot(0);
+    frozen.pause();
+    await cluster.waitFor('ok');
+    expect(() => keysOnDistinctNodes(cluster.masters)).toThrow('Leave out a frozen or cut-off master');
+    expect(keysOnDistinctNodes(cluster.masters.filter((node) => node !== frozen))).toHaveLength(3);
+  });
 
   it('takes a moved slot from a source that had stopped before it heard of the move', async () => {
     const cluster = await start({ replicas: 0 });
