@@ -8,9 +8,8 @@ import { warnOnce } from '../runtime/warn-once.js';
 /** A note names this many addresses. */
 const MAX_NAMED = 3;
 const LOGIN_ERROR = /\b(WRONGPASS|NOAUTH)\b|called without any password configured/;
-/** Matches what the runners and assertion libraries say when an expected error has not come. */
-const MISSING_ERROR =
-  /instead of reject|Missing expected (rejection|exception)|to be rejected|to throw an error|did not throw/;
+/** Matches what the runners and assertion libraries say when an expected rejection has not come. */
+const MISSING_ERROR = /instead of reject|Missing expected rejection|to be rejected/;
 /** Matches the hostnames that tests make up for a server that does not exist. */
 const MADE_UP_HOST = /wrong|invalid(?!at)|\bbad(host)?\b|unreachable|no[nt]-?exist|no-?such|nowhere/i;
 const LOGIN_ADVICE =

@@ -9,7 +9,7 @@ import type { SetupOptions } from '../../src/project/options.js';
 import { vitestTestOf } from '../../src/runners/vitest-adapter.js';
 import { Installation } from '../../src/setup/installation.js';
 import { client, retry } from '../kit/virtual-time/helpers.js';
-import { clusterClient, onCluster, onServer } from './cases.js';
+import { clusterClient, onCluster, onServer, type ServerSetUp } from './cases.js';
 import { type Case, failAnyway, type NoteRow } from './note-table.js';
 
 const ownerOf = (cluster: Cluster) => cluster.nodeForKey('cart');
@@ -213,7 +213,7 @@ const expireAndFail = async (server: Server) => {
 
 export const LOST_DATA: NoteRow = {
   name: 'data of beforeAll that the reset has deleted',
-  note: /has deleted what setData\(\) stored in beforeAll: ['"]cart['"]\. .* beforeEach, or set betweenTests: 'rollback'/,
+  note: /has deleted what setData\(\) stored in beforeAll: ['"]cart['"]\. .* beforeEach, or set betweenTests: 'rollback'\./,
   mistake: onServer({}, readCart, {
     before(server) {
       beforeAll(() => store(server));
@@ -269,6 +269,27 @@ export const LOST_DATA: NoteRow = {
       });
       it('runs', judged, failAnyway);
     },
+  },
+};
+
+function inSecondBlock(options: ServerSetUp, body: (server: Server) => unknown = readCart): Case {
+  return (judged) => {
+    const server = useServer(options);
+    it('needs no data', () => server.primary.command('PING'));
+    describe('with data', () => {
+      beforeAll(() => store(server));
+      it('runs', judged, () => body(server));
+    });
+  };
+}
+
+export const LOST_DATA_OF_BLOCK: NoteRow = {
+  name: 'data of a later beforeAll, which a plain rollback deletes too',
+  note: /has deleted what setData\(\) stored in beforeAll: .* or set betweenTests: 'rollback' and strict: 'latest'\./,
+  mistake: inSecondBlock({ betweenTests: 'rollback' }),
+  remedies: { "strict: 'latest'": inSecondBlock({ betweenTests: 'rollback', strict: 'latest' }) },
+  nearMisses: {
+    'a key that expires': inSecondBlock({ betweenTests: 'rollback', strict: 'latest' }, expireAndFail),
   },
 };
 

@@ -4,11 +4,18 @@
  */
 import { beforeEach, vi } from 'vitest';
 import { describeNotes } from './note-table.js';
-import { LIKELY_CAUSES, LOST_DATA, REDIRECTS } from './notes-on-nodes.js';
+import { LIKELY_CAUSES, LOST_DATA, LOST_DATA_OF_BLOCK, REDIRECTS } from './notes-on-nodes.js';
 import { OTHER_PROGRAMS } from './notes-on-programs.js';
 import { VIRTUAL_TIME } from './notes-on-time.js';
 
 // The mistakes also cause warnings, which have tests of their own.
 beforeEach(() => void vi.spyOn(process, 'emitWarning').mockReturnValue());
 
-describeNotes([...LIKELY_CAUSES, LOST_DATA, ...REDIRECTS, ...VIRTUAL_TIME, ...OTHER_PROGRAMS]);
+describeNotes([
+  ...LIKELY_CAUSES,
+  LOST_DATA,
+  LOST_DATA_OF_BLOCK,
+  ...REDIRECTS,
+  ...VIRTUAL_TIME,
+  ...OTHER_PROGRAMS,
+]);

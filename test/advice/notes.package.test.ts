@@ -128,7 +128,11 @@ const ROWS: readonly Row[] = [
     note: /process\.nextTick is faked, .* (jest\.useFakeTimers\(\{ doNotFake: .*?\}\))/,
     mistake: { command: JEST, code: underJest('jest.useFakeTimers();') },
     remedy: ([, call]) => ({ code: underJest(`${call};`) }),
-    nearMiss: { code: underJest('', 'await new Promise(() => {});') },
+    nearMiss: {
+      code: underJest(`await new Redis(server.url).ping();
+        jest.useFakeTimers();
+        await new Promise((resolve) => setTimeout(resolve, 10));`),
+    },
   },
 ];
 

@@ -213,10 +213,12 @@ describe('with process.nextTick faked', () => {
     await expect(releasePort(reserved)).resolves.toBeUndefined();
   });
 
-  it('the note on a timeout says what not to fake, but not for a spy, which runs the callbacks', async () => {
+  it('the note on a timeout says what not to fake once a callback waits, which a spy does not cause', async () => {
     await using server = await startServer();
     const note = () => server.parts.calls.describe();
     vi.useFakeTimers({ toFake: ['nextTick'] });
+    expect(note()).not.toContain('nextTick');
+    process.nextTick(() => undefined);
     expect(note()).toMatch(/process\.nextTick is faked.*doNotFake: \['nextTick'/);
     vi.useRealTimers();
     vi.useFakeTimers(RECIPE);

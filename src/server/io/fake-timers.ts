@@ -25,11 +25,12 @@ export function assertOpenSocketsCanWork(call: string): void {
 }
 
 /**
- * The remedy for a timeout while fake timers keep back the callbacks of process.nextTick. A spy and the legacy
- * timers of Jest replace that function too, but they still run its callbacks.
+ * The remedy for a timeout while fake timers keep back a callback of process.nextTick or setImmediate. A spy
+ * and the legacy timers of Jest replace those functions too, but they still run the callbacks.
  */
 export function remediesForFakedTicks(): string[] {
-  if (Object(process.nextTick).clock === undefined) return [];
+  const { clock } = process.nextTick as { readonly clock?: FakeClock };
+  if (!clock?.jobs?.length && !timersOf(clock ?? {}).some(({ immediate }) => immediate)) return [];
   return [`process.nextTick is faked, which can keep a Redis client from connecting. ${EXCLUDE_NEXT_TICK}`];
 }
 
@@ -48,6 +49,8 @@ export function runningFakeTicks<Result>(work: Promise<Result>): Promise<Result>
 /** The clock object that fake-timers attaches to the functions it replaces. */
 export interface FakeClock {
   readonly now?: number;
+  /** The waiting callbacks of process.nextTick. */
+  readonly jobs?: readonly unknown[];
   runMicrotasks?(): void;
   clearTimeout?(id: unknown): void;
   /** By id; a Map from release 15 on. */
@@ -57,6 +60,7 @@ export interface FakeClock {
 interface FakeTimer {
   readonly id: unknown;
   readonly callAt: number;
+  readonly immediate?: boolean;
   readonly func: () => void;
 }
 
