@@ -126,6 +126,34 @@ describe.each(RUNNERS)('in %s', (_name, command) => {
     expect(output).toMatch(/quit: OK.*ended/s);
   });
 
+  it('waits for a consumer that quits after its last poll, and for a short unref()ed timer', async () => {
+    const closing = `
+      const [consumer, writer] = [new Redis(), new Redis()];
+      it('connects', () => Promise.all([consumer.ping(), writer.ping()]));
+      after(() => {
+        consumer.blpop('jobs', 3).then(() => consumer.quit());
+        setTimeout(() => writer.quit().then(print), 200).unref();
+      });`;
+    const { code, output, warnings } = await run(command, {
+      tests: [closing],
+      options: { virtualTime: false },
+    });
+    expect({ code, warnings }, output).toEqual({ code: 0, warnings: [] });
+  });
+
+  it('names a consumer that goes on polling', async () => {
+    const polling = `
+      it('polls', async () => {
+        const consumer = new Redis();
+        void (async () => { for (;;) await consumer.blpop('jobs', 2); })();
+        await currentDeployment().whenBlocked();
+      });`;
+    const { output } = await run(command, { tests: [polling], options: { virtualTime: false } });
+    expect(namedIn(output), output).toEqual([
+      expect.stringMatching(/^(blocked in BLPOP|waiting for a reply) on NODE$/),
+    ]);
+  });
+
   it('names the connections that are subscribed or blocked, and does not exit', async () => {
     const waiting = `
       it('waits', async () => {
@@ -200,7 +228,9 @@ describe.each([true, false])('after the runner has finished, with virtualTime: %
       tests: [test],
       options: { virtualTime, ...options },
     });
-    expect({ code, warnings }, output).toEqual({ code: 0, warnings: leftOpen(count) });
+    // Work that lasts for seconds rightly gets the warning about timers too, if a client is reconnecting then.
+    const others = warnings.filter((text) => !text.startsWith('Timers are still pending'));
+    expect({ code, others }, output).toEqual({ code: 0, others: leftOpen(count) });
     expect(output).toContain('all done');
   }
 

@@ -10,6 +10,8 @@ export interface HoldingClient {
   readonly socket: Socket;
   /** Says what the client waits for, and on which node. It is null for an idle connection. */
   readonly activity: string | null;
+  /** When its blocking command times out, on the node's clock. It is 0 if there is none, or it has no timeout. */
+  readonly timeoutAtMs: number;
 }
 
 const WAITING = 'waiting for a reply';
@@ -22,7 +24,8 @@ export function holdingClients(): HoldingClient[] {
     if (socket === undefined) return [];
     const activity = activityOf(client, socket);
     const from = link.session?.name ? `, from ${link.session.name}` : '';
-    return { socket, activity: activity && `${activity} on ${host.name}${from}` };
+    const timeoutAtMs = link.session?.blocked?.timeoutAtMs ?? 0;
+    return { socket, activity: activity && `${activity} on ${host.name}${from}`, timeoutAtMs };
   });
 }
 

@@ -12,8 +12,15 @@ import { type HoldingClient, holdingClients } from './client-activity.js';
 
 /** The real time between two looks at the connections. */
 const POLL_MS = 20;
+/**
+ * The real time for which idle connections still keep the process alive, so that an unref()ed timer can close
+ * them. After a second, Jest would report that it has not exited.
+ */
+const GRACE_MS = 500;
 /** The real time for which a connection must have been in use, before a warning names it. */
 const STUCK_MS = 1000;
+/** The same for a blocking command with a timeout, after which a consumer that was told to stop may quit. */
+const LAST_POLL_MS = 10_000;
 /**
  * The real time after which idle connections get their warning, although the process has not run out of work.
  * An open client may have a timer, as in ioredis 4.
@@ -28,7 +35,8 @@ const CLOSE_THEM = 'Close each client in a hook, for example with disconnect().'
 /** The sockets that kept the process alive, and were unref()ed here. */
 const released = new Set<Socket>();
 const watched = new WeakSet<Socket>();
-let busySinceMs = new Map<Socket, number>();
+/** For each connection in use, since when it has been, and the timeout of the command that it was in then. */
+let inUse = new Map<Socket, { readonly sinceMs: number; readonly timeoutAtMs: number }>();
 let finishedAtMs: number | null = null;
 let isListening = false;
 let poll: RealTimer | null = null;
@@ -63,19 +71,28 @@ export function releaseClientsWhile(hasFinished: () => boolean): void {
 /** Makes the released connections keep the process alive again, as for a test that was defined late. */
 export function retainClients(): void {
   for (const socket of released) retain(socket);
-  busySinceMs.clear();
+  inUse.clear();
   finishedAtMs = null;
 }
 
 function releaseIdle(): void {
+  const nowMs = realMonotonicMs();
+  finishedAtMs ??= nowMs;
+  if (nowMs - finishedAtMs < GRACE_MS) return;
   const clients = holdingClients();
   for (const { socket, activity } of clients) if (activity === null) release(socket);
   const busy = clients.filter(({ activity }) => activity !== null);
-  const nowMs = realMonotonicMs();
-  busySinceMs = new Map(busy.map(({ socket }) => [socket, busySinceMs.get(socket) ?? nowMs]));
-  if ([...busySinceMs.values()].some((sinceMs) => nowMs - sinceMs >= STUCK_MS)) warnOfBusy(busy);
-  finishedAtMs ??= nowMs;
+  inUse = new Map(
+    busy.map(({ socket, timeoutAtMs }) => [socket, inUse.get(socket) ?? { sinceMs: nowMs, timeoutAtMs }]),
+  );
+  if (busy.some((client) => isStuck(client, nowMs))) warnOfBusy(busy);
   if (busy.length === 0 && nowMs - finishedAtMs >= LINGERING_MS) warnOfReleased();
+}
+
+function isStuck({ socket, timeoutAtMs }: HoldingClient, nowMs: number): boolean {
+  const first = inUse.get(socket);
+  const mayBeLastPoll = timeoutAtMs > 0 && timeoutAtMs === first?.timeoutAtMs;
+  return nowMs - (first?.sinceMs ?? nowMs) >= (mayBeLastPoll ? LAST_POLL_MS : STUCK_MS);
 }
 
 function release(socket: Socket): void {
@@ -100,7 +117,7 @@ function retain(socket: Socket): void {
 function warnOfReleased(): void {
   if (released.size === 0) return;
   warnOnce(
-    `The tests have left ${released.size} connection(s) to the nodes open, so on a real Redis the runner would hang. Here an idle connection does not keep the process alive. ${CLOSE_THEM}`,
+    `The tests have left ${released.size} connection(s) to the nodes open, so on a real Redis the runner would hang. Here it exits, unless a timer keeps it alive, such as that of ioredis 4 or of pingInterval. ${CLOSE_THEM}`,
     TOPIC,
   );
 }
