@@ -2,12 +2,7 @@
 
 import type { ClusterNode } from '../../../server/cluster/membership/cluster-node.js';
 import type { NodeIdentity } from '../../../server/cluster/membership/node-identity.js';
-import {
-  SlotBitmap,
-  type SlotRanges,
-  type SlotSet,
-  slotsIn,
-} from '../../../server/cluster/slots/slot-bitmap.js';
+import { SlotBitmap, type SlotRanges, slotsIn } from '../../../server/cluster/slots/slot-bitmap.js';
 import type { Core } from '../../testkit/core.js';
 import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
@@ -35,7 +30,7 @@ export function placeOfStopped({ members, isStopped }: Cluster, node: TestNode):
 }
 
 /** The slots of the other nodes whose config epoch is greater than that of a stopped node. */
-function newerClaims(cluster: Cluster, node: TestNode, place: Place): SlotSet[] {
+function newerClaims(cluster: Cluster, node: TestNode, place: Place): Place['slots'][] {
   // The last claims of other stopped nodes count only if no healthy node can tell which of them has won.
   const isOwnView = place === node.instance.lastIdentity;
   return cluster.members.flatMap((other) => {
