@@ -11,8 +11,8 @@ import { asBuffer, type ByteString } from '../../../server/resp/byte-string.js';
 import { argvOf, type Bulk, bytesToBulk } from '../../../server/resp/long-bytes.js';
 import { piecesToBytes } from '../../../server/resp/pieces.js';
 import { requestPieces } from '../../../server/resp/request-encoder.js';
-import type { ClientHost } from '../../../server/virtual-network/client-link.js';
 import { Deque } from '../../../server/structures/deque.js';
+import type { ClientHost } from '../../../server/virtual-network/client-link.js';
 import { RedisParser } from './reply-parser.js';
 
 /** A reply from the parser: strings are Buffers, and integers are decimal strings. */
