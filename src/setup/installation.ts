@@ -15,7 +15,7 @@ import { endCallsOf, type RunningTest, stopAfterCalls } from '../runners/running
 import { keepFromJest } from '../runtime/clocks/date.js';
 import { nextLoopTurn, outsideVirtualTime, realNowMs } from '../runtime/natives.js';
 import { warn } from '../runtime/warning.js';
-import { remediesForFakedTicks } from '../server/io/fake-timers.js';
+import { remediesForFakedTicks } from '../server/io/faked-ticks.js';
 import { releasePort } from '../server/io/reserved-port.js';
 import { VirtualClock } from '../server/time/virtual-clock.js';
 import { clientWaitMs } from '../session/client-wait.js';

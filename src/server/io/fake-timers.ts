@@ -3,7 +3,7 @@ import { RedisTestClusterError } from '../../base/error.js';
 import { holdProcessFor, isNextTickFaked, startRealTimer } from '../../runtime/natives.js';
 import { threadGlobals } from '../../runtime/thread.js';
 
-const EXCLUDE_NEXT_TICK =
+export const EXCLUDE_NEXT_TICK =
   "Exclude it from the fake timers: vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] }), jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })";
 
 /** @throws RedisTestClusterError FAKED_TIMERS when process.nextTick is faked: streams do not move without it. */
@@ -22,16 +22,6 @@ export function assertSocketsCanWork(call: string): void {
 /** For nodes that are running. Jest fakes nextTick on a copy of `process`, which the sockets of Node.js do not use. */
 export function assertOpenSocketsCanWork(call: string): void {
   if (process === threadGlobals.process) assertSocketsCanWork(call);
-}
-
-/**
- * The remedy for a timeout while fake timers keep back a callback of process.nextTick or setImmediate. A spy
- * and the legacy timers of Jest replace those functions too, but they still run the callbacks.
- */
-export function remediesForFakedTicks(): string[] {
-  const { clock } = process.nextTick as { readonly clock?: FakeClock };
-  if (!clock?.jobs?.length && !timersOf(clock ?? {}).some(({ immediate }) => immediate)) return [];
-  return [`process.nextTick is faked, which can keep a Redis client from connecting. ${EXCLUDE_NEXT_TICK}`];
 }
 
 /** Ports open and close through process.nextTick. If that is faked, its callbacks are run until `work` has ended. */

@@ -1,6 +1,6 @@
 /** Lists what clients may be waiting for at the nodes, to explain a timeout. */
 import { escaped } from '../../../base/arguments.js';
-import { remediesForFakedTicks } from '../../../server/io/fake-timers.js';
+import { remediesForFakedTicks } from '../../../server/io/faked-ticks.js';
 import { fromByteString } from '../../../server/resp/byte-string.js';
 import type { Clients } from '../clients/clients.js';
 import type { Fault } from '../faults/fault.js';

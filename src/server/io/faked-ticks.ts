@@ -1,0 +1,12 @@
+/** Explains a timeout under fake timers. It is apart from fake-timers.ts, which every import loads. */
+import { EXCLUDE_NEXT_TICK, type FakeClock, timersOf } from './fake-timers.js';
+
+/**
+ * The remedy for a timeout while fake timers keep back a callback of process.nextTick or setImmediate. A spy
+ * and the legacy timers of Jest replace those functions too, but they still run the callbacks.
+ */
+export function remediesForFakedTicks(): string[] {
+  const { clock } = process.nextTick as { readonly clock?: FakeClock };
+  if (!clock?.jobs?.length && !timersOf(clock ?? {}).some(({ immediate }) => immediate)) return [];
+  return [`process.nextTick is faked, which can keep a Redis client from connecting. ${EXCLUDE_NEXT_TICK}`];
+}
