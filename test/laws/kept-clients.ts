@@ -11,7 +11,13 @@ const TOPOLOGIES = {
   cluster: {
     start: (options) => startCluster({ ...options, masters: 2 }),
     ioredis: ({ seeds }) => new IoCluster(seeds),
-    nodeRedis: ({ nodes }, more) => createCluster({ rootNodes: [{ url: nodes[0].uri }], ...more }),
+    // By default, node-redis waits five real seconds for each node that a reset has removed.
+    nodeRedis: ({ nodes }, more) =>
+      createCluster({
+        rootNodes: [{ url: nodes[0].uri }],
+        topologyRefreshOnReconnectionAttemptStrategy: 50,
+        ...more,
+      }),
   },
   standalone: {
     start: (options) => startServer(options),
