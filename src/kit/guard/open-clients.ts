@@ -19,7 +19,7 @@ const POLL_MS = 20;
 const GRACE_MS = 500;
 /** The real time for which a connection must have been in use, before a warning names it. */
 const STUCK_MS = 1000;
-/** The same for a blocking command with a timeout, after which a consumer that was told to stop may quit. */
+/** The real time before a warning names a blocking command with a timeout, after which its client may quit. */
 const LAST_POLL_MS = 10_000;
 /**
  * The real time after which idle connections get their warning, although the process has not run out of work.
@@ -35,7 +35,7 @@ const CLOSE_THEM = 'Close each client in a hook, for example with disconnect().'
 /** The sockets that kept the process alive, and were unref()ed here. */
 const released = new Set<Socket>();
 const watched = new WeakSet<Socket>();
-/** For each connection in use, since when it has been, and the timeout of the command that it was in then. */
+/** For each connection in use: when it was first seen in use, and the timeout of its command at that time. */
 let inUse = new Map<Socket, { readonly sinceMs: number; readonly timeoutAtMs: number }>();
 let finishedAtMs: number | null = null;
 let isListening = false;

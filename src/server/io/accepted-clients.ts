@@ -8,7 +8,7 @@ export interface AcceptedClient {
   readonly link: ClientInput;
   /** The node's end of the connection. With TLS, it is the socket that carries RESP. */
   readonly socket: Socket;
-  /** Of a connection in memory: returns the client's socket, if that keeps the process alive. */
+  /** Returns the client's socket if that keeps the process alive. Only a connection in memory has this. */
   readonly holdingSocket: (() => Socket | undefined) | undefined;
 }
 

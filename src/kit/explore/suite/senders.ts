@@ -38,7 +38,10 @@ export interface Sender {
   readonly isTest: boolean;
   /** `file:line` of the test that has led to the call, if the stack reaches that far. */
   readonly test: string | null;
-  /** The frame that release 0.10 took for the sender, if it could not read the whole stack. Null: it found none. */
+  /**
+   * The frame that release 0.10 took for the sender, if it could not read the whole stack. It is null if that
+   * release found no sender.
+   */
   readonly misreadFrame?: Frame | null;
 }
 
