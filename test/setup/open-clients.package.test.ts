@@ -126,19 +126,25 @@ describe.each(RUNNERS)('in %s', (_name, command) => {
     expect(output).toMatch(/quit: OK.*ended/s);
   });
 
-  it('waits for a consumer that quits after its last poll, and for a short unref()ed timer', async () => {
+  it.each([
+    ['from a short unref()ed timer', 'setTimeout(quit, 200).unref()'],
+    ['right after the last poll', 'poll().then(quit)'],
+    ['slowly after the last poll', `currentDeployment().inject({ delay: 100 }, { command: 'QUIT' }); poll().then(quit)`],
+    ['a moment after the last poll', 'poll().then(() => setTimeout(quit, 100))'],
+    ['after the last poll, if one is subscribed', `other.subscribe('news').then(poll).then(quit)`],
+  ])('does not warn of clients that quit %s', async (_when, shutdown) => {
     const closing = `
-      const [consumer, writer] = [new Redis(), new Redis()];
-      it('connects', () => Promise.all([consumer.ping(), writer.ping()]));
-      after(() => {
-        consumer.blpop('jobs', 3).then(() => consumer.quit());
-        setTimeout(() => writer.quit().then(print), 200).unref();
-      });`;
+      const [consumer, other] = [new Redis(), new Redis()];
+      const poll = () => consumer.blpop('jobs', 3);
+      const quit = async () => print('quit: ' + [await consumer.quit(), await other.quit()]);
+      it('connects', () => Promise.all([consumer.ping(), other.ping()]));
+      after(() => { ${shutdown}; });`;
     const { code, output, warnings } = await run(command, {
       tests: [closing],
       options: { virtualTime: false },
     });
     expect({ code, warnings }, output).toEqual({ code: 0, warnings: [] });
+    expect(output).toContain('quit: OK,OK');
   });
 
   it('names a consumer that goes on polling', async () => {

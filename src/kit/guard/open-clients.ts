@@ -19,7 +19,7 @@ const POLL_MS = 20;
 const GRACE_MS = 500;
 /** The real time for which a connection must have been in use, before a warning names it. */
 const STUCK_MS = 1000;
-/** The real time before a warning names a blocking command with a timeout, after which its client may quit. */
+/** The longest real time for which a consumer's last poll puts off the warnings. */
 const LAST_POLL_MS = 10_000;
 /**
  * The real time after which idle connections get their warning, although the process has not run out of work.
@@ -38,6 +38,8 @@ const watched = new WeakSet<Socket>();
 /** For each connection in use: when it was first seen in use, and the timeout of its command at that time. */
 let inUse = new Map<Socket, { readonly sinceMs: number; readonly timeoutAtMs: number }>();
 let finishedAtMs: number | null = null;
+/** A shutdown may close all clients after a consumer's last poll, so the time until a warning counts from here. */
+let lastPollAtMs = 0;
 let isListening = false;
 let poll: RealTimer | null = null;
 
@@ -85,14 +87,15 @@ function releaseIdle(): void {
   inUse = new Map(
     busy.map(({ socket, timeoutAtMs }) => [socket, inUse.get(socket) ?? { sinceMs: nowMs, timeoutAtMs }]),
   );
-  if (busy.some((client) => isStuck(client, nowMs))) warnOfBusy(busy);
-  if (busy.length === 0 && nowMs - finishedAtMs >= LINGERING_MS) warnOfReleased();
+  if (nowMs - finishedAtMs < LAST_POLL_MS && busy.some(mayBeInLastPoll)) lastPollAtMs = nowMs;
+  const elapsedMs = (sinceMs: number): number => nowMs - Math.max(sinceMs, lastPollAtMs);
+  if ([...inUse.values()].some(({ sinceMs }) => elapsedMs(sinceMs) >= STUCK_MS)) warnOfBusy(busy);
+  if (busy.length === 0 && elapsedMs(finishedAtMs) >= LINGERING_MS) warnOfReleased();
 }
 
-function isStuck({ socket, timeoutAtMs }: HoldingClient, nowMs: number): boolean {
-  const first = inUse.get(socket);
-  const mayBeLastPoll = timeoutAtMs > 0 && timeoutAtMs === first?.timeoutAtMs;
-  return nowMs - (first?.sinceMs ?? nowMs) >= (mayBeLastPoll ? LAST_POLL_MS : STUCK_MS);
+/** Whether the client is still in the blocking command that it was first seen in, and that has a timeout. */
+function mayBeInLastPoll({ socket, timeoutAtMs }: HoldingClient): boolean {
+  return timeoutAtMs > 0 && timeoutAtMs === inUse.get(socket)?.timeoutAtMs;
 }
 
 function release(socket: Socket): void {
