@@ -36,8 +36,11 @@ export interface Runner {
    * it after its global teardown, if it then waits for the process to run out of work.
    */
   readonly setsExitCode?: string;
-  /** For a runner without that function: whether no test or hook is left. Ask it only after the last hook. */
-  readonly hasFinished?: (() => boolean) | undefined;
+  /**
+   * For a runner without that function: calls `watch` before the file's after hooks, because one that fails
+   * skips the others. `hasFinished` tells whether no test or hook is left.
+   */
+  afterTests?(watch: (hasFinished: () => boolean) => void): void;
   /** Calls `register` once the hooks can be used. Default: at once. */
   whenReady?(register: () => void): void;
   /** Calls `end` after the file, also if no hook has run. */

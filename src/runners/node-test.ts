@@ -10,7 +10,7 @@ import { isMainThread } from 'node:worker_threads';
 import { importModule } from '../runtime/internals/import-module.js';
 import { Patches } from '../runtime/patches.js';
 import type { Handler } from '../runtime/registry.js';
-import type { RunnerAdapter } from './adapter.js';
+import type { Runner, RunnerAdapter } from './adapter.js';
 import type { TestHooks } from './hook-functions.js';
 import { mainFile } from './main-file.js';
 import { RunningTest } from './running-test.js';
@@ -47,8 +47,6 @@ const functions = new WeakMap<object, (resource: NodeTest, run: () => unknown) =
 const tests = new WeakMap<object, RunningTest>();
 let ownsFunctions = false;
 let heldHooks: Promise<unknown> | null = null;
-/** The root of the file's tests, once our after hook has run there. */
-let endedRoot: NodeTest['parentTest'];
 
 /** The real setImmediate(), taken before mock.timers can replace it. A simulated browser has no global of that name. */
 const unmockedImmediate = timers.setImmediate;
@@ -72,9 +70,16 @@ export const nodeTest: RunnerAdapter = {
     if (context === undefined && !hasTestFlag && !importsNodeTest(mainFile())) return undefined;
     // node:test is loaded now, so that it captures the real timers and clocks.
     const hooks = given ?? (process.getBuiltinModule('node:test') as TestHooks);
-    // In watch mode, the parent process does not wait for this one to exit.
-    const hasFinished = 'WATCH_REPORT_DEPENDENCIES' in process.env ? undefined : hasRootFinished;
-    return { hooks, folders: [process.cwd()], endsWithFile: false, hasFinished };
+    const afterTests: Runner['afterTests'] = (watch) => {
+      // In watch mode, the parent process does not wait for this one to exit.
+      if ('WATCH_REPORT_DEPENDENCIES' in process.env) return;
+      (hooks.afterAll ?? hooks.after)?.(() => {
+        const root = (executionAsyncResource() as NodeTest).parentTest;
+        if (root?.parent === null) watch(() => hasFinished(root));
+        return Promise.resolve();
+      });
+    };
+    return { hooks, folders: [process.cwd()], endsWithFile: false, afterTests };
   },
   testOf: (_self, context) => (isNodeTestContext(context) ? nodeTestOf(context) : undefined),
 };
@@ -215,7 +220,6 @@ export function holdingNodeTestHooks(start: () => Promise<void>): Promise<void> 
  */
 export async function endAfterNodeTests(end: () => Promise<void>, defineAgain: () => void): Promise<void> {
   const root = (executionAsyncResource() as NodeTest).parentTest;
-  if (root?.parent === null) endedRoot = root;
   if (root?.parent !== null || !mayAwaitAtTopLevel()) return await end();
   // The module is in the loader's cache, so this only waits until it has been evaluated.
   await importModule(pathToFileURL(mainFile()).href).catch(() => undefined);
@@ -234,9 +238,9 @@ function hasTests({
 }
 
 /** Whether all tests and after hooks of the file have ended. A hook that fails skips the later ones. */
-function hasRootFinished(): boolean {
-  const after = endedRoot?.hooks?.after;
-  if (endedRoot === undefined || after === undefined || hasTests(endedRoot)) return false;
+function hasFinished(root: NonNullable<NodeTest['parentTest']>): boolean {
+  const after = root.hooks?.after;
+  if (after === undefined || hasTests(root)) return false;
   return after.every(({ passed }) => passed) || after.some(({ error }) => error);
 }
 

@@ -190,7 +190,7 @@ async function install(own: Installed, endsWithFile: boolean): Promise<void> {
 }
 
 function register(runner: Runner, own: Installed, given: unknown, folders: readonly string[]): void {
-  const { hooks, endsWithFile, hasFinished } = runner;
+  const { hooks, endsWithFile, afterTests } = runner;
   const { installation } = own;
   const { session } = installation;
   const { around, beforeEach } = hooksOf(ENTRY, 'setUpTests(options, hooks)', hooks, 'reset');
@@ -218,16 +218,16 @@ function register(runner: Runner, own: Installed, given: unknown, folders: reado
     // Mocha and node:test wait for the process to run out of work.
     if (!endsWithFile && runner.file === undefined)
       startRealTimer(LINGERING_MS, () => own.pending === null && installation.warnOfLeftTimers());
-    if (hasFinished !== undefined) releaseClientsWhile(hasFinished);
     if (!endsWithFile || installed !== own) return;
     // Clients that were left open keep their nodes.
     await ((await installation.hasClients()) ? session.close() : closeLatest());
   };
+  afterTests?.(releaseClientsWhile);
   around(begin, end);
   runner.afterFile?.(end);
   beforeEach((test, isInHook) => {
     if (!endsWithFile) test.sharedFile ??= runner.file;
-    if (hasFinished !== undefined && own.pending === null) retainClients();
+    if (afterTests !== undefined) retainClients();
     return installation.beginTest(test, isInHook);
   });
 }

@@ -105,6 +105,13 @@ describe.each(RUNNERS)('in %s', (_name, command) => {
     expect({ code, warnings }, output).toEqual({ code: 1, warnings: leftOpen(2) });
   });
 
+  it.each([true, false])('exits after a hook that fails, with virtualTime: %s', async (virtualTime) => {
+    const tests = [`${BOTH_CLIENTS} after(() => assert.fail('as intended'));`];
+    const { code, output, warnings } = await run(command, { tests, options: { virtualTime } });
+    expect({ code, warnings }, output).toEqual({ code: 1, warnings: leftOpen(2) });
+    expect(output).toContain('as intended');
+  });
+
   it('does not warn of clients that are closed, however late, or are unref()ed', async () => {
     const closing = `
       const [quits, ends, quiet] = [new Redis(), new Redis(), createClient()];
@@ -129,7 +136,10 @@ describe.each(RUNNERS)('in %s', (_name, command) => {
   it.each([
     ['from a short unref()ed timer', 'setTimeout(quit, 200).unref()'],
     ['right after the last poll', 'poll().then(quit)'],
-    ['slowly after the last poll', `currentDeployment().inject({ delay: 100 }, { command: 'QUIT' }); poll().then(quit)`],
+    [
+      'slowly after the last poll',
+      `currentDeployment().inject({ delay: 100 }, { command: 'QUIT' }); poll().then(quit)`,
+    ],
     ['a moment after the last poll', 'poll().then(() => setTimeout(quit, 100))'],
     ['after the last poll, if one is subscribed', `other.subscribe('news').then(poll).then(quit)`],
   ])('does not warn of clients that quit %s', async (_when, shutdown) => {
