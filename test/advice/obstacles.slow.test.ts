@@ -179,6 +179,12 @@ describe('in a cluster', () => {
         remedies: { 'a takeover beside a frozen master': failOver('takeover') },
       },
       {
+        // Without a majority, 'force' would not help.
+        words: 'cluster-replica-no-failover. Set that to no.',
+        options: { masters: 2, replicas: 1, ...FORBIDDEN },
+        remedies: { 'a takeover': failOver('takeover') },
+      },
+      {
         words: 'a majority of the masters (2 of 3), and 1 can vote. Bring a master back',
         prepare: (shard) => otherMaster(shard).kill(),
         remedies: { 'restart()': (shard) => otherMaster(shard).restart() },

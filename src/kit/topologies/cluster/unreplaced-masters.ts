@@ -6,9 +6,8 @@ import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
 import type { Kit } from '../../testkit/kit.js';
 import { stateOf } from '../../testkit/nodes/cluster-state-of.js';
 import type { TestNode } from '../../testkit/nodes/test-node.js';
+import { missingMajority } from './majority.js';
 import { cutOffNodes } from './majority-side.js';
-
-const FORCE = "use failover(replica, { mode: 'force' })";
 
 /** The masters that are stopped, paused or cut off, and whose slots no other node has taken over. */
 export function unreplacedMasters(kit: Kit): TestNode[] {
@@ -44,13 +43,15 @@ function obstacleOf(kit: Kit, replica: TestNode): string | null {
   if (replica.state === 'paused') return 'is paused. Call its resume().';
   if (isCutOffFromVoters(kit, replica, state))
     return 'is cut off from the masters that would elect it. End the partition or the other fault on its links.';
+  // A forced failover needs votes too.
+  const orForce = missingMajority(kit) === undefined ? ", or use failover(replica, { mode: 'force' })" : '';
   if (state.myself.hasFlag(NodeFlag.NOFAILOVER))
-    return `is forbidden to fail over by cluster-replica-no-failover. Set that to no, or ${FORCE}.`;
+    return `is forbidden to fail over by cluster-replica-no-failover. Set that to no${orForce}.`;
   if (!isDataTooOld(state, state.host.nowMs())) return null;
   const { replication } = state.host;
   if (!replication.isMasterLinkUp() && replication.masterLinkDownSinceMs() === 0)
     return "has never synced with it since its own start, so it cannot be elected. After restart() or addNode(), await waitFor('ok') before the next crash: waitFor('in-sync') does not wait for a former master to rejoin.";
-  return `is too stale to be elected: its replication link has been down for longer than cluster-replica-validity-factor allows. Set that to 0, or ${FORCE}.`;
+  return `is too stale to be elected: its replication link has been down for longer than cluster-replica-validity-factor allows. Set that to 0${orForce}.`;
 }
 
 /** Whether enough masters are running to elect the replica, but faults keep it from a majority of them. */
