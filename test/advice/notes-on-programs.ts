@@ -1,5 +1,4 @@
 /** The notes on other programs, whose clocks do not jump. Their remedies wait in real time. */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server as Listener, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -10,6 +9,7 @@ import { POSTGRES_STARTUP, postgres } from '../kit/virtual-time/databases/messag
 import { sleep } from '../kit/virtual-time/helpers.js';
 import { onServer, VIRTUAL } from './cases.js';
 import { type Case, failAnyway, type NoteRow } from './note-table.js';
+import { startChild, useService } from './programs.js';
 
 const ALWAYS_REAL = { virtualTime: { outsidePeers: 'always-real-time' } } as const;
 const IN_2100 = { startTime: '2100-01-01T00:00:00Z' };
@@ -55,10 +55,6 @@ async function expectFreshRow(): Promise<void> {
 
 const insertLater = (server: Server) => server.advance(WAIT_MS).then(expectFreshRow);
 
-function startChild(code: string) {
-  return spawn(process.execPath, ['-e', code], { stdio: ['ignore', 'pipe', 'inherit'] });
-}
-
 /** The child prints its date after a command, and then ends or stays connected. */
 const pingingChild = ({ port }: Server, method: 'end' | 'write') =>
   startChild(
@@ -74,28 +70,16 @@ async function askChildLater(server: Server): Promise<void> {
   expect(Number(String(dateMs))).toBeGreaterThan(beforeMs - TOLERANCE_MS);
 }
 
-/** Starts a service that tells whether its work on an item is done. The first request begins that work. */
-function useService(): (item: string) => Promise<string> {
-  let service: ReturnType<typeof startChild>;
-  let port = 0;
-  beforeAll(async () => {
-    service = startChild(`const began = {};
-      net.createServer((socket) => socket.once('data', (item) => {
-        socket.end(String(Date.now() - (began[item] ??= Date.now()) >= ${WORK_MS}));
-      })).listen(0, '127.0.0.1', function () { console.log(String(this.address().port)); });`);
-    port = Number(String(await once(service.stdout, 'data')));
-  });
-  afterAll(() => void service.kill());
-  return async (item) => {
-    const socket = connect(port, '127.0.0.1');
-    const [reply] = await Promise.all([ask(socket, item), once(socket, 'close')]);
-    return reply;
-  };
-}
-
 /** The service starts before the nodes, so it is no child of the code in virtual time. */
 function besideService(define: (isDone: (item: string) => Promise<string>) => Case): Case {
-  return (judged) => define(useService())(judged);
+  return (judged) => {
+    const service = useService(WORK_MS);
+    define(async (item) => {
+      const socket = connect(service.port, '127.0.0.1');
+      const [reply] = await Promise.all([ask(socket, item), once(socket, 'close')]);
+      return reply;
+    })(judged);
+  };
 }
 
 const awaitService = (options: typeof VIRTUAL | typeof ALWAYS_REAL) =>

@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { Server } from '../../src/index.js';
+import { realMonotonicMs } from '../../src/runtime/natives.js';
 import { client, sleep } from '../kit/virtual-time/helpers.js';
 import { onServer, type ServerSetUp, VIRTUAL } from './cases.js';
 import { type Case, failAnyway, type NoteRow } from './note-table.js';
@@ -82,9 +83,9 @@ async function nap(_: Server, signal: AbortSignal): Promise<void> {
   for (let minute = 0; minute < 10; minute++) await sleep(60_000, undefined, { signal });
 }
 
-function underFakeTimers(body: (timer: Promise<unknown>) => unknown): Case {
+function underFakeTimers(body: (timer: Promise<unknown>) => unknown, shouldAdvanceTime = false): Case {
   const run = () => {
-    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    vi.useFakeTimers({ toFake: ['setTimeout'], shouldAdvanceTime });
     onTestFinished(() => void vi.useRealTimers());
     const bell = new EventEmitter();
     setTimeout(() => bell.emit('ring'), 10);
@@ -149,6 +150,15 @@ function forTenMinutes(wait: (untilMs: number) => unknown, timeout: number): Cas
 
 function spin(untilMs: number): void {
   while (Date.now() < untilMs);
+}
+
+/** Waits for 1 s in loops that read the clock at most 1,000 times in a real millisecond, which slows it down. */
+function inSlowLoops(options: ServerSetUp): Case {
+  return forOneSecond(options, () => {
+    for (const untilMs = Date.now() + 20; Date.now() < untilMs; )
+      for (const doneMs = realMonotonicMs() + 0.001; realMonotonicMs() < doneMs; );
+    return sleep(1);
+  });
 }
 
 const hash = () => promisify(scrypt)('password', 'salt', 32);
@@ -219,6 +229,7 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     mistake: underFakeTimers((timer) => timer),
     remedies: {
       'advanceTimersByTime()': underFakeTimers((timer) => vi.advanceTimersByTime(10) && timer),
+      shouldAdvanceTime: underFakeTimers((timer) => timer, true),
     },
     nearMisses: idleTimeout,
   },
@@ -271,6 +282,14 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     isSlow: true,
     mistake: forTenMinutes(spin, 2000),
     remedies: { 'a sleep': forTenMinutes((untilMs) => sleep(untilMs - Date.now()), 30_000) },
+    nearMisses: idleTimeout,
+  },
+  {
+    name: 'such loops that are slower than real time',
+    note: /Loops around Date\.now\(\) .* or set outsidePeers: 'always-real-time'/,
+    isSlow: true,
+    mistake: inSlowLoops(VIRTUAL),
+    remedies: { "'always-real-time'": inSlowLoops(ALWAYS_REAL) },
     nearMisses: idleTimeout,
   },
 ];

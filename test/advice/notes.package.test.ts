@@ -4,8 +4,10 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { Project } from '../run/project.js';
+import { useService } from './programs.js';
 
 const project = new Project();
+const service = useService(2000);
 
 interface Attempt {
   /** The arguments of Node.js, before the name of the test file. */
@@ -60,6 +62,12 @@ const SLOW_START = `let hasStarted = false;
 const CHILD = `const child = require('node:child_process').spawn(process.execPath, ['-e',
     "net.connect(6379).once('data', () => console.log(String(Date.now()))).end('PING\\\\r\\\\n')"]);
   const [[dateMs]] = await Promise.all([once(child.stdout, 'data'), once(child, 'close')]);`;
+
+const IS_DONE = `async function isDone() {
+    const socket = require('node:net').connect(Number(process.env.SERVICE), '127.0.0.1');
+    socket.write(String(process.pid));
+    return (await require('node:stream/consumers').text(socket)) === 'true';
+  }`;
 
 const underJest = (fakeTimers: string, end = '') => `
   const { Redis } = require('ioredis');
@@ -124,6 +132,16 @@ const ROWS: readonly Row[] = [
     nearMiss: { code: nodeTest(`await sleep(30_000); ${NEAR_MISS}`) },
   },
   {
+    name: 'a service that is still at work, with run as the remedy',
+    note: /shortly after contact with \S+, .* use redis-test-cluster run/,
+    mistake: {
+      command: ENTRY,
+      code: nodeTest('await isDone(); await sleep(3000); assert.ok(await isDone());', 60_000, IS_DONE),
+    },
+    remedy: () => ({ command: RUN }),
+    nearMiss: { code: nodeTest(`await isDone(); ${NEAR_MISS}`, 60_000, IS_DONE) },
+  },
+  {
     name: 'the default fake timers of Jest',
     note: /process\.nextTick is faked, .* (jest\.useFakeTimers\(\{ doNotFake: .*?\}\))/,
     mistake: { command: JEST, code: underJest('jest.useFakeTimers();') },
@@ -147,7 +165,7 @@ it.each(ROWS)(
       writeFileSync(join(cwd, 'a.test.js'), code);
       const { status, stdout, stderr } = spawnSync(process.execPath, [...command, 'a.test.js'], {
         cwd,
-        env: { ...Object.fromEntries(inherited), NO_COLOR: '1', ...env },
+        env: { ...Object.fromEntries(inherited), NO_COLOR: '1', SERVICE: String(service.port), ...env },
         encoding: 'utf8',
         timeout: 90_000,
       });
