@@ -5,6 +5,12 @@ import { basename, join } from 'node:path';
 
 const [folder, failedSteps] = process.argv.slice(2);
 const print = (text) => process.stdout.write(`${text}\n`);
+// The message of a test that runs a program begins with that program's output, so one line says too little.
+const startOf = (message) =>
+  message
+    .split(/\n +at /)[0]
+    .slice(0, 1000)
+    .split('\n');
 const retried = [];
 const failed = [];
 let passed = 0;
@@ -14,7 +20,7 @@ for (const name of readdirSync(folder)) {
   const failedBefore = failed.length;
   for (const file of report.testResults) {
     const path = file.name.slice(file.name.lastIndexOf('/test/') + 1);
-    const line = (title, message = '') => `  ${run}: ${path}: ${title}\n    ${message.split('\n')[0]}`;
+    const line = (title, message = '') => [`  ${run}: ${path}: ${title}`, ...startOf(message)].join('\n    ');
     for (const { status, fullName, failureMessages } of file.assertionResults) {
       if (status === 'failed') failed.push(line(fullName, failureMessages?.[0]));
       // A test that passed keeps the errors of its earlier attempts.
