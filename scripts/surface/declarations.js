@@ -92,7 +92,7 @@ class TypeWriter {
     const hasObjects =
       isObject || (type.isUnion() && type.types.some(({ flags }) => flags & ts.TypeFlags.Object));
     const names = isDefinition || !hasObjects ? [] : this.#namesOf(path, type, outer.includes(type));
-    const parts = this.#extendedBy(type);
+    const parts = this.#partsOf(type);
     if (parts.length > 0) for (const part of parts) this.write(path, part, inner);
     else if (names.length > 0) for (const name of names) add(name);
     else if (type.isUnion())
@@ -139,8 +139,13 @@ class TypeWriter {
     return kept.length > 0 || own === undefined || this.writtenOut.has(`type ${path}`) ? kept : [own];
   }
 
-  /** The foreign functions that an alias such as `Additions & TestAPI` extends. @param {ts.Type} type */
-  #extendedBy({ aliasSymbol }) {
+  /**
+   * The two results that `GivenOr` chooses from, or the foreign functions that an alias such as
+   * `Additions & TestAPI` extends.
+   * @param {ts.Type} type
+   */
+  #partsOf({ aliasSymbol, aliasTypeArguments = [] }) {
+    if (aliasSymbol?.name === 'GivenOr') return aliasTypeArguments;
     const node = isForeign(aliasSymbol)
       ? undefined
       : aliasSymbol?.declarations?.find(ts.isTypeAliasDeclaration);

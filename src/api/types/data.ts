@@ -22,6 +22,12 @@ export type DataInput =
     }
   | JsonData;
 
+/**
+ * The type argument of getData() or keys(), or `Default` without one. Because of the tuples, TypeScript infers
+ * nothing from the use of the result, and accepts a fake or an override that returns `Default`.
+ */
+export type GivenOr<Given, Default> = (Given extends object | string ? [Given] : [Default])[0];
+
 /** A key's value from getData(): a string, hash, list, set, sorted set, stream, JSON document or another type. */
 export type DataValue =
   | string

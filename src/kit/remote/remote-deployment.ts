@@ -7,7 +7,7 @@ import type { Entry } from '../../api/data/entry.js';
 import { untagBytes } from '../../api/data/tagged-bytes.js';
 import type { HandoverMode, LeaseKind, Welcome } from '../../api/protocol.js';
 import { ShownCluster } from '../../api/shown.js';
-import type { DataInput, DataOptions, DataValue, SetDataOptions } from '../../api/types/data.js';
+import type { DataInput, DataOptions, DataValue, GivenOr, SetDataOptions } from '../../api/types/data.js';
 import type { ClusterLogEntry, EventFilter } from '../../api/types/events.js';
 import type { MessageFilterOf } from '../../api/types/faults.js';
 import type { AdvanceOptions, NamedMomentOf, WaitCondition, WhenOptions } from '../../api/types/time.js';
@@ -159,26 +159,26 @@ export abstract class RemoteDeployment extends ShownCluster implements AsyncDisp
 
   /**
    * Returns the keys of all masters with their values, as `Cluster.getData()` does.
+   * @typeParam Data the type that you expect, which is not checked.
    * @param pattern a pattern as for KEYS, or the name of a key. Default: all keys.
    */
-  getData(pattern?: string | Uint8Array, options?: DataOptions): Promise<Record<string, DataValue>>;
-  /** Returns the same data with the type that you expect, which is not checked. */
-  getData<Data extends object>(pattern?: string | Uint8Array, options?: DataOptions): Promise<Data>;
-  /** @hidden Repeats the first signature, because `ReturnType` and mocks read the last one. */
-  getData(pattern?: string | Uint8Array, options?: DataOptions): Promise<Record<string, DataValue>>;
-  async getData(pattern?: string | Uint8Array, options: DataOptions = {}): Promise<object> {
+  async getData<Data>(
+    pattern?: string | Uint8Array,
+    options: DataOptions = {},
+  ): Promise<GivenOr<Data, Record<string, DataValue>>> {
     const entries = untagBytes(await this.call('getData', { ...options, pattern })) as Entry[];
     return (await import('../../api/data/from-entries.js')).fromEntries(entries);
   }
 
   /**
    * Returns the names of the keys of all masters, sorted by their bytes. A name that is not UTF-8 is a Buffer.
+   * @typeParam Name the type that you expect, such as `string`, which is not checked.
    * @param pattern a pattern as for KEYS, or the name of a key. Default: all keys.
    */
-  keys(pattern?: string | Uint8Array, options?: DataOptions): Promise<(string | Buffer)[]>;
-  /** Returns the same names with the type that you expect, such as `string`, which is not checked. */
-  keys<Name extends string | Buffer>(pattern?: string | Uint8Array, options?: DataOptions): Promise<Name[]>;
-  async keys(pattern?: string | Uint8Array, options: DataOptions = {}): Promise<(string | Buffer)[]> {
+  async keys<Name>(
+    pattern?: string | Uint8Array,
+    options: DataOptions = {},
+  ): Promise<GivenOr<Name, string | Buffer>[]> {
     return untagBytes(await this.call('keys', { ...options, pattern })) as (string | Buffer)[];
   }
 

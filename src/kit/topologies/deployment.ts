@@ -6,7 +6,7 @@ import { checkCalls } from '../../api/check-calls.js';
 import { ShownCluster } from '../../api/shown.js';
 import type { ConnectionFilter } from '../../api/types/clients.js';
 import type { Control, ControlOptions } from '../../api/types/control.js';
-import type { DataInput, DataOptions, DataValue, SetDataOptions } from '../../api/types/data.js';
+import type { DataInput, DataOptions, DataValue, GivenOr, SetDataOptions } from '../../api/types/data.js';
 import type { ClusterLogEntry, EventFilter } from '../../api/types/events.js';
 import type { Delay, HitOptions, PartitionOptions } from '../../api/types/faults.js';
 import type { ClusterHazard } from '../../api/types/hazards.js';
@@ -621,18 +621,17 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
    * byte is a character from U+DC80 to U+DCFF, which setData() converts back.
    *
    * On built-in nodes, reading changes no counter, idle time or event.
+   * @typeParam Data the type that you expect, which is not checked.
    * @param pattern a pattern as for KEYS, or the name of a key. Default: all keys.
    * @throws RedisTestClusterError INVALID_ARGUMENT when a master is paused or down, so that keys would be
    *   missing; COMMAND_FAILED; STOPPED.
    * @example
    * expect(await cluster.getData('user:*')).toEqual({ 'user:1': { name: 'Ada' } });
    */
-  getData(pattern?: string | Uint8Array, options?: DataOptions): Promise<Record<string, DataValue>>;
-  /** Returns the same data with the type that you expect, which is not checked. */
-  getData<Data extends object>(pattern?: string | Uint8Array, options?: DataOptions): Promise<Data>;
-  /** @hidden Repeats the first signature, because `ReturnType` and mocks read the last one. */
-  getData(pattern?: string | Uint8Array, options?: DataOptions): Promise<Record<string, DataValue>>;
-  async getData(pattern?: string | Uint8Array, options: DataOptions = {}): Promise<object> {
+  async getData<Data>(
+    pattern?: string | Uint8Array,
+    options: DataOptions = {},
+  ): Promise<GivenOr<Data, Record<string, DataValue>>> {
     return await (await import('../testkit/data/values/read-values.js')).getData(
       this.parts,
       pattern,
@@ -642,15 +641,16 @@ export abstract class Deployment extends ShownCluster implements AsyncDisposable
 
   /**
    * Returns the names of the keys of all masters, sorted by their bytes. A name that is not UTF-8 is a Buffer.
+   * @typeParam Name the type that you expect, such as `string`, which is not checked.
    * @param pattern a pattern as for KEYS, or the name of a key. Default: all keys.
    * @throws RedisTestClusterError as getData() does.
    * @example
    * expect(await cluster.keys('user:*')).toEqual(['user:1']);
    */
-  keys(pattern?: string | Uint8Array, options?: DataOptions): Promise<(string | Buffer)[]>;
-  /** Returns the same names with the type that you expect, such as `string`, which is not checked. */
-  keys<Name extends string | Buffer>(pattern?: string | Uint8Array, options?: DataOptions): Promise<Name[]>;
-  async keys(pattern?: string | Uint8Array, options: DataOptions = {}): Promise<(string | Buffer)[]> {
+  async keys<Name>(
+    pattern?: string | Uint8Array,
+    options: DataOptions = {},
+  ): Promise<GivenOr<Name, string | Buffer>[]> {
     return await (await import('../testkit/data/values/read-values.js')).readKeys(
       this.parts,
       pattern,

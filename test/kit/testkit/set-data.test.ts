@@ -224,6 +224,19 @@ describe('getData() and keys()', () => {
     expectTypeOf(await server.keys()).toEqualTypeOf<(string | Buffer)[]>();
   });
 
+  it('have types that a wrapper without type parameters satisfies', async () => {
+    const server = await stillServer();
+    await server.setData({ 'shop:cart': 'book', cart: 'pen' });
+    const shop: Pick<typeof server, 'getData' | 'keys'> = {
+      getData: (pattern) => server.getData(`shop:${pattern}`),
+      keys: (pattern) => server.keys(`shop:${pattern}`),
+    };
+    expect(await shop.getData('*')).toEqual({ 'shop:cart': 'book' });
+    expect(await shop.keys('*')).toEqual(['shop:cart']);
+    expectTypeOf(server.getData).returns.resolves.toEqualTypeOf<Record<string, DataValue>>();
+    expectTypeOf(server.keys).returns.resolves.toEqualTypeOf<(string | Buffer)[]>();
+  });
+
   it('sort fields and members', async () => {
     const server = await stillServer();
     await server.setData({
