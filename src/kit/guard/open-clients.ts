@@ -120,7 +120,7 @@ function retain(socket: Socket): void {
 function warnOfReleased(): void {
   if (released.size === 0) return;
   warnOnce(
-    `The tests have left ${released.size} connection(s) to the nodes open, so on a real Redis the runner would hang. Here it exits, unless a timer keeps it alive, such as that of ioredis 4 or of pingInterval. ${CLOSE_THEM}`,
+    `The tests have left ${released.size} connection(s) to the nodes open. If nothing closes them, on a real Redis the runner would hang. Here it exits, unless a timer keeps it alive, such as that of ioredis 4 or of pingInterval. ${CLOSE_THEM}`,
     TOPIC,
   );
 }
