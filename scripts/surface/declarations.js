@@ -100,7 +100,9 @@ class TypeWriter {
     else if (type.flags & ts.TypeFlags.TypeParameter) {
       add('(type parameter)');
       const fallback = type.getDefault();
-      if (fallback !== undefined) this.write(path, fallback, inner);
+      // The default `undefined` only marks a type argument as not given.
+      if (fallback !== undefined && fallback !== checker.getUndefinedType())
+        this.write(path, fallback, inner);
     } else if (!isObject)
       add(type.flags & ts.TypeFlags.BooleanLiteral ? 'boolean' : checker.typeToString(type));
     else if (checker.isTupleType(type) || (isForeign(type.symbol) && !type.symbol.name.startsWith('__'))) {

@@ -464,6 +464,13 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(check('--module node16', 'use.mts', 'use.cts')).toBe('');
     expect(check('--module esnext --moduleResolution bundler', 'use.ts')).toBe('');
     expect(check('--module commonjs --moduleResolution node10', 'use.cts')).toBe('');
+    // If a result were `any`, the parameter of its callback would lack a type.
+    const script = `import { startServer } from 'redis-test-cluster';
+      const server = await startServer();
+      for (const key of await server.keys()) key.toString().split(':').map((part) => part.trim());
+      (await server.getData()).cart.toString().split(',').map((part) => part.trim());`;
+    writeFileSync(join(project, 'read.mjs'), script);
+    expect(check('--module node16 --allowJs --checkJs', 'read.mjs')).toBe('');
   });
 
   it('tells in editors what each option of its functions means', () => {

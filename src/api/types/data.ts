@@ -24,9 +24,12 @@ export type DataInput =
 
 /**
  * The type argument of getData() or keys(), or `Default` without one. Because of the tuples, TypeScript infers
- * nothing from the use of the result, and accepts a fake or an override that returns `Default`.
+ * nothing from the use of the result, and accepts a fake or an override that returns `Default`. `Given`
+ * defaults to `undefined` in both methods, because JavaScript files would otherwise get `any`.
  */
-export type GivenOr<Given, Default> = (Given extends object | string ? [Given] : [Default])[0];
+export type GivenOr<Given, Default> = (Given extends (Default extends string ? string : object)
+  ? [Given]
+  : [Default])[0];
 
 /** A key's value from getData(): a string, hash, list, set, sorted set, stream, JSON document or another type. */
 export type DataValue =

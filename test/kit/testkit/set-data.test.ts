@@ -228,7 +228,7 @@ describe('getData() and keys()', () => {
     const server = await stillServer();
     await server.setData({ 'shop:cart': 'book', cart: 'pen' });
     const shop: Pick<typeof server, 'getData' | 'keys'> = {
-      getData: (pattern) => server.getData(`shop:${pattern}`),
+      getData: async (pattern) => ({ ...(await server.getData(`shop:${pattern}`)) }),
       keys: (pattern) => server.keys(`shop:${pattern}`),
     };
     expect(await shop.getData('*')).toEqual({ 'shop:cart': 'book' });
