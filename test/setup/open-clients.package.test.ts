@@ -112,7 +112,7 @@ describe.each(RUNNERS)('in %s', (_name, command) => {
     expect(output).toContain('as intended');
   });
 
-  it('does not warn of clients that are closed, however late, or are unref()ed', async () => {
+  it('does not warn of clients that are closed in or soon after the last hook, or are unref()ed', async () => {
     const closing = `
       const [quits, ends, quiet] = [new Redis(), new Redis(), createClient()];
       after(async () => {
@@ -149,12 +149,11 @@ describe.each(RUNNERS)('in %s', (_name, command) => {
       const quit = async () => print('quit: ' + [await consumer.quit(), await other.quit()]);
       it('connects', () => Promise.all([consumer.ping(), other.ping()]));
       after(() => { ${shutdown}; });`;
-    const { code, output, warnings } = await run(command, {
-      tests: [closing],
-      options: { virtualTime: false },
-    });
-    expect({ code, warnings }, output).toEqual({ code: 0, warnings: [] });
-    expect(output).toContain('quit: OK,OK');
+    for (const options of [{}, { virtualTime: false }]) {
+      const { code, output, warnings } = await run(command, { tests: [closing], options });
+      expect({ options, code, warnings }, output).toEqual({ options, code: 0, warnings: [] });
+      expect(output).toContain('quit: OK,OK');
+    }
   });
 
   it('names a consumer that goes on polling', async () => {
