@@ -285,7 +285,7 @@ export const VIRTUAL_TIME: readonly NoteRow[] = [
     nearMisses: idleTimeout,
   },
   {
-    name: 'such loops that are slower than real time',
+    name: 'loops around Date.now() that are slower than real time',
     note: /Loops around Date\.now\(\) .* or set outsidePeers: 'always-real-time'/,
     isSlow: true,
     mistake: inSlowLoops(VIRTUAL),

@@ -69,7 +69,7 @@ const IS_DONE = `async function isDone() {
     return (await require('node:stream/consumers').text(socket)) === 'true';
   }`;
 
-const underJest = (fakeTimers: string, end = '') => `
+const underJest = (fakeTimers: string) => `
   const { Redis } = require('ioredis');
   const server = require('redis-test-cluster/hooks').useServer();
   test('runs', async () => {
@@ -77,7 +77,6 @@ const underJest = (fakeTimers: string, end = '') => `
     const redis = new Redis(server.url);
     await redis.ping();
     redis.disconnect();
-    ${end}
   }, 3000);`;
 
 const ROWS: readonly Row[] = [
