@@ -30,7 +30,7 @@ export const Todo = {
 
 /** The current or last election of this replica (specification, "Replica election and promotion"). */
 export interface ElectionState {
-  /** When the vote is or was to be asked for; 0 = never. */
+  /** When this replica asks, or asked, for votes; 0 if no election is scheduled. */
   timeMs: number;
   votes: number;
   sent: boolean;
@@ -38,21 +38,21 @@ export interface ElectionState {
   /** The rank of this replica's master among all failed masters (Valkey 8.1). */
   failedMasterRank: number;
   epoch: number;
-  /** Why the replica could not fail over when it last tried; logged now and then. */
+  /** Why the replica's last attempt to fail over has stalled, for the rate-limited log line. */
   stalledReason: StalledReason;
   stalledLoggedAtMs: number;
 }
 
-/** What keeps a replica from failing over; 'none' = nothing to do. */
+/** What keeps a replica from failing over; 'none' if no failover is needed or allowed. */
 export type StalledReason = 'none' | 'data-age' | 'waiting-delay' | 'expired' | 'waiting-votes';
 
 /** A manual failover in progress, on either side. */
 export interface ManualFailoverState {
-  /** When it is given up; 0 = none is running. */
+  /** When the manual failover times out; 0 if none is running. */
   endMs: number;
-  /** On the master: the replica that asked for it. */
+  /** On the master: the replica that requested the failover. */
   replica: ClusterNode | null;
-  /** On the replica: the master's final offset, -1 = not known yet. */
+  /** On the replica: the master's final offset; -1 until it is known. */
   masterOffset: number;
   /** On the replica: the election may start. */
   canStart: boolean;
@@ -69,7 +69,7 @@ export class ClusterState {
   currentEpoch = 0;
   lastVoteEpoch = 0;
   ok = false;
-  /** Masters with at least one slot, as of the last state update. */
+  /** The number of masters with slots, as of the last state update. */
   size = 1;
   readonly election: ElectionState = {
     timeMs: 0,
@@ -87,38 +87,38 @@ export class ClusterState {
     masterOffset: -1,
     canStart: false,
   };
-  /** Todo bits. */
+  /** The pending work, as a bit mask of `Todo`. */
   todo = 0;
   cronIteration = 0;
-  /** Links of this cron run whose connections are refused. */
+  /** The links whose connection was refused in this cron run. */
   readonly refusedLinks: BusLink[] = [];
-  /** PFAIL nodes the last cron pass counted. */
+  /** The number of PFAIL nodes in the cron's last pass. */
   pfailCount = 0;
-  /** NodeTable.changes when the cron last checked every node for a link; -1 forces a check. */
+  /** The value of NodeTable.changes when the cron last checked all nodes for links; -1 forces a check. */
   reconnectedAt = -1;
-  /** What the cron counted last, and NodeTable.changes at that time. */
+  /** The cached replica counts, and the value of NodeTable.changes when they were taken. */
   census: { readonly at: number; readonly count: ReplicaCensus } | null = null;
   /** The ping interval that the check schedule was computed with. */
   watchedWithMs = 0;
   /** When the cron last checked nodes. The schedule is invalid if the clock was set back. */
   watchedAtMs = 0;
-  /** When the state was first computed since start; 0 = not yet. */
+  /** When the cluster state was first computed after the start; 0 until then. */
   firstStateUpdateMs = 0;
   lastMinorityMs = 0;
-  /** Why it is down, for the log of Valkey 8.1. */
+  /** Why the cluster is down, which Valkey 8.1 logs. */
   failReason: 'coverage' | 'minority' | null = null;
-  /** Valkey 9.1: it has been up long enough to vote. */
+  /** Whether this node has been up long enough to vote (Valkey 9.1). */
   mayVote = false;
   readonly messagesSent: Record<MessageType, number> = emptyCounters();
   readonly messagesReceived: Record<MessageType, number> = emptyCounters();
-  /** Bytes on the bus, of Valkey 9.1. */
+  /** The bus traffic, which Valkey 9.1 reports. */
   traffic = new BusTraffic();
   linksOverBufferLimit = 0;
-  /** The cluster-announce-ip applied last; '' = none. */
+  /** The last applied cluster-announce-ip; '' if none. */
   announcedIp = '';
   /** Messages of this type are counted but not processed (DEBUG DROP-CLUSTER-PACKET-FILTER). */
   droppedType: MessageType | 'all' | null = null;
-  /** And the link they came over is closed (DEBUG CLOSE-CLUSTER-LINK-ON-PACKET-DROP of Valkey). */
+  /** Whether dropping a packet also closes its link (Valkey's DEBUG CLOSE-CLUSTER-LINK-ON-PACKET-DROP). */
   closesLinkOnDrop = false;
   /** DEBUG DISABLE-CLUSTER-RANDOM-PING and DISABLE-CLUSTER-RECONNECTION of Valkey. */
   skipsRandomPings = false;
@@ -130,7 +130,7 @@ export class ClusterState {
   pingsBuilt = 0;
   /** Cached ping extensions, valid while this node's description is unchanged. */
   announced: { readonly description: NodeDescription; readonly extensions: PingExtensions } | null = null;
-  /** Source of ClusterNode.shardOrder. */
+  /** The counter that supplies ClusterNode.shardOrder. */
   shardJoins = 0;
   /** Set when nodes.conf could not be written: the node has to stop. */
   fatalError: string | null = null;
@@ -151,12 +151,12 @@ export class ClusterState {
     return this.myself.isMaster ? this.myself : this.myself.replicaOf;
   }
 
-  /** Votes or reports that make a majority of the masters with slots. */
+  /** The number of votes or failure reports that is a majority of the masters with slots. */
   get quorum(): number {
     return Math.floor(this.size / 2) + 1;
   }
 
-  /** A time in the whole seconds that Redis uses for gossip and some timeouts. */
+  /** Converts a time to the whole seconds that Redis uses for gossip and some timeouts. */
   seconds(timeMs: number): number {
     return wholeSeconds(timeMs, this.host.secondPhaseMs ?? 0);
   }

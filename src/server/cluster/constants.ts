@@ -1,4 +1,6 @@
-/** The numbers of the Redis Cluster specification and of Redis 7.2's implementation of it. Times in milliseconds. */
+/**
+ * The constants of the Redis Cluster specification and of Redis 7.2's implementation of it. Times in milliseconds.
+ */
 
 export const SLOT_COUNT = 16384;
 export const SLOT_BITMAP_BYTES = SLOT_COUNT / 8;
@@ -24,12 +26,14 @@ export const ELECTION_TIMEOUT_MIN_MS = 2000;
 export const ELECTION_FIXED_DELAY_MS = 500;
 export const ELECTION_RANDOM_DELAY_MS = 500;
 export const ELECTION_RANK_DELAY_MS = 1000;
-/** Valkey 9: the delay is this part of the node timeout, and no longer than the fixed one. */
+/** Valkey 9 divides the node timeout by this to get the election delay, up to ELECTION_FIXED_DELAY_MS. */
 export const ELECTION_TIMEOUTS_A_DELAY = 30;
-/** Valkey 9: a replica that may not know the others yet waits this much longer. */
+/** In Valkey 9, a replica with the offset 0 delays its election by this much more. */
 export const ELECTION_NEWCOMER_DELAY_MS = 500;
 
 /** Seconds that have to pass before the same reason for not failing over is logged again. */
 export const STALLED_RELOG_PERIOD_S = 10;
-/** Nothing is logged about a stalled failover before the master has been FAIL for the node timeout and this long. */
+/**
+ * Nothing is logged about a stalled failover before the master has been FAIL for the node timeout plus this delay.
+ */
 export const STALLED_LOG_DELAY_MS = 5000;

@@ -10,8 +10,8 @@ export function updateClusterState(state: ClusterState): void {
   const nowMs = host.nowMs();
   state.todo &= ~Todo.UPDATE_STATE;
 
-  // A master that has just started may have been replaced: it waits for that news before it accepts writes.
-  // Redis counts from the first call and not from the start, so that loading the dataset takes nothing away.
+  // A master that has just started may have been replaced, so it waits before it accepts writes. Redis counts from the
+  // first call, so that loading the dataset does not use up the delay.
   if (state.firstStateUpdateMs === 0) state.firstStateUpdateMs = nowMs;
   state.mayVote = !myself.isMaster || state.ok || nowMs - state.firstStateUpdateMs >= WRITABLE_DELAY_MS;
   if (!state.mayVote) return;
@@ -21,7 +21,7 @@ export function updateClusterState(state: ClusterState): void {
   let covered = state.slots.assignedCount === SLOT_COUNT;
   for (const node of state.nodes.list) {
     if (node.slots.count === 0) continue;
-    // A possibly failing owner still covers its slots.
+    // An owner flagged PFAIL still covers its slots.
     if (node.isFailing) covered = false;
     if (!node.isMaster) continue;
     size++;
@@ -41,7 +41,7 @@ export function updateClusterState(state: ClusterState): void {
     return;
   }
 
-  // Back from a minority, a master gives the majority time to tell it of a new configuration.
+  // After a minority partition, a master waits so that it can learn of a new configuration first.
   if (ok && myself.isMaster && nowMs - state.lastMinorityMs < rejoinDelayMs(state)) return;
   host.log(ok ? 'notice' : 'warning', `Cluster state changed: ${ok ? 'ok' : 'fail'}`);
   state.ok = ok;
@@ -56,7 +56,7 @@ const REASONS = {
   minority: 'I am part of a minority partition.',
 };
 
-/** When the cluster goes down, and when it stays so for another reason. */
+/** Logs why the cluster is down, each time the reason changes. */
 function logFailReason(state: ClusterState, reason: ClusterState['failReason']): void {
   if (reason === state.failReason) return;
   state.failReason = reason;

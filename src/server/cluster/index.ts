@@ -1,4 +1,4 @@
-/** What other folders run only for nodes in cluster mode. The package loads it on first use, so other nodes start without it. */
+/** Exports the code that only cluster nodes need. It is loaded on first use, so other nodes start without it. */
 export {
   completeGossip,
   restartClusterTiming,

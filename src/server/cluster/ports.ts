@@ -1,11 +1,14 @@
-/** What the cluster state machine needs of the node around it. The state machine owns no socket, timer, file, clock or randomness: all come through here. */
+/**
+ * The interfaces through which the cluster state machine uses its node. It has no socket, timer, file, clock or
+ * randomness of its own.
+ */
 import type { RedisVersion } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Random } from '../time/random.js';
 import type { BusLink } from './bus/bus-link.js';
 import type { ClusterEvent } from './events.js';
 
-/** The directives the state machine reads, by their redis.conf names, always the current value. Times and sizes in the directive's own unit. */
+/** The current values of the directives that the state machine reads, with the names and units of redis.conf. */
 export interface ClusterConfig {
   readonly 'cluster-node-timeout': number;
   readonly 'cluster-ping-interval': number;
@@ -30,7 +33,7 @@ export interface ClusterConfig {
   readonly 'tls-port': number;
   readonly 'cluster-port': number;
   readonly 'repl-ping-replica-period': number;
-  // Of newer releases; absent = what the directive is by default.
+  // Directives of newer releases. An absent one has its default value.
   readonly 'cluster-message-gossip-perc'?: number;
   readonly loglevel?: string;
   readonly 'cluster-blacklist-ttl'?: number;
@@ -54,9 +57,9 @@ export interface SlotKeys {
   slotsWithKeys?(first: number, last: number): number[];
   /** Hides the keys of exactly these slots from listings, active expiry and eviction. */
   hideForeignSlots?(slots: ReadonlySet<number>): void;
-  /** Keys in the whole dataset (DB 0). */
+  /** The number of keys in the dataset (DB 0). */
   totalKeys(): number;
-  /** True when the key exists and has not expired; touches nothing. */
+  /** True when the key exists and has not expired. It has no side effects. */
   keyExists(key: ByteString, dbIndex?: number): boolean;
   /** Removes the whole dataset without propagating (CLUSTER RESET of a replica). */
   emptyDataset(): void;
@@ -66,56 +69,56 @@ export interface SlotKeys {
 export interface ReplicationPort {
   /** Offset to announce: a master's master_repl_offset, a replica's processed offset (0 when it has neither link nor cached master). */
   offset(): number;
-  /** Where this node replicates from now, or null. */
+  /** The address of the master that this node replicates, or null. */
   masterAddress(): { readonly host: string; readonly port: number } | null;
   /** True when the link to the master is up (state connected). */
   isMasterLinkUp(): boolean;
   /** Unix ms of the last byte from the master; meaningful while the link is up. */
   lastMasterInteractionMs(): number;
-  /** Unix ms since when the link is down; 0 = it was never up. */
+  /** When the link to the master went down, in Unix ms; 0 if it was never up. */
   masterLinkDownSinceMs(): number;
-  /** Starts (or moves) replication to that address. @param knowsStream false: the data that is here are not of its stream. */
+  /** Starts replicating from this address. @param knowsStream false rules out a partial resync. */
   replicateFrom(host: string, port: number, knowsStream?: boolean): void;
   /** Stops being a replica: the replication id changes, the old one is kept as second id. */
   stopReplicating(): void;
 }
 
-/** The clients of the node. */
+/** What the state machine does to the node's clients. */
 export interface ClientsPort {
   /** Manual failover: holds back writes of clients, expiry, eviction and additions to the replication stream until that time. */
   pauseWritesForFailover(untilMs: number): void;
   endFailoverPause(): void;
   /** Delivers a message that came over the bus to local subscribers. */
   deliverPublish(channel: ByteString, payload: ByteString, sharded: boolean): void;
-  /** The slots left this shard: their shard-channel subscribers get sunsubscribe pushes. */
+  /** Unsubscribes clients from the shard channels of these slots, with sunsubscribe pushes. */
   dropShardChannels(first: number, last: number): void;
-  /** The node turned from master to replica: blocked clients are sent away. */
+  /** Disconnects or redirects blocked clients when the node gets a new master. */
   disconnectBlockedClients(): void;
 }
 
-/** Atomic slot migrations of this node, which depend on who owns what (Valkey 9, Redis 8.4). */
+/** Atomic slot migrations of this node (Valkey 9, Redis 8.4). */
 export interface SlotMigrationsPort {
-  /** The owner of some slot changed, or the role of this node. */
+  /** Called when a slot's owner or this node's role has changed. */
   onOwnershipChanged(): void;
-  /** The source has released the slot, so a claim succeeds whatever its epoch. */
+  /** Whether this node, as the source, has released the slot, so that a claim succeeds with any epoch. */
   isGranted(slot: number): boolean;
-  /** Writes are about to be held back for another reason. */
+  /** Called before writes are paused for something other than a slot migration. */
   onPause?(cause: 'manual failover'): void;
   /** True while a migration is running. */
   readonly isActive: boolean;
   /** Additional lines for CLUSTER INFO. */
   infoLines?(): readonly string[];
-  /** Called by the cron of the cluster, and before the node sleeps when something asked for it. */
+  /** Advances the migrations. The cluster cron calls it, and beforeSleep() on request. */
   proceed(): void;
 }
 
 export interface ClusterHost {
-  /** The release the node behaves as; 7.2 by default. Decides the form of nodes.conf. */
+  /** The release the node behaves as; 7.2 by default. It decides the format of nodes.conf. */
   readonly version?: RedisVersion;
   readonly random: Random;
-  /** For gossip, pings and election delays. Default: `random`. */
+  /** The random source for gossip, pings and election delays. Default: `random`. */
   readonly timing?: Random | undefined;
-  /** See time/seconds.ts. Default 0. */
+  /** The offset in ms at which whole seconds begin (time/seconds.ts); 0 by default. */
   secondPhaseMs?: number;
   readonly config: ClusterConfig;
   readonly keys: SlotKeys;
@@ -126,11 +129,11 @@ export interface ClusterHost {
   nowMs(): number;
   /** True when a connection to that address would be refused at once. The host wakes the cron when that changes. */
   isRefused?(ip: string, busPort: number): boolean;
-  /** Opens a bus link to that address. The object exists at once, the connect happens later; null = it failed on the spot. */
+  /** Opens a bus link, which connects later. @returns null if it fails immediately. */
   connect(ip: string, busPort: number): BusLink | null;
   /**
    * Stores nodes.conf; must be durable on return when `fsync` is set. Throws when it cannot be written.
-   * @param write makes the text: that of a big cluster is long, and may be replaced before anybody reads it.
+   * @param write formats the text on demand, because it can be long and may be replaced unread.
    */
   saveNodesConf(write: () => string, fsync: boolean): void;
   log(level: 'debug' | 'verbose' | 'notice' | 'warning', text: string): void;
@@ -138,6 +141,6 @@ export interface ClusterHost {
   emit(event: ClusterEvent): void;
   /** Another master has taken slots in which this node still has keys. Called before they are deleted. */
   onSlotsLost?(slots: readonly number[], ownerId: string): void;
-  /** CLUSTER SETSLOT has been applied, or a migrating slot has got another target. */
+  /** CLUSTER SETSLOT has been applied, or a migrating slot has a new target. */
   onSlotSet?(slot: number): void;
 }

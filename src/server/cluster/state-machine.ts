@@ -49,14 +49,14 @@ import {
 
 const resetsBusCounters = since({ valkey: '9.1.0' });
 
-/** Earlier releases keep listing themselves under the old port after CONFIG SET port. */
+/** After CONFIG SET port, the node lists itself with the new port. Earlier releases keep the old one. */
 const followsPortChanges = since({ redis: '7.4.7', valkey: '9.0.0' });
 
 export class ClusterStateMachine {
   readonly state: ClusterState;
 
   /**
-   * @param saved the nodes.conf of this node's last life, or what it is preconfigured with; null or '' makes a new node with a random id.
+   * @param saved the text of nodes.conf, or a preconfigured state. Null or '' creates a new node with a random id.
    * @throws when nodes.conf cannot be read.
    */
   constructor(host: ClusterHost, saved: string | PreconfiguredState | null) {
@@ -76,22 +76,22 @@ export class ClusterStateMachine {
     updateMyClientEndpoint(state);
   }
 
-  /** To be called every CRON_PERIOD_MS. */
+  /** Runs the cluster cron. Call it every CRON_PERIOD_MS. */
   cron(): void {
     runCron(this.state);
   }
 
-  /** Right after cron(): the time before which it has nothing to do, or 0. */
+  /** The time before which the cron has no work, or 0. Read it right after cron(). */
   get cronDeadlineMs(): number {
     return clusterCronDeadline(this.state);
   }
 
-  /** Changes whenever that deadline may have come forward. */
+  /** Changes whenever `cronDeadlineMs` may have become earlier. */
   get deadlineVersion(): number {
     return deadlineVersion(this.state);
   }
 
-  /** To be called after each input, before anything that was queued on a link leaves the node. */
+  /** Runs deferred work. Call it after each input, before queued messages leave the node. */
   beforeSleep(): void {
     if (this.state.todo !== 0) runBeforeSleep(this.state);
   }
@@ -100,12 +100,12 @@ export class ClusterStateMachine {
     receiveMessage(this.state, link, message);
   }
 
-  /** A packet arrived that is not processed. Redis still counts it, and reads the header of one of unknown type. */
+  /** Handles a dropped packet. Redis still counts it, and reads its header if the type is unknown. */
   onDroppedPacket(link: BusLink, packet: IgnoredPacket): void {
     receiveIgnored(this.state, link, packet);
   }
 
-  /** The connect of a link that the host opened has succeeded. */
+  /** Sends the first PING or MEET once an outbound link has connected. */
   onLinkConnected(link: BusLink): void {
     const { node } = link;
     if (node === null) return;
@@ -113,11 +113,12 @@ export class ClusterStateMachine {
     sendPing(this.state, link, node.hasFlag(NodeFlag.MEET) ? 'meet' : 'ping');
     // Keep the time of the unanswered ping, or reconnecting would reset failure detection.
     if (pendingSinceMs !== 0) node.pingSentMs = pendingSinceMs;
-    // One MEET is enough; if no answer comes, the handshake times out. Valkey goes on until an answer comes.
+    // One MEET is enough; if no answer comes, the handshake times out. Since 8.0, Valkey repeats it until it is
+    // answered.
     if (!meetsUntilAnswered(this.state.version)) node.flags &= ~NodeFlag.MEET;
   }
 
-  /** The connect failed, or the other side closed, or the connection broke. */
+  /** Called when a link has failed to connect, was closed by the peer, or has broken. */
   onLinkClosed(link: BusLink): void {
     unbindLink(link, this.state.host.nowMs());
   }
@@ -155,7 +156,7 @@ export class ClusterStateMachine {
     if (announcesChanges(this.state.version)) this.state.doBeforeSleep(Todo.BROADCAST);
   }
 
-  /** CLUSTER REPLICATE NO ONE: a replica becomes a master without slots, keys or a shard in common with others. */
+  /** CLUSTER REPLICATE NO ONE: a replica becomes a master without slots or keys, in a new shard. */
   replicateNobody(): void {
     replicateNobody(this.state);
   }
@@ -165,12 +166,12 @@ export class ClusterStateMachine {
     requestFailover(this.state, mode, requester);
   }
 
-  /** CLUSTER ADDSLOTS. The slots have no owner. */
+  /** CLUSTER ADDSLOTS. The slots must be unassigned. */
   addSlots(slots: Iterable<number>): void {
     addSlotsToMyself(this.state, slots);
   }
 
-  /** CLUSTER DELSLOTS. The slots have owners. */
+  /** CLUSTER DELSLOTS. The slots must be assigned. */
   deleteSlots(slots: Iterable<number>): void {
     unassignSlots(this.state, slots);
   }
@@ -228,7 +229,7 @@ export class ClusterStateMachine {
     state.linksOverBufferLimit = 0;
   }
 
-  /** CLUSTER SAVECONFIG. @returns what went wrong, null when the file is stored. */
+  /** CLUSTER SAVECONFIG. @returns the error text, or null on success. */
   saveConfig(fsync: boolean): string | null {
     return saveConfig(this.state, fsync);
   }
@@ -238,17 +239,19 @@ export class ClusterStateMachine {
     return countFailureReports(this.state, node);
   }
 
-  /** Forwards a published message to all nodes, or to this shard if it is sharded. The node serves local subscribers itself. */
+  /**
+   * Forwards a published message to all nodes, or to this shard for SPUBLISH. The node serves local subscribers itself.
+   */
   publish(channel: ByteString, payload: ByteString, sharded: boolean): void {
     sendPublish(this.state, channel, payload, sharded);
   }
 
-  /** To be called once the dataset is loaded, before the node listens on the bus. */
+  /** Call this once the dataset is loaded, before the node listens on the bus. */
   verifyKeysAfterLoad(): void {
     verifyKeysAfterLoad(this.state);
   }
 
-  /** To be called before a command lists or counts keys. */
+  /** Call this before a command lists or counts keys. */
   hideForeignKeys(): void {
     hideForeignKeys(this.state);
   }

@@ -1,4 +1,4 @@
-/** The messages that this node originates, and their receivers (cluster.c, clusterSend* and clusterBroadcast*). */
+/** Builds and sends this node's bus messages (cluster.c, clusterSend* and clusterBroadcast*). */
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ClusterState } from '../cluster-state.js';
@@ -17,7 +17,7 @@ import type { BusMessage, PingMessage, PublishMessage } from './message.js';
 
 const logsHeartbeats = since({ valkey: '9.1.0' });
 
-/** Sends a heartbeat. Only a ping on my own connection starts the clock of the failure detection. */
+/** Sends PING, PONG or MEET. Only a PING on an outbound link starts the timeout of the failure detection. */
 export function sendPing(state: ClusterState, link: BusLink, type: PingMessage['type']): void {
   if (state.host.config.loglevel === 'debug' && logsHeartbeats(state.version)) {
     const name = link.node === null ? '<unknown> (<unknown>)' : loggedName(state, link.node);
@@ -30,7 +30,8 @@ export function sendPing(state: ClusterState, link: BusLink, type: PingMessage['
     if (type === 'ping') link.node.pingSentMs = state.host.nowMs();
     else if (type === 'meet') link.node.meetSentMs = state.host.nowMs();
   }
-  // The spread is deliberate: V8 would pretenure a plain literal, which doubles the memory of large clusters.
+  // The spread is deliberate: V8 would allocate a plain literal in the old generation, which doubles the
+  // memory of large clusters.
   const heartbeat = {
     type,
     ...buildHeader(state),
@@ -72,7 +73,10 @@ export function sendUpdate(state: ClusterState, link: BusLink | null, subject: C
   });
 }
 
-/** @param forceAck the master may be up, or thought to be. */
+/**
+ * Asks for votes.
+ * @param forceAck asks masters to vote even if they have not flagged this replica's master FAIL.
+ */
 export function sendVoteRequest(state: ClusterState, forceAck: boolean): void {
   broadcast(state, { type: 'auth-req', ...buildHeader(state, forceAck) });
 }

@@ -14,7 +14,7 @@ export class DeadEndLink implements BusLink {
   }
 
   send(): void {
-    // Nothing receives it.
+    // The message is discarded.
   }
 
   close(): void {

@@ -106,13 +106,13 @@ export function processExtensions(
     state.nodes.blacklist(id, ttlS * 1000);
     deleteNode(state, node, 'forgotten by another node');
     state.doBeforeSleep(Todo.UPDATE_STATE | Todo.SAVE_CONFIG);
-    // Redis continues with the freed node here, which has no visible effect.
+    // If the sender was just deleted, Redis continues with the freed node, which has no visible effect.
     if (node === sender) return;
   }
   for (const type of unknownTypes(state, extensions)) {
     state.host.log('warning', `Received unknown extension type ${type}`);
   }
-  // An absent extension clears the name.
+  // An absent extension clears the hostname or the node name.
   setHostname(state, sender, extensions.hostname ?? '');
   setNodename(state, sender, extensions.nodename ?? '');
   if (inValkey(state.version)) takeExtensionsOfValkey(state, sender, extensions);

@@ -9,7 +9,8 @@ import type { Gossip, GossipEntry } from './message.js';
 
 /**
  * A pick is three numbers: the node's flags and row, the second of its last pong, and the second of its
- * pending ping. For a full entry, the first number is -1 minus that entry's index in `#specials`.
+ * pending ping. A pick can also stand for a full entry. Then its first number is -1 minus that entry's index
+ * in `#specials`.
  */
 const PICK_LENGTH = 3;
 /** The first number of a pick has the row in its low bits. The flags above them need at most 15 bits. */
@@ -58,8 +59,9 @@ export class GossipPicks implements Gossip {
   }
 
   /**
-   * Applies this gossip to a node's table. For most entries only the pong time changes, to at most `latestMs`.
-   * @param onEntry called for each other entry.
+   * Applies this gossip to a node's table. Most entries only update a pong time, unless that is after
+   * `latestMs`.
+   * @param onEntry called for each entry that needs more processing.
    */
   hear(rows: NodeRows, latestMs: number, onEntry: (entry: GossipEntry) => void): void {
     const { pongReceivedMs } = rows;

@@ -1,4 +1,11 @@
-/** Chooses the gossip section of a ping, pong or meet (cluster.c, clusterSendPing; specification, "Heartbeat packet content"). */
+/**
+ * Chooses the gossip section of a ping, pong or meet (cluster.c, clusterSendPing; specification, "Heartbeat packet
+ * content").
+ *
+ * Each heartbeat describes a few random nodes and every node that the sender has flagged PFAIL. The receiver
+ * (receive-gossip.ts) adds the nodes that it does not know, so one MEET is enough to join a cluster. It also stores the
+ * failure reports of masters, which add up to FAIL, and adopts newer pong times, which saves pings.
+ */
 import { since } from '../../releases/since.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
@@ -13,12 +20,12 @@ const GOSSIP_TRIES_PER_ENTRY = 3;
 /** The gossip section never mentions its receiver. */
 export const excludesReceiverFromGossip = since({ redis: '7.4.0', valkey: '8.0.0' });
 
-/** A tenth of the known nodes, at least three, picked at random, then every node that is possibly failing. */
+/** Picks random nodes (by default a tenth, at least three), and adds all nodes that are flagged PFAIL. */
 export function chooseGossip(state: ClusterState, receiver: ClusterNode | null = null): Gossip {
   const { nodes, myself } = state;
   const tls = state.host.config['tls-cluster'];
   const spared = receiver !== null && excludesReceiverFromGossip(state.version) ? receiver : null;
-  // Not counted: myself and the receiver. Redis does not exclude the receiver from the pick all the same.
+  // The count excludes this node and the receiver, even in releases that may pick the receiver.
   let candidates = nodes.size - 2;
   const percent = state.host.config['cluster-message-gossip-perc'] ?? GOSSIP_PERCENT;
   const wanted = Math.min(Math.max(Math.floor((nodes.size * percent) / 100), GOSSIP_MIN_ENTRIES), candidates);
@@ -50,7 +57,7 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
     const node = list[place] as ClusterNode;
     if (node === myself || node === spared || node.hasFlag(NodeFlag.PFAIL)) continue;
     if (node.hasFlag(NodeFlag.HANDSHAKE | NodeFlag.NOADDR) || (!node.hasLink && node.slots.count === 0)) {
-      // A node that is drawn twice is subtracted twice, as in Redis.
+      // As in Redis, an unusable node lowers the count each time that it is drawn.
       candidates--;
       continue;
     }

@@ -1,10 +1,13 @@
-/** The header of my messages: who I am and what I claim (cluster.c, clusterBuildMessageHdr; specification, "Heartbeat packet content"). */
+/**
+ * Builds the header of this node's bus messages (cluster.c, clusterBuildMessageHdr; specification, "Heartbeat packet
+ * content").
+ */
 
 import type { ClusterState } from '../cluster-state.js';
 import { announcedPorts, asAnnouncedIp } from '../membership/announced-address.js';
 import type { MessageHeader } from './message.js';
 
-/** @param forceAck asks for votes although the master is up; only in the vote requests of a manual failover. */
+/** Builds a header. `forceAck` makes a vote request valid even if the voter has not flagged the master FAIL. */
 export function buildHeader(state: ClusterState, forceAck = false): MessageHeader {
   const { host, myself } = state;
   const { config } = host;

@@ -8,7 +8,7 @@ import type { BusMessage } from './message.js';
 /** CLUSTER INFO reports the bytes sent and received on the bus. */
 export const countsTraffic = since({ valkey: '9.1.0' });
 
-/** Counts the message and queues it. A node without a link simply does not get it: no bus message is ever kept for later. */
+/** Counts the message and queues it. Without a link, the message is dropped: bus messages are never kept for later. */
 export function sendMessage(state: ClusterState, link: BusLink | null, message: BusMessage): void {
   if (link === null) return;
   state.messagesSent[message.type]++;
@@ -35,7 +35,9 @@ export function unbindLink(link: BusLink, nowMs: number): void {
   }
 }
 
-/** Binds an inbound link to its identified sender, and frees the older one, which is most likely dead. */
+/**
+ * Binds an inbound link to its identified sender, and frees the sender's older inbound link, which is most likely dead.
+ */
 export function bindInboundLink(state: ClusterState, node: ClusterNode, link: BusLink): void {
   if (node.inboundLink !== null) freeLink(state, node.inboundLink);
   node.inboundLink = link;

@@ -1,4 +1,7 @@
-/** The messages of the cluster bus, typed. Field by field what the 2256-byte header and the payloads carry; the byte codec is cluster/wire. */
+/**
+ * The types of the cluster bus messages: the fields of the 2256-byte header and the payloads. cluster/wire encodes
+ * them.
+ */
 import type { ByteString } from '../../resp/byte-string.js';
 import type { SlotSet } from '../slots/slot-bitmap.js';
 
@@ -23,27 +26,27 @@ export type MessageType = (typeof MESSAGE_TYPES)[number];
 export interface MessageHeader {
   readonly sender: string;
   readonly currentEpoch: number;
-  /** A replica sends its master's. */
+  /** The sender's config epoch. A replica sends that of its master. */
   readonly configEpoch: number;
   /** Replication offset in bytes. */
   readonly offset: number;
-  /** A replica sends its master's. */
+  /** The sender's slots. A replica sends those of its master. */
   readonly slots: SlotSet;
   /** Id of the sender's master; null for a master and for a replica that does not know its master. */
   readonly replicaOf: string | null;
-  /** cluster-announce-ip, or '' when the receiver shall take the address of the connection. */
+  /** cluster-announce-ip, or '' if the receiver should use the connection's address. */
   readonly ip: string;
   /** Primary client port (the TLS port when tls-cluster is on). */
   readonly port: number;
-  /** Secondary client port, 0 = none. */
+  /** The other client port (plain or TLS); 0 if there is none. */
   readonly secondaryPort: number;
   readonly busPort: number;
   readonly flags: number;
-  /** The sender's cluster state. */
+  /** Whether cluster_state is ok on the sender. */
   readonly stateOk: boolean;
   /** The sender is a master in a manual failover: its offset is final. */
   readonly paused: boolean;
-  /** A vote is asked for although the master is up (manual failover). */
+  /** Asks masters to vote although the sender's master is up, as in a manual failover. */
   readonly forceAck: boolean;
 }
 
@@ -59,16 +62,16 @@ export interface GossipEntry {
   readonly flags: number;
 }
 
-/** The gossip section of a ping. An array satisfies it. */
+/** The gossip section of a ping. It can be a plain array. */
 export interface Gossip extends Iterable<GossipEntry> {
   readonly length: number;
 }
 
-/** The ping extensions; an absent field is an absent extension. */
+/** The ping extensions. A field is absent if its extension was not sent. */
 export interface PingExtensions {
   readonly hostname?: string;
   readonly nodename?: string;
-  /** Valkey: the address announced to clients, if it differs from the bus address, and the availability zone. */
+  /** This and the next four fields are Valkey's: a separate address for clients, and the availability zone. */
   readonly clientIpv4?: string;
   readonly clientIpv6?: string;
   readonly clientPort?: number;

@@ -22,10 +22,10 @@ import { freeLink } from './links.js';
 import type { Gossip, GossipEntry } from './message.js';
 
 const FAILING = NodeFlag.FAIL | NodeFlag.PFAIL;
-/** How far in the future a pong time may lie on the clock of another node. */
+/** A gossiped pong time may be this far in the future, because the nodes' clocks differ. */
 const CLOCK_TOLERANCE_MS = 500;
 
-/** One invalid node id discards the whole section. */
+/** One invalid node id discards the whole gossip section. */
 const checksIds = since({ redis: '7.4.0', valkey: '8.0.0' });
 /** Gossip from any node can withdraw a failure report or trigger the quorum check. */
 const takesGossipOfAllNodes = since({ valkey: '8.1.0' });
@@ -38,7 +38,7 @@ const levelOfReports = perRelease<'verbose' | 'notice'>('verbose', [
   'notice',
 ]);
 
-/** @param sender null for an unknown node, whose gossip updates known nodes but adds none. */
+/** Applies a gossip section. If `sender` is null (an unknown node), it updates known nodes but adds none. */
 export function processGossip(state: ClusterState, sender: ClusterNode | null, gossip: Gossip): void {
   // Nodes that started together agree on every row, so most entries need no lookup by ID.
   if (gossip instanceof GossipPicks && gossip.kin === state.nodes.rows.kin) {
@@ -86,7 +86,7 @@ function processKnownNode(
   )
     takeReport(state, sender, node, saidToFail);
 
-  // A more recent pong to another node saves this one a ping.
+  // Adopt a newer pong time from the gossip, which saves this node a ping.
   const isDoubted =
     node.hasFlag(FAILING | NodeFlag.HANDSHAKE | NodeFlag.MEET) &&
     ignoresGossipedPongsOfSuspects(state.version);

@@ -1,4 +1,7 @@
-/** PING, PONG and MEET (cluster.c, the heartbeat part of clusterProcessPacket; specification, "Heartbeat and gossip messages"). */
+/**
+ * Processes PING, PONG and MEET (cluster.c, the heartbeat part of clusterProcessPacket; specification, "Heartbeat and
+ * gossip messages").
+ */
 
 import { since } from '../../releases/since.js';
 import { type ClusterState, Todo } from '../cluster-state.js';
@@ -35,7 +38,7 @@ import { informOfNewerOwner } from './stale-claims.js';
 /** A node is marked FAIL when another node answers at its address. */
 const failsNodesWithoutAddress = since({ valkey: '8.1.0' });
 
-/** @param sender null when the id in the header is not known here. */
+/** Processes a heartbeat. `sender` is null if the id in the header is unknown. */
 export function onHeartbeat(
   state: ClusterState,
   link: BusLink,
@@ -79,7 +82,7 @@ export function onHeartbeat(
 /** Answers with a PONG, also to unknown nodes, which learn this node's id from it. */
 function answer(state: ClusterState, link: BusLink, message: PingMessage, sender: ClusterNode | null): void {
   const { host, myself } = state;
-  // A MEET arrives at this node's official address and may correct it. A PING only sets a missing one.
+  // Learn this node's IP from the link. A MEET may replace a known IP, while a PING only sets a missing one.
   if ((message.type === 'meet' || myself.ip === '') && host.config['cluster-announce-ip'] === '') {
     if (link.localIp !== '' && link.localIp !== myself.ip) {
       myself.ip = link.localIp;
@@ -88,9 +91,9 @@ function answer(state: ClusterState, link: BusLink, message: PingMessage, sender
     }
   }
   if (sender === null && message.type === 'meet') {
-    // A second MEET may come before the handshake with the first one is over.
+    // A second MEET may arrive before the handshake of the first has finished.
     if (link.node === null || !bindsLinkOnMeet(state.version)) onMeetOfUnknownNode(state, link, message);
-    // Without a known sender this only refreshes nodes we know; it adds none.
+    // The gossip of an unknown sender only updates known nodes, and adds none.
     processGossip(state, link.node, message.gossip);
   } else if (message.type === 'meet' && sender?.link && meetsAgain(state.version)) {
     const ageMs = host.nowMs() - sender.createdAtMs;
@@ -99,7 +102,7 @@ function answer(state: ClusterState, link: BusLink, message: PingMessage, sender
         'notice',
         `Freeing outbound link to node ${loggedName(state, sender)} after receiving a MEET packet from this known node`,
       );
-      // The sender believes that it is unknown here. Reconnecting with a PING corrects that.
+      // The sender believes that this node does not know it. Reconnecting with a PING corrects that.
       freeLink(state, sender.link);
     }
   }
@@ -167,12 +170,12 @@ function takeRole(state: ClusterState, sender: ClusterNode, header: MessageHeade
   if (isFailover && state.myself.replicaOf === sender) followGrandmaster(state);
 }
 
-/** Compares the slots the sender, or its master, claims with those it has in my view. */
+/** Compares the slots the sender, or its master, claims with those it has in this node's view. */
 function takeSlots(state: ClusterState, sender: ClusterNode, header: MessageHeader): void {
   const owner = sender.isMaster ? sender : sender.replicaOf;
   if (owner === null) return;
   if (owner.slots.snapshot().equals(header.slots)) {
-    // Views that agree keep one copy of the bitmap between them, and compare by identity from now on.
+    // Share the equal bitmap, which saves memory and lets later comparisons check identity.
     owner.slots.shareWith(header.slots);
     return;
   }

@@ -1,4 +1,11 @@
-/** Dispatches bus messages by type (cluster.c, clusterProcessPacket). No input may make it throw. */
+/**
+ * Dispatches bus messages by type (cluster.c, clusterProcessPacket). No input may make it throw.
+ *
+ * Nodes keep two links to each other, one opened by each side, and send their pings on the one that they opened. For
+ * each message, the receiver identifies the sender, takes the epochs and the replication offset from the header, and
+ * then handles the type. So every full header spreads a newer epoch. From an unknown sender only heartbeats are
+ * processed. It becomes known only by its MEET or by a known node's gossip, which keeps separate clusters from merging.
+ */
 import { since } from '../../releases/since.js';
 import { type ClusterState, Todo } from '../cluster-state.js';
 import { onVote } from '../failover/election.js';
@@ -93,7 +100,7 @@ export function receiveMessage(state: ClusterState, link: BusLink, message: BusM
       onUpdate(state, message);
       return;
     case 'module':
-      // No modules here to hand it to.
+      // No module here receives bus messages.
       return;
   }
 }
@@ -121,11 +128,11 @@ function receiveLightMessage(
 
 /** A packet that is not processed, as the wire codec reports it. */
 export interface IgnoredPacket {
-  /** Null = no type that is counted. */
+  /** The type under which CLUSTER INFO counts the packet; null if it is not counted. */
   readonly type: MessageType | null;
-  /** What Redis logs about it; null = nothing. */
+  /** The warning that Redis logs about the packet; null if none. */
   readonly warning: string | null;
-  /** Of a packet of unknown type only. */
+  /** The header if the packet's type is unknown, otherwise null. */
   readonly header: MessageHeader | null;
 }
 
@@ -140,8 +147,8 @@ export function receiveIgnored(state: ClusterState, link: BusLink, packet: Ignor
 }
 
 /**
- * A bound link tells who speaks, except in a handshake, when the node still goes by a random id. Otherwise the id in the
- * header does, and an inbound link gets bound to that node.
+ * Returns the node that the link is bound to, unless that is in handshake and still has a random id. Otherwise looks up
+ * the id from the header, and binds an unbound inbound link to that node.
  */
 function identifySender(state: ClusterState, link: BusLink, id: string): ClusterNode | null {
   if (link.node !== null && !link.node.inHandshake) return link.node;
@@ -154,7 +161,8 @@ function identifySender(state: ClusterState, link: BusLink, id: string): Cluster
 function takeHeader(state: ClusterState, sender: ClusterNode, header: MessageHeader): void {
   const { myself, manualFailover } = state;
   if (header.currentEpoch > state.currentEpoch) state.currentEpoch = header.currentEpoch;
-  // Before Valkey 8 of replicas too, whose headers carry the epoch of their master.
+  // All releases except Valkey 8 and later also store a replica's config epoch, although its header carries that of its
+  // master.
   if (
     header.configEpoch > sender.configEpoch &&
     (header.replicaOf === null || !learnsEpochsOfMastersOnly(state.version))
@@ -176,7 +184,7 @@ function takeHeader(state: ClusterState, sender: ClusterNode, header: MessageHea
   }
 }
 
-/** Restarts the election when another node has reached its epoch: it can no longer be won. */
+/** Restarts the election when another node has reached its epoch, because it can no longer be won. */
 function restartLostElection(state: ClusterState, sender: ClusterNode): void {
   const { election, host } = state;
   if (election.timeMs === 0 || !election.sent || sender.configEpoch < election.epoch) return;
@@ -188,7 +196,7 @@ function restartLostElection(state: ClusterState, sender: ClusterNode): void {
   state.doBeforeSleep(Todo.HANDLE_FAILOVER);
 }
 
-/** A third node knows a newer configuration of some node than the one this node acts on. */
+/** Applies an UPDATE message, which reports a node's slots under a newer config epoch. */
 function onUpdate(state: ClusterState, message: UpdateMessage): void {
   const subject = state.nodes.get(message.subject);
   if (subject === undefined || subject.configEpoch >= message.subjectConfigEpoch) return;

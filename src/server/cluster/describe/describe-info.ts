@@ -62,7 +62,7 @@ function traffic({ traffic: { sent, received } }: ClusterState): string[] {
   ];
 }
 
-/** Types that never occurred are left out; the total is always there. */
+/** The message counters by type, without those that are 0, and their total. */
 function messageCounts(
   counts: Readonly<Record<MessageType, number>>,
   direction: 'sent' | 'received',

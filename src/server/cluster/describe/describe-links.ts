@@ -10,7 +10,7 @@ import type { ClusterAudience } from './endpoint.js';
 /** The size of an empty send queue (a struct of six words). */
 const emptyQueueBytes = perRelease(48, [until('7.2'), 0]);
 
-/** Links whose other end is not known yet are not shown. */
+/** Lists the links of all known nodes. A link whose peer is not identified yet is omitted. */
 export function describeLinks(state: ClusterState, { version }: ClusterAudience): Reply {
   const links: Reply[] = [];
   const queueBytes = emptyQueueBytes(version);

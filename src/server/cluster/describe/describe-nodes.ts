@@ -8,7 +8,7 @@ import { NodeFlag } from '../membership/node-flags.js';
 import type { SlotSet } from '../slots/slot-bitmap.js';
 import { type ClusterAudience, clientIp, clientPort } from './endpoint.js';
 
-/** In the order of printing. The other flags are not shown. */
+/** The flags that CLUSTER NODES shows, in the order in which it prints them. */
 const FLAG_NAMES = [
   [NodeFlag.MYSELF, 'myself'],
   [NodeFlag.MASTER, 'master'],
@@ -20,14 +20,14 @@ const FLAG_NAMES = [
   [NodeFlag.NOFAILOVER, 'nofailover'],
 ] as const;
 
-/** The reply of CLUSTER NODES: every known node, handshakes too. */
+/** The reply of CLUSTER NODES: all known nodes, including those in handshake. */
 export function describeNodes(state: ClusterState, audience: ClusterAudience): VerbatimReply {
   let lines = '';
   for (const node of state.nodes.list) lines += `${describeNode(state, node, audience)}\n`;
   return new VerbatimReply('txt', lines);
 }
 
-/** One line as a client sees it, without the line end. */
+/** One line of CLUSTER NODES, without the line ending. */
 export function describeNode(state: ClusterState, node: ClusterNode, audience: ClusterAudience): ByteString {
   const port = clientPort(state.host.config, node, audience);
   const address = `${clientIp(node, audience)}:${port}@${node.busPort}`;
@@ -69,7 +69,7 @@ export function lineOf(state: ClusterState, node: ClusterNode): NodeLine {
   };
 }
 
-/** @param address what stands between the id and the flags; nodes.conf writes more there than clients see. */
+/** Formats a line. @param address the address field, which has more parts in nodes.conf than in CLUSTER NODES. */
 export function textOfLine(line: NodeLine, address: ByteString): ByteString {
   return (
     `${line.id} ${address} ${flagNames(line.flags)} ${line.masterId ?? '-'}` +
@@ -94,7 +94,7 @@ export function flagOfName(name: string): number | undefined {
   return FLAG_NAMES.find(([, known]) => known === wanted)?.[0];
 }
 
-/** Scattered slots make long texts, and nodes.conf is written whenever anything else changes too. */
+/** Caches the text of each slot set, because it can be long and nodes.conf is written often. */
 const rangeTexts = new WeakMap<SlotSet, string>();
 
 function slotRangesOf(slots: SlotSet): string {

@@ -9,7 +9,9 @@ import { type ClusterAudience, clientIp, preferredEndpoint } from './endpoint.js
 
 const knowsShards = since('7.2');
 
-/** The member whose slots are listed for a shard. After a failover it has two masters, until the old one is back. */
+/**
+ * The member whose slots are listed for a shard. After a failover, a shard has two masters, until the old one is back.
+ */
 const slotOwnerIn = perRelease<(members: readonly ClusterNode[]) => ClusterNode | undefined>(
   ([first]) => first && topMasterOf(first),
   [since({ redis: '7.4.7' }), (members) => members.filter(({ isFailing }) => !isFailing).map(topMasterOf)[0]],
@@ -17,7 +19,10 @@ const slotOwnerIn = perRelease<(members: readonly ClusterNode[]) => ClusterNode 
 );
 const listsShardIds = since({ valkey: '9.1.0' });
 
-/** 7.2: an entry for each shard, its nodes in the order in which they joined. 7.0 knows no shards: an entry for each master. */
+/**
+ * Since 7.2, lists each shard with its nodes in the order in which they joined. 7.0 has no shard ids, and lists each
+ * master.
+ */
 export function describeShards(state: ClusterState, audience: ClusterAudience): Reply {
   const entries: Reply[] = [];
   const { version } = audience;
@@ -51,7 +56,7 @@ function shardEntry(
 }
 
 function nodeEntry(state: ClusterState, node: ClusterNode, audience: ClusterAudience): Reply {
-  // 7.0 keeps one port and a plain one for TLS clusters: it knows no TLS port in a plain cluster.
+  // Redis 7.0 knows a node's TLS port only if tls-cluster is on.
   const tlsPort = knowsShards(audience.version) || state.host.config['tls-cluster'] ? node.tlsPort : 0;
   const offset = node.isMyself ? state.host.replication.offset() : node.replicationOffset;
   const entry: Reply[] = ['id', node.id];

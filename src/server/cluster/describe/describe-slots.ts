@@ -12,7 +12,7 @@ const listsMetadata = since('7.0');
 
 export function describeSlots(state: ClusterState, audience: ClusterAudience): Reply {
   const ranges: Reply[] = [];
-  /** What follows the slot numbers is the same for every range of a master. */
+  /** Caches the node entries of each master, which are the same for all of its ranges. */
   const nodesOf = new Map<ClusterNode, Reply[]>();
   for (let first = 0, last = 0; first < SLOT_COUNT; first = last + 1) {
     last = state.slots.endOfRun(first, SLOT_COUNT - 1);
@@ -33,7 +33,10 @@ function nodesServing(state: ClusterState, owner: ClusterNode, audience: Cluster
   return nodes;
 }
 
-/** A replica without an offset has not finished its first synchronization. A node's entry of itself holds no offset. */
+/**
+ * Whether CLUSTER SLOTS lists a replica. The offset 0 means that its first synchronization has not finished. This
+ * node's own offset is not in the node table.
+ */
 function isAvailable(state: ClusterState, replica: ClusterNode): boolean {
   if (replica.isFailing) return false;
   return (replica.isMyself ? state.host.replication.offset() : replica.replicationOffset) !== 0;

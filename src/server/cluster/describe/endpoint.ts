@@ -13,16 +13,16 @@ export interface AdvertisedAddress {
   readonly port: number;
 }
 
-/** By node id; null keeps the node's real address. */
+/** Looks up the advertised address of a node id; null if the real address applies. */
 export type AdvertisedAddresses = (id: string) => AdvertisedAddress | null;
 
 /** The client that a reply about the cluster is written for. */
 export interface ClusterAudience {
   /** The release the answering node behaves as. */
   readonly version: RedisVersion;
-  /** The client came over TLS. */
+  /** Whether the client uses TLS. */
   readonly tls: boolean;
-  /** ... and over IPv6. */
+  /** Whether the client uses IPv6. */
   readonly ipv6?: boolean;
   /** Addresses from `mapAddresses`. */
   readonly announced?: AdvertisedAddresses | null;
@@ -30,7 +30,10 @@ export interface ClusterAudience {
 
 export const PLAIN_CLIENT: ClusterAudience = { version: DEFAULT_VERSION, tls: false };
 
-/** By cluster-preferred-endpoint-type: the ip (empty while unknown), the hostname or `?`, or nothing at all. */
+/**
+ * The endpoint that cluster-preferred-endpoint-type selects: the IP ('' while unknown), the hostname (`?` if unset), or
+ * ''.
+ */
 export function preferredEndpoint(
   config: EndpointConfig,
   node: ClusterNode,
@@ -46,7 +49,7 @@ export function preferredEndpoint(
   }
 }
 
-/** Valkey: clients may be told another address than nodes (cluster-announce-client-ipv4, -ipv6). */
+/** The IP that clients are told. Valkey can override it with cluster-announce-client-ipv4 and -ipv6. */
 export function clientIp(node: ClusterNode, { ipv6, announced }: ClusterAudience): ByteString {
   const mapped = announced?.(node.id);
   if (mapped != null) return mapped.host;
@@ -55,7 +58,10 @@ export function clientIp(node: ClusterNode, { ipv6, announced }: ClusterAudience
 
 const goesByTlsCluster = until('7.2');
 
-/** Redis 7.2 tells TLS ports to TLS clients only; 7.0 goes by tls-cluster and has no other port in a plain cluster. */
+/**
+ * The port that a client is told. Since 7.2, TLS clients get the TLS port. In 7.0 they get it only if tls-cluster is
+ * on.
+ */
 export function clientPort(config: EndpointConfig, node: ClusterNode, audience: ClusterAudience): number {
   const mapped = audience.announced?.(node.id);
   if (mapped != null) return mapped.port;

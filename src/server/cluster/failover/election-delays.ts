@@ -44,7 +44,7 @@ export function electionDelays(state: ClusterState): ElectionDelays {
   return delaysOf(state.version)(state.host.config['cluster-node-timeout']);
 }
 
-/** Of two replicas with the same data, the one with the smaller id goes first. */
+/** Of two replicas with the same offset, the one with the smaller id ranks first. */
 const breaksTies = since({ valkey: '8.0.0' });
 
 /** How many other replicas of `master` ask for votes before this node. Those with more of its data go first. */

@@ -1,4 +1,13 @@
-/** The replica's side of a failover election (cluster.c, clusterHandleSlaveFailover; specification, "Replica election and promotion"). */
+/**
+ * The replica's side of a failover election (cluster.c, clusterHandleSlaveFailover; specification, "Replica election
+ * and promotion").
+ *
+ * When its master is flagged FAIL, a replica with recent enough data schedules an election. The delay lets the FAIL
+ * message spread, and lets the replica with the most data go first. The replica then increments currentEpoch and asks
+ * for votes. Each master with slots votes at most once per epoch (votes.ts), so only one replica can get a majority.
+ * The winner makes that epoch its config epoch and claims the slots (promotion.ts), and the greater epoch makes other
+ * nodes accept the claim. An election without a majority expires and is repeated.
+ */
 import { wordsOf } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import { broadcastPong, sendVoteRequest } from '../bus/broadcast.js';
@@ -94,7 +103,7 @@ export function isDataTooOld(state: ClusterState, nowMs: number): boolean {
   return dataAgeMs > config['repl-ping-replica-period'] * 1000 + nodeTimeoutMs * factor;
 }
 
-/** Sets the time of the next election. @returns false if that election begins in this step. */
+/** Sets the time of the next election. @returns false if the caller should start it immediately. */
 function scheduleElection(state: ClusterState, master: ClusterNode, nowMs: number): boolean {
   const { host, election } = state;
   const delays = electionDelays(state);

@@ -53,7 +53,7 @@ export function resolveEpochCollision(state: ClusterState, sender: ClusterNode):
   host.emit({ kind: 'config-epoch-changed', epoch: myself.configEpoch, reason: 'collision' });
 }
 
-/** CLUSTER SET-CONFIG-EPOCH: gives a node that knows nobody its first epoch. */
+/** CLUSTER SET-CONFIG-EPOCH: gives a node that knows no other nodes its first config epoch. */
 export function setConfigEpoch(state: ClusterState, epoch: number): void {
   const { host, myself } = state;
   myself.configEpoch = epoch;

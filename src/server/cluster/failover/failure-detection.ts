@@ -1,4 +1,10 @@
-/** Sets the flag FAIL on other nodes, and clears FAIL and PFAIL (cluster.c, markNodeAsFailingIfNeeded and clearNodeFailureIfNeeded; specification, "Failure detection"). */
+/**
+ * Sets the flag FAIL on other nodes, and clears FAIL and PFAIL (cluster.c, markNodeAsFailingIfNeeded and
+ * clearNodeFailureIfNeeded; specification, "Failure detection").
+ *
+ * A node flags another PFAIL when a ping has gone unanswered for the node timeout (periodic/cron.ts). That may be a
+ * local problem, so it becomes FAIL only when a majority of the masters agree. A FAIL message then tells all nodes.
+ */
 import { wordsOf } from '../../releases/releases.js';
 import { inValkey, since } from '../../releases/since.js';
 import { sendFail } from '../bus/broadcast.js';
@@ -37,7 +43,7 @@ export function onFail(state: ClusterState, sender: ClusterNode, failing: Cluste
   state.host.emit({ kind: 'fail', node: failing.id, by: 'message', from: sender.id });
 }
 
-/** A replica flags in its headers that its master has failed. Valkey never clears its own flag. */
+/** A replica flags in its headers that its master has failed. Valkey never clears that flag. */
 const flagsFailedMaster = since({ valkey: '9.1.0' });
 
 export function setFailing(state: ClusterState, node: ClusterNode): void {

@@ -53,13 +53,13 @@ function dropOldReports(state: ClusterState, node: ClusterNode): void {
   }
 }
 
-/** In a smaller cluster, gossip brings every report to every node within minutes. */
+/** The size from which a cluster counts as large. Below it, gossip spreads every failure report within minutes. */
 const LARGE_CLUSTER_NODES = 17;
 const OLD_FAILURE_MS = 60_000;
 
 /**
- * In a large cluster, reports about a node keep arriving for hours after it was marked FAIL. They decide nothing, so after a
- * minute they are stored without an event, and skipping idle time does not wait for them.
+ * Whether a node of a large cluster has been FAIL for over a minute. Reports about it keep arriving for hours. They
+ * decide nothing, so they are stored without an event, and skipping idle time does not wait for them.
  */
 export function isOldFailure({ nodes, host }: ClusterState, node: ClusterNode): boolean {
   return (

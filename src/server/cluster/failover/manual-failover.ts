@@ -1,4 +1,10 @@
-/** The steps of CLUSTER FAILOVER before the election: the master pauses and the replica catches up (cluster.c, "CLUSTER manual failover"; specification, "Manual failover"). */
+/**
+ * The steps of CLUSTER FAILOVER before the election: the master pauses and the replica catches up (cluster.c, "CLUSTER
+ * manual failover"; specification, "Manual failover").
+ *
+ * The replica sends MFSTART. Its master pauses writes and answers with its final replication offset. The election
+ * starts once the replica has reached that offset, so that no acknowledged write is lost.
+ */
 import { wordsOf } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import { sendPing } from '../bus/broadcast.js';
@@ -74,7 +80,7 @@ export function handleManualFailover(state: ClusterState): void {
   state.doBeforeSleep(Todo.HANDLE_FAILOVER);
 }
 
-/** Gives a manual failover up, on either side, when its time is over. */
+/** Aborts a manual failover that has timed out, on the master or the replica. */
 export function checkManualFailoverTimeout(state: ClusterState): void {
   const { host, manualFailover } = state;
   if (manualFailover.endMs === 0 || manualFailover.endMs >= host.nowMs()) return;

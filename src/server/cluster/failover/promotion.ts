@@ -13,7 +13,7 @@ import { announcesEpochs } from './epochs.js';
 import { resetManualFailover } from './manual-failover.js';
 
 const logsPromotionInShard = since({ valkey: '8.1.0' });
-/** A promoted replica saves and announces its role at the end of the input, and forgets the time of its election. */
+/** A promoted replica saves and announces its role in beforeSleep(), and clears its election time. */
 const defersSaveAfterPromotion = since({ valkey: '8.1.0' });
 /** A promoted replica deletes its keys in slots that it does not own. */
 const dropsForeignKeys = since({ valkey: '9.0.0' });

@@ -1,4 +1,4 @@
-/** How log lines name a node: its id, and beside it the name its operator gave it (humanNodename of cluster_legacy.c in Valkey). */
+/** How log lines name a node: by its id and its human-readable name (humanNodename of cluster_legacy.c in Valkey). */
 import { since } from '../../releases/since.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
@@ -12,12 +12,12 @@ export function humanName(state: ClusterState, node: ClusterNode): string {
   return node.ip.includes(':') ? `[${node.ip}]:${port}` : `${node.ip}:${port}`;
 }
 
-/** `<id> (<name>)` */
+/** Formats a node as `<id> (<name>)`. */
 export function loggedName(state: ClusterState, node: ClusterNode): string {
   return `${node.id} (${humanName(state, node)})`;
 }
 
-/** `<id> (<name>) in shard <id>` */
+/** Formats a node as `<id> (<name>) in shard <id>`. */
 export function loggedPlace(state: ClusterState, node: ClusterNode): string {
   return `${loggedName(state, node)} in shard ${node.shardId}`;
 }

@@ -11,7 +11,7 @@ import { NodeFlag } from './node-flags.js';
 export const reportsZones = since({ valkey: '9.1.0' });
 
 export interface AnnouncedPorts {
-  /** Port of plain clients. */
+  /** The port for clients without TLS. */
   readonly port: number;
   readonly tlsPort: number;
   readonly busPort: number;
@@ -35,12 +35,12 @@ export function updateMyPorts(state: ClusterState): void {
   state.myself.busPort = busPort;
 }
 
-/** The field for an address has room for 45 characters. Releases that accept a longer hostname in cluster-announce-ip cut it off. */
+/** Truncates cluster-announce-ip to the 45 characters of the header's field. Some releases accept longer hostnames. */
 export function asAnnouncedIp(value: string): string {
   return value.slice(0, 45);
 }
 
-/** Follows cluster-announce-ip. Taking the option away empties the address, so that the next ping discovers it again. */
+/** Applies cluster-announce-ip. Unsetting it clears the IP, which the next incoming ping sets again. */
 export function updateMyIp(state: ClusterState): void {
   const announced = asAnnouncedIp(state.host.config['cluster-announce-ip']);
   if (announced === state.announcedIp) return;
@@ -68,7 +68,7 @@ export function updateMyClientEndpoint(state: ClusterState): void {
     setAnnounced(state, myself, 'availabilityZone', config['availability-zone'] ?? '');
 }
 
-/** Follows cluster-replica-no-failover. */
+/** Applies cluster-replica-no-failover and the release's capability flags. */
 export function updateMyFlags(state: ClusterState): void {
   const { myself } = state;
   const before = myself.flags;

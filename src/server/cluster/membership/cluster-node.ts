@@ -1,4 +1,4 @@
-/** What one node knows of another (clusterNode of Redis). Times are Unix milliseconds of the knowing node's clock, 0 = never. */
+/** One node's entry for another (clusterNode of Redis). Times are Unix ms on the local clock; 0 means never. */
 import { shifted } from '../../time/seconds.js';
 import type { BusMessage } from '../bus/message.js';
 import { SlotBitmap } from '../slots/slot-bitmap.js';
@@ -6,11 +6,11 @@ import { describeNode, type NodeDescription } from './node-description.js';
 import { NodeFlag } from './node-flags.js';
 import { Mark, marksOf, type NodeRows, rowsWithRoom, TIMES, Time } from './node-rows.js';
 
-/** Is notified of changes that make the cron check a node again. */
+/** Observes the changes that make the cron check a node again. */
 export interface NodeWatcher {
-  /** Its flags or replicas changed, or it got its first slot or lost its last. */
+  /** The node's flags or replicas have changed, or it may have got its first slot or lost its last. */
   onNodeChanged(node: ClusterNode): void;
-  /** @param hadLink before. */
+  /** The node's outbound link has changed. @param hadLink whether it had one before. */
   onLinkChanged(node: ClusterNode, hadLink: boolean): void;
   /** Creates a lazy link; see `joinLazily`. */
   makeLink(node: ClusterNode, inbound: boolean): void;
@@ -18,7 +18,7 @@ export interface NodeWatcher {
 
 const NO_REPLICAS: readonly ClusterNode[] = [];
 
-// A thousand nodes hold a million of these, so common fields are shared and rare ones are allocated on demand.
+// A thousand nodes hold a million entries, so common fields are shared and rare ones are allocated on demand.
 export class ClusterNode {
   id: string;
   /** This node's index in `NodeTable.list`. node-rows.ts defines "place", "row" and "kin". */
@@ -44,11 +44,11 @@ export class ClusterNode {
   shardOrder = 0;
   #link: BusLink | 'late' | null = null;
   #inboundLink: BusLink | 'late' | null = null;
-  /** Made when it is needed: most nodes are never reported. */
+  /** The failure reports. Allocated on first use, because most nodes never get one. */
   #failReports: Map<ClusterNode, number> | null = null;
 
   /**
-   * @param description or its shard id, when nothing else is known yet.
+   * @param description the node's description, or only its shard id.
    * @param rows the arrays for the heartbeat fields. This node takes their next free row.
    */
   constructor(
@@ -87,12 +87,12 @@ export class ClusterNode {
     marks[this.row] = holds ? before | mark : before & ~mark;
   }
 
-  /** It is not in the table any more. */
+  /** Records that the node was removed from the table. */
   markGone(): void {
     this.#mark(Mark.GONE, true);
   }
 
-  /** Its id differs from the preconfigured one. */
+  /** Records that the node's id has changed. */
   markRenamed(): void {
     this.#mark(Mark.RENAMED, true);
   }
@@ -101,7 +101,7 @@ export class ClusterNode {
     return ((this.rows.marks[this.row] as number) & Mark.GONE) !== 0;
   }
 
-  /** Its hash slots. Use `ownSlots` to change them. */
+  /** The node's hash slots. Use `ownSlots` to change them. */
   get slots(): SlotBitmap {
     return this.#slots;
   }
@@ -110,7 +110,7 @@ export class ClusterNode {
     this.#slots = slots;
   }
 
-  /** The same, as a set that no other view shares. */
+  /** The slots as a bitmap that may be changed. A shared one is copied first. */
   get ownSlots(): SlotBitmap {
     if (this.#slots.isShared) this.#slots = this.#slots.copy();
     return this.#slots;
@@ -129,7 +129,7 @@ export class ClusterNode {
     this.watcher?.onLinkChanged(this, hadLink);
   }
 
-  /** True if it has an outbound link. Does not create a lazy one. */
+  /** Whether the node has an outbound link. Unlike `link`, this does not create a lazy link. */
   get hasLink(): boolean {
     return this.#link !== null;
   }
@@ -147,7 +147,7 @@ export class ClusterNode {
     return this.#inboundLink !== null;
   }
 
-  /** Bytes that wait to leave over its links. */
+  /** The unsent bytes on the node's two links. */
   get unsentBytes(): number {
     let bytes = 0;
     for (const link of [this.#link, this.#inboundLink])
@@ -201,7 +201,7 @@ export class ClusterNode {
     return false;
   }
 
-  /** The clock was shifted. */
+  /** Moves all timestamps after a shift of the clock. */
   shiftTime(byMs: number): void {
     for (let which = 0; which < TIMES; which++) this.#setTime(which, shifted(this.#time(which), byMs));
     this.pingSentMs = shifted(this.pingSentMs, byMs);
@@ -226,7 +226,7 @@ export class ClusterNode {
     this.#setTime(Time.CREATED, timeMs);
   }
 
-  /** When the ping that is still unanswered was sent; 0 = none is pending. */
+  /** When the unanswered ping was sent; 0 if none is pending. */
   get pingSentMs(): number {
     return this.rows.pingSentMs[this.row] as number;
   }
@@ -260,7 +260,7 @@ export class ClusterNode {
     this.#setTime(Time.OFFSET_HEARD, timeMs);
   }
 
-  /** When the last connection from it ended, or it became known. */
+  /** When the last inbound link closed, or else when the node was added. */
   get inboundLinkLostAtMs(): number {
     return this.#time(Time.INBOUND_LINK_LOST);
   }
@@ -436,26 +436,25 @@ export class ClusterNode {
 }
 
 /**
- * A link of the cluster bus as the state machine sees it: it sends typed messages and can be closed. Bytes, sockets and latency are
- * the network's business. Declared here because nodes and links name each other; bus-link.ts is where others import it from.
+ * A cluster bus link, which sends typed messages. The network handles bytes, sockets and latency. It is declared here
+ * because nodes and links refer to each other; import it from bus-link.ts.
  */
 export interface BusLink {
   /** The node this link is bound to; null for an inbound link whose sender is not known yet. Set by the state machine. */
   node: ClusterNode | null;
-  /** The other end has shown that it takes ping extensions. Set by the state machine. */
+  /** The other end has shown that it supports ping extensions. Set by the state machine. */
   takesExtensions?: boolean;
   /** True when the other side connected to us. */
   readonly inbound: boolean;
   readonly createdAtMs: number;
-  /** Address of the other end, as TCP would tell it. */
+  /** The peer's IP address. */
   readonly peerIp: string;
-  /** The port at the other end. */
   readonly peerPort?: number;
   /** Our own address on this connection. */
   readonly localIp: string;
-  /** Bytes of memory that messages not yet sent take. */
+  /** The memory used by unsent messages, in bytes. */
   readonly sendBufferBytes: number;
-  /** Queues a message; on a link that is still connecting it goes out after the connect. Lost when the link is closed. */
+  /** Queues a message, which is sent once the link has connected. It is lost if the link closes. */
   send(message: BusMessage): void;
   /** Closes the connection and drops what is queued. The state machine is not called back for a link it closed itself. */
   close(): void;

@@ -19,7 +19,7 @@ export interface FormedNode {
   readonly busPort: number;
   /** Index of the master this node replicates; null for a master. */
   readonly masterIndex: number | null;
-  /** The ranges of all nodes together have each slot once. */
+  /** The node's slots. Each slot belongs to exactly one node. */
   readonly slots: SlotRanges;
   readonly configEpoch: number;
 }
@@ -31,7 +31,7 @@ export interface PreconfiguredState {
 
 export class FormedView implements Kin {
   readonly #nodes: readonly FormedNode[];
-  /** Shared by the views of all nodes until they differ. */
+  /** Each node's slots, shared by all views until they differ. */
   readonly #slots: readonly SlotBitmap[];
   readonly gossiped: GossipedRows;
   readonly ids: readonly string[];
@@ -57,7 +57,7 @@ export class FormedView implements Kin {
     });
   }
 
-  /** What the node with that index begins with. */
+  /** The initial state of the node with this index. */
   seenBy(index: number): PreconfiguredState {
     return { stateFor: (host) => this.#stateFor(host, index) };
   }
@@ -76,7 +76,8 @@ export class FormedView implements Kin {
         rows,
       );
       node.configEpoch = formed.configEpoch;
-      // A node can save nodes.conf before its first heartbeat. Without a pong there, it would ping too soon after a restart.
+      // A node can save nodes.conf before its first heartbeat. Without a pong time in that file, it would ping too soon
+      // after a restart.
       if (index !== myIndex) node.pongReceivedMs = nowMs;
       node.shardOrder = index + 1;
       node.slots = this.#slots[index] as SlotBitmap;
@@ -94,7 +95,7 @@ export class FormedView implements Kin {
     for (const node of nodes) if (node !== myself) state.nodes.add(node);
     state.slots.begin(this.#owners, nodes);
     state.shardJoins = nodes.length;
-    // Redis-cli gives every node an epoch of its own.
+    // redis-cli gives every node its own epoch.
     state.currentEpoch = nodes.length;
     return state;
   }

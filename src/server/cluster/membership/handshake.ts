@@ -13,14 +13,14 @@ import { GOSSIPED_FLAGS, NodeFlag } from './node-flags.js';
 
 /** MEET is sent again until an answer comes. */
 export const meetsUntilAnswered = since({ valkey: '8.0.0' });
-/** The link of a MEET is bound to the handshake node, so its gossip is accepted. */
+/** The link of an incoming MEET is bound to the new handshake node, so that the MEET's gossip is accepted. */
 export const bindsLinkOnMeet = since({ valkey: '8.0.0' });
 /** MEET is sent again to a node that does not connect back. */
 export const meetsAgain = since({ valkey: '8.1.0' });
-/** ... but only if its flags show that it tolerates a second MEET. */
+/** MEET is repeated only to nodes whose flags show that they tolerate a second one. */
 export const meetsAgainOnlyIfSupported = since({ valkey: '9.0.0' });
 
-/** A node that gossip flags as supporting extensions gets them from the first ping on. */
+/** The flags copied from gossip about a new node. With EXTENSIONS, that node gets extensions from the first ping on. */
 const gossipedFlags = perRelease(GOSSIPED_FLAGS, [
   since({ redis: '7.4.0', valkey: '8.0.0' }),
   GOSSIPED_FLAGS | NodeFlag.EXTENSIONS,
@@ -30,7 +30,7 @@ const PORT_MAX = 65535;
 
 export type HandshakeStart = 'started' | 'in-progress' | 'invalid-address';
 
-/** CLUSTER MEET. The node gets a random id until it tells its own; the cron connects to it. */
+/** CLUSTER MEET: adds a node in handshake, with a random id until it answers. The cron connects to it. */
 export function startHandshake(
   state: ClusterState,
   ip: string,
@@ -65,7 +65,7 @@ export function onMeetOfUnknownNode(state: ClusterState, link: BusLink, header: 
   state.doBeforeSleep(Todo.SAVE_CONFIG);
 }
 
-/** Adds a node from the gossip of a known one. */
+/** Adds a node that a known node has gossiped about. */
 export function learnNode(state: ClusterState, entry: GossipEntry): void {
   const node = createNode(state, entry.id, entry.flags & gossipedFlags(state.version));
   setAddress(node, addressOf(state, entry, entry.ip));
@@ -94,7 +94,7 @@ function addNode(state: ClusterState, node: ClusterNode): void {
   state.host.emit({ kind: 'node-added', node: node.id, handshake: node.inHandshake });
 }
 
-/** After this long a handshake is given up. */
+/** How long a handshake may take. */
 export function handshakeTimeoutMs(state: ClusterState): number {
   return Math.max(state.host.config['cluster-node-timeout'], HANDSHAKE_TIMEOUT_MIN_MS);
 }

@@ -1,4 +1,7 @@
-/** Where a node is reached, and following it when it moves (cluster.c, nodeUpdateAddressIfNeeded; specification, "IP address and port discovery"). */
+/**
+ * Stores and updates the addresses of nodes (cluster.c, nodeUpdateAddressIfNeeded; specification, "IP address and port
+ * discovery").
+ */
 import { since } from '../../releases/since.js';
 import type { BusLink } from '../bus/bus-link.js';
 import { freeLink } from '../bus/links.js';
@@ -16,7 +19,7 @@ export interface NodeAddress {
   readonly busPort: number;
 }
 
-/** Headers and gossip carry the port of the bus's kind of clients first; which one that is depends on tls-cluster. */
+/** Reads the address from a header or gossip entry, whose primary port is the TLS port if tls-cluster is on. */
 export function addressOf(state: ClusterState, ports: MessageHeader | GossipEntry, ip: string): NodeAddress {
   const tls = state.host.config['tls-cluster'];
   return {
@@ -34,14 +37,15 @@ export function setAddress(node: ClusterNode, { ip, port, tlsPort, busPort }: No
   node.busPort = busPort;
 }
 
-/** Updates the address of a known node that pinged from another one, and frees the old link. */
+/** Updates the address of a known node that pinged from a different address, and frees the old link. */
 export function updateAddressIfNeeded(
   state: ClusterState,
   node: ClusterNode,
   link: BusLink,
   header: MessageHeader,
 ): void {
-  // On our own connection to the node the address is right by definition. Reading `node.link` may have to create it.
+  // The outbound link cannot show a new address. `inbound` is checked first, because reading `node.link` may create a
+  // link.
   if (!link.inbound && link === node.link) return;
   const ip = header.ip || link.peerIp;
   if (ip === '') return;
@@ -67,7 +71,7 @@ export function followNewAddress(state: ClusterState, node: ClusterNode): void {
 
 const logsLostAddresses = since({ valkey: '8.0.0' });
 
-/** Another node answers at the address: marks this one `noaddr` until gossip or a ping supplies a new one. */
+/** Flags a node `noaddr` because another id answers at its address. Gossip or a ping can supply a new address. */
 export function loseAddress(state: ClusterState, node: ClusterNode): void {
   const isTold = logsLostAddresses(state.version);
   state.host.log(

@@ -32,7 +32,7 @@ const UNKNOWN: NodeDescription = {
   availabilityZone: '',
 };
 
-/** @param known the rest is not known. */
+/** Creates a description, with '' or 0 in the fields that are not given. */
 export function describeNode(known: Partial<NodeDescription>): NodeDescription {
   return { ...UNKNOWN, ...known };
 }

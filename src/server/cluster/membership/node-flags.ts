@@ -1,4 +1,7 @@
-/** Node flags as they stand in bus headers, gossip, nodes.conf and CLUSTER NODES (cluster.h of Redis 7.2, cluster_legacy.h of Valkey). A number, since the bus carries it as 16 bits. */
+/**
+ * The node flags of bus headers, gossip, nodes.conf and CLUSTER NODES (cluster.h of Redis 7.2, cluster_legacy.h of
+ * Valkey). The bus carries them as a 16-bit mask.
+ */
 
 export const NodeFlag = {
   MASTER: 1,
@@ -11,13 +14,13 @@ export const NodeFlag = {
   MEET: 128,
   MIGRATE_TO: 256,
   NOFAILOVER: 512,
-  /** Redis 7.4 and Valkey: takes ping extensions. */
+  /** The node supports ping extensions (Redis 7.4 and Valkey). */
   EXTENSIONS: 1024,
-  /** Valkey: takes PUBLISH and SPUBLISH under the light header. */
+  /** The node accepts PUBLISH and SPUBLISH with the light header (Valkey). */
   LIGHT_PUBLISH: 2048,
-  /** Valkey 8.1: the same for MODULE; also, a second MEET does no harm. */
+  /** The node accepts MODULE with the light header, and tolerates a second MEET (Valkey 8.1). */
   LIGHT_MODULE: 4096,
-  /** Valkey 9.1: a replica whose master is failing in its own view. */
+  /** The node is a replica that has flagged its master FAIL (Valkey 9.1). */
   MY_MASTER_FAILS: 8192,
 } as const;
 

@@ -1,4 +1,7 @@
-/** Node ids (cluster.c, verifyClusterNodeId): made as hexadecimal digits, accepted with any small letter. */
+/**
+ * Validates node ids (cluster.c, verifyClusterNodeId). New ids are hexadecimal, but any lowercase letter is
+ * valid.
+ */
 
 const NODE_ID = /^[a-z0-9]{40}$/;
 

@@ -1,4 +1,4 @@
-/** A node's id and its place in the cluster, which outlast its process. */
+/** A node's id and its role in the cluster, which outlast its process. */
 import type { SlotSet } from '../slots/slot-bitmap.js';
 import type { ClusterNode } from './cluster-node.js';
 
@@ -10,7 +10,10 @@ export interface NodeIdentity {
   readonly configEpoch: number;
 }
 
-/** Copies the identity from a node's entry. Keeping the entry itself would keep the node's memory too. */
+/**
+ * Copies the identity from a node's entry. Keeping the entry itself would keep the whole cluster state in
+ * memory.
+ */
 export function identityOf({ id, isReplica, replicaOf, slots, configEpoch }: ClusterNode): NodeIdentity {
   return {
     id,

@@ -7,7 +7,7 @@ import { removeReplica } from '../shards/replica-list.js';
 import { deleteSlotsOf } from '../slots/slot-assignment.js';
 import type { ClusterNode } from './cluster-node.js';
 
-/** @param reason for the timeline. */
+/** Deletes a node with its slots, failure reports and links. `reason` appears in the timeline. */
 export function deleteNode(state: ClusterState, node: ClusterNode, reason: string): void {
   const { migratingTo, importingFrom } = state.slots;
   for (const [slot, target] of migratingTo) {
@@ -20,7 +20,7 @@ export function deleteNode(state: ClusterState, node: ClusterNode, reason: strin
   for (const other of state.nodes.list) {
     if (other !== node) deleteFailureReport(state, other, node);
   }
-  // Its replicas remain replicas, with an unknown master.
+  // The deleted node's replicas remain replicas, with an unknown master.
   for (const replica of node.replicas) replica.replicaOf = null;
   if (node.isReplica && node.replicaOf !== null) removeReplica(node.replicaOf, node);
   state.nodes.delete(node);

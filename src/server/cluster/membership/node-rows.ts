@@ -46,21 +46,21 @@ export class GossipedRows {
 
 /** Reasons why gossip about a node cannot take the fast path. */
 export const Mark = {
-  /** Without a link. */
+  /** The node has no outbound link. */
   UNLINKED: 1,
-  /** Its description differs from the preconfigured one. */
+  /** The node's description differs from the preconfigured one. */
   CHANGED: 2,
-  /** Somebody reported it as failing. */
+  /** The node may have failure reports. */
   REPORTED: 4,
-  /** Not in the table any more. */
+  /** The node was removed from the table. */
   GONE: 8,
-  /** A ping to it is not answered yet. */
+  /** A ping to the node is pending. */
   PINGED: 16,
-  /** Failing, possibly or for sure. */
+  /** The node is flagged PFAIL or FAIL. */
   FAILING: 32,
   /** Myself, or a node in handshake or without an address. */
   UNUSUAL: 64,
-  /** Its id has changed. */
+  /** The node's id has changed. */
   RENAMED: 128,
 } as const;
 
@@ -123,7 +123,7 @@ export class NodeRows {
     return ((this.marks[row] as number) & Mark.PINGED) !== 0;
   }
 
-  /** True if gossip that the node is healthy can only update its pong time. */
+  /** Whether a gossip entry about this node needs no processing beyond its pong time. */
   takesPongTimeOnly(row: number): boolean {
     return ((this.marks[row] as number) & NEEDS_FULL_GOSSIP) === 0;
   }

@@ -1,4 +1,4 @@
-/** The nodes one node knows, in the order in which it learned them, with the blacklist of CLUSTER FORGET and the shards. */
+/** The table of known nodes, in the order in which they were learned, and the blacklist of CLUSTER FORGET. */
 
 import { BLACKLIST_TTL_MS } from '../constants.js';
 import { CheckSchedule } from '../periodic/check-schedule.js';
@@ -24,7 +24,7 @@ export class NodeTable implements NodeWatcher {
   #makeLink: NodeWatcher['makeLink'] | null = null;
   /** Incremented by every change that the cron has to react to. */
   changes = 0;
-  /** Grows when any of them gets or loses its outbound link. */
+  /** Incremented when a node gets or loses its outbound link. */
   linkChanges = 0;
   /** Forgotten ids and the time until which gossip may not bring them back. */
   readonly #blacklist = new Map<string, number>();
@@ -50,7 +50,7 @@ export class NodeTable implements NodeWatcher {
     return own !== undefined && own.id === node.id && !own.isGone ? own : this.get(node.id);
   }
 
-  /** Every known node, myself and handshakes included. Do not change it. */
+  /** Every known node, including this one and those in handshake. Do not modify the array. */
   get list(): readonly ClusterNode[] {
     if (this.#list === null) {
       this.#list = [...this.#byId.values()];
@@ -90,14 +90,14 @@ export class NodeTable implements NodeWatcher {
     this.#checkSoon(node);
   }
 
-  /** All nodes are linked both ways from now on; `makeLink` makes each link when it is asked for. */
+  /** Marks all nodes as linked in both directions. `makeLink` creates each link on first use. */
   joinLazily(makeLink: NodeWatcher['makeLink']): void {
     this.#makeLink = makeLink;
     for (const node of this.list) if (!node.isMyself) node.joinLazily(this.#host.nowMs());
     this.#unlinkedCount = 0;
   }
 
-  /** Makes the links that nobody has asked for so far. */
+  /** Creates the lazy links that have not been used yet. */
   makeLazyLinks(): void {
     for (const node of this.list) node.makeLazyLinks();
   }
@@ -147,7 +147,7 @@ export class NodeTable implements NodeWatcher {
     this.#forgetList();
   }
 
-  /** Takes the node out of the table only; the rest of a removal is in node-removal. */
+  /** Removes only the table entry. node-removal.ts does the rest. */
   delete(node: ClusterNode): void {
     if (this.#byId.get(node.id) === node) this.#byId.delete(node.id);
     node.markGone();
@@ -155,7 +155,7 @@ export class NodeTable implements NodeWatcher {
     this.#forgetList();
   }
 
-  /** A handshake ended: the node is now known by its real id. */
+  /** Changes a node's id, after a handshake or CLUSTER RESET HARD. */
   rename(node: ClusterNode, id: string): void {
     this.#byId.delete(node.id);
     node.markRenamed();
@@ -190,7 +190,7 @@ export class NodeTable implements NodeWatcher {
     return this.#blacklist.has(id);
   }
 
-  /** Forgotten ids that are still kept out, and until when (Unix ms). */
+  /** The blacklisted ids, with their expiry times in Unix ms. */
   blacklisted(): IterableIterator<[id: string, untilMs: number]> {
     this.#dropExpiredBlacklist();
     return this.#blacklist.entries();

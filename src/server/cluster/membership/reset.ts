@@ -14,7 +14,10 @@ const replicasLeaveShard = since({ valkey: '9.0.0' });
 /** Before 7.2, the blacklist of CLUSTER FORGET survives a reset. */
 const clearsBlacklist = since('7.2');
 
-/** @param hard also gives up the identity of the node: id, shard and epochs. */
+/**
+ * Forgets all other nodes and slots. A hard reset also replaces the node id and shard id, and zeroes the
+ * epochs.
+ */
 export function resetCluster(state: ClusterState, hard: boolean): void {
   const { host, myself } = state;
   if (myself.isReplica && !leavesShard(state.version)) {

@@ -1,6 +1,7 @@
 /**
- * Reads nodes.conf as written by Redis 7.0 and 7.2 (cluster.c, clusterLoadConfig). A line: `<id> <address> <flags>
- * <master> <ping sent> <pong received> <config epoch> <link> <slots> ...`, and once `vars currentEpoch <n> lastVoteEpoch <n>`.
+ * Reads nodes.conf as written by Redis 7.0 and 7.2 (cluster.c, clusterLoadConfig). Each node has a line `<id> <address>
+ * <flags> <master> <ping sent> <pong received> <config epoch> <link> <slots> ...`, and one line is `vars currentEpoch
+ * <n> lastVoteEpoch <n>`.
  */
 import { fitsIntoField } from '../../releases/field-text.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../../releases/releases.js';
@@ -19,10 +20,10 @@ import { addSlot, addSlotRange, isSlot } from '../slots/slot-assignment.js';
 
 const quotesLine = since('7.2');
 
-/** The file is not one that Redis could have written; Redis logs this text and exits. */
+/** Thrown for a corrupt nodes.conf. Redis logs this message and exits. */
 export class CorruptNodesConfError extends Error {
   override readonly name = 'CorruptNodesConfError';
-  /** The first line that is wrong, with its line end; the last line when it is `myself` that is missing. */
+  /** The first invalid line, with its line ending; the last line if no node is flagged `myself`. */
   readonly line: string;
 
   constructor(line: string, version: RedisVersion = DEFAULT_VERSION) {
@@ -31,11 +32,14 @@ export class CorruptNodesConfError extends Error {
   }
 }
 
-/** @throws CorruptNodesConfError, also for an empty text: that file is the caller's "no configuration yet". */
+/**
+ * Parses nodes.conf.
+ * @throws CorruptNodesConfError, also for an empty file, which the caller must treat as a new node.
+ */
 export function readNodesConf(text: string, host: ClusterHost): ClusterState {
   const reader = new NodesConfReader(host);
   let line = '';
-  // Like fgets: the line end belongs to the line.
+  // Each line keeps its line ending, as with fgets().
   for (const [found] of text.matchAll(/[^\n]*\n|[^\n]+$/g)) {
     line = found;
     if (line[0] === '\n' || line[0] === '\0') continue;
@@ -50,12 +54,12 @@ const IP_LENGTH_MAX = 45;
 const PORT_MAX = 65535;
 const FIXED_FIELDS = 8;
 
-/** Every read* method answers false for what makes the file corrupt. */
+/** The parser. Each read method returns false if the file is corrupt. */
 class NodesConfReader {
   readonly #host: ClusterHost;
   readonly #version: RedisVersion;
   readonly #nodes = new Map<string, ClusterNode>();
-  /** Those that had a line of their own. */
+  /** The nodes whose own line has been read. */
   readonly #described = new Set<ClusterNode>();
   readonly #hasShardId = new Set<ClusterNode>();
   readonly #shards = new Set<string>();
@@ -97,12 +101,12 @@ class NodesConfReader {
     const nowMs = this.#host.nowMs();
     if (readInt(pingSent) !== 0) node.pingSentMs = nowMs;
     if (readInt(pongReceived) !== 0) node.pongReceivedMs = nowMs;
-    // A replica has no epoch of its own; what is written is its master's.
+    // A replica's line has its master's config epoch, which is ignored.
     node.configEpoch = node.isReplica && node.replicaOf !== null ? 0 : readUnsigned(configEpoch);
     return tokens.slice(FIXED_FIELDS).every((token) => this.#readSlots(node, token));
   }
 
-  /** The state, or null when no line was `myself`. */
+  /** Builds the state; null if no node was flagged `myself`. */
   finish(): ClusterState | null {
     if (this.#myself === null) return null;
     const state = new ClusterState(this.#host, this.#myself);
@@ -113,14 +117,14 @@ class NodesConfReader {
     }
     const overlap = this.#haveOverlap();
     for (const { node, first, last } of this.#slots) {
-      // Of two lines that name the same slot the first one gets it.
+      // If two lines claim a slot, the first one gets it.
       if (!overlap) addSlotRange(state, node, first, last);
       else for (let slot = first; slot <= last; slot++) addSlot(state, node, slot);
     }
     for (const [slot, node] of this.#migratingTo) state.slots.migratingTo.set(slot, node);
     for (const [slot, node] of this.#importingFrom) state.slots.importingFrom.set(slot, node);
     state.shardJoins = this.#shardJoins;
-    // Never smaller than the epochs the file speaks of, should somebody have edited it.
+    // currentEpoch is at least the greatest config epoch, even if the file was edited.
     state.currentEpoch = maxEpoch;
     state.lastVoteEpoch = this.#lastVoteEpoch;
     return state;
@@ -135,7 +139,7 @@ class NodesConfReader {
     return false;
   }
 
-  /** Ids that are mentioned before their own line, or never have one, get a node without flags. */
+  /** Finds the node with this id, or creates one without flags. */
   #nodeOf(id: string): ClusterNode {
     let node = this.#nodes.get(id);
     if (node === undefined) {
@@ -156,7 +160,7 @@ class NodesConfReader {
     return true;
   }
 
-  /** `ip:port[@busport][,hostname[,name=value]...]` */
+  /** Parses `ip:port[@busport][,hostname[,name=value]...]`. */
   #readAddress(node: ClusterNode, token: ByteString): boolean {
     const [address = '', hostname = '', ...fields] = token.split(',');
     node.hostname = hostname;
@@ -175,7 +179,7 @@ class NodesConfReader {
     const at = afterColon.indexOf('@');
     const port = readInt(at === -1 ? afterColon : afterColon.slice(0, at));
     const tlsCluster = this.#host.config['tls-cluster'];
-    // Without a named port the file is an old one, whose only port is the one the cluster itself uses.
+    // An old file has no tcp-port or tls-port field. Its only port is the TLS port if tls-cluster is on.
     const isOldForm = !ports.has('tcp-port') && !ports.has('tls-port');
     if (isOldForm ? !tlsCluster : !ports.has('tcp-port')) node.port = port;
     else if (isOldForm || !ports.has('tls-port')) node.tlsPort = port;
@@ -221,7 +225,7 @@ class NodesConfReader {
     node.shardOrder = this.#shardJoins;
   }
 
-  /** Redis ends with an assertion for an unknown flag and for a second `myself`; that is no better than corrupt. */
+  /** An unknown flag or a second `myself` crashes Redis. Here, they make the file corrupt. */
   #readFlags(node: ClusterNode, token: ByteString): boolean {
     for (const name of token.split(',')) {
       const flag = flagOfName(name);
@@ -243,7 +247,7 @@ class NodesConfReader {
     if (!isNodeId(token) || token === node.id) return false;
     const master = this.#nodeOf(uniqueText(token));
     if (!this.#hasShardId.has(node)) {
-      // Files of 7.0 have no shard ids: the replica belongs where its master is.
+      // Files of Redis 7.0 have no shard ids, so the replica joins its master's shard.
       node.shardId = master.shardId;
       this.#joinShard(node);
     } else if (this.#shards.has(master.shardId) && master.shardId !== node.shardId) {
@@ -255,7 +259,7 @@ class NodesConfReader {
     return true;
   }
 
-  /** `<slot>`, `<first>-<last>`, `[<slot>->-<id>]` for one being handed over or `[<slot>-<-<id>]` for one being taken. */
+  /** `<slot>`, `<first>-<last>`, `[<slot>->-<id>]` (migrating) or `[<slot>-<-<id>]` (importing). */
   #readSlots(node: ClusterNode, token: ByteString): boolean {
     const dash = token.indexOf('-');
     if (token[0] === '[') return dash !== -1 && this.#readOpenSlot(token, dash);
@@ -307,8 +311,8 @@ function readClientField(node: ClusterNode, name: string, value: string): boolea
 }
 
 /**
- * The same text, as the one copy of it that property names have. The views of a hundred nodes hold ten thousand ids: so
- * they share them, compare them by identity, and do not keep the text of the file alive.
+ * Interns a string by using it as a property name. The views of a hundred nodes hold ten thousand ids, which then share
+ * memory, compare by identity, and do not keep the file's text alive.
  */
 function uniqueText(text: string): string {
   return Object.keys({ [text]: null })[0] ?? text;
@@ -320,7 +324,7 @@ function isPort(text: string, port: number): boolean {
 
 const LEADING_INTEGER = /^[ \t-\r]*([+-]?[0-9]+)/;
 
-/** As atoi: what follows the digits is ignored, no digits are 0, and only 32 bits are kept. */
+/** Parses like atoi(): ignores trailing text, returns 0 without digits, and keeps only 32 bits. */
 function readInt(text: ByteString): number {
   const short = readShort(text);
   if (short !== null) return short;
@@ -330,7 +334,7 @@ function readInt(text: ByteString): number {
   return Number(BigInt.asIntN(32, clamped));
 }
 
-/** Most numbers are a few digits and nothing else: a file of a thousand nodes has thousands. Null: it has to be looked at closely. */
+/** The fast path for numbers of up to nine digits, of which a large file has thousands; null for any other text. */
 function readShort(text: ByteString): number | null {
   if (text.length === 0 || text.length > 9) return null;
   let value = 0;
@@ -342,7 +346,7 @@ function readShort(text: ByteString): number | null {
   return value;
 }
 
-/** As strtoull. Epochs above 2^53 are rounded. */
+/** Parses like strtoull(). Epochs above 2^53 are rounded. */
 function readUnsigned(text: ByteString): number {
   const short = readShort(text);
   if (short !== null) return short;

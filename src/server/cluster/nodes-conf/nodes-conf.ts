@@ -12,7 +12,7 @@ export { CorruptNodesConfError, readNodesConf } from './nodes-conf-reader.js';
 
 const keepsClientEndpoints = since({ valkey: '8.0.0' });
 
-/** Nodes whose handshake is not over are left out. @param version 7.0 writes no auxiliary fields. */
+/** The text of nodes.conf, without nodes in handshake. Redis 7.0 writes no auxiliary fields. */
 export function writeNodesConf(state: ClusterState, version: RedisVersion = DEFAULT_VERSION): string {
   return nodesConfOf(state, version)();
 }
@@ -45,7 +45,9 @@ export function nodesConfOf(state: ClusterState, version: RedisVersion = DEFAULT
 
 const lastLines = new WeakMap<NodeDescription, NodeLine>();
 
-/** A line that is equal but for its times. A thousand nodes keep a million lines, and nearly all of them agree. */
+/**
+ * Reuses an earlier line that is equal apart from its times. A thousand nodes keep a million lines, most of them equal.
+ */
 function shared(line: NodeLine): NodeLine {
   const last = lastLines.get(line.description);
   const isSame =
@@ -61,7 +63,7 @@ function shared(line: NodeLine): NodeLine {
   return line;
 }
 
-/** The TLS port is written even when there is none. */
+/** The address field since 7.2. It includes tls-port even if that is 0. */
 function addressWithAuxiliaryFields(node: NodeDescription, hasClientFields: boolean): ByteString {
   const fields = hasClientFields ? clientFields(node) : '';
   const nodename = node.nodename === '' ? '' : `,nodename=${node.nodename}`;
@@ -81,7 +83,7 @@ function clientFields(node: NodeDescription): string {
   return text;
 }
 
-/** 7.0 saves the port that the nodes of the cluster use among themselves. */
+/** The address field of Redis 7.0, whose only client port is the TLS port if tls-cluster is on. */
 function plainAddress(node: NodeDescription, tls: boolean): ByteString {
   const address = nodeAddress(node, tls ? node.tlsPort : node.port);
   return node.hostname === '' ? address : `${address},${node.hostname}`;

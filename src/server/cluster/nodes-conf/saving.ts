@@ -5,7 +5,7 @@ import { nodesConfOf } from './nodes-conf.js';
 
 const logsSaveErrors = since('7.2');
 
-/** Stores the configuration and takes back the pending save. @returns what went wrong, null when it is stored. */
+/** Saves nodes.conf and clears the pending save. @returns the error text, or null on success. */
 export function saveConfig(state: ClusterState, fsync: boolean): string | null {
   state.todo &= ~Todo.SAVE_CONFIG;
   if (fsync) state.todo &= ~Todo.FSYNC_CONFIG;
@@ -14,7 +14,7 @@ export function saveConfig(state: ClusterState, fsync: boolean): string | null {
     return null;
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    // A server writes a file beside it and renames that: only a directory in its place lets it get so far.
+    // Redis writes a temporary file and renames it. If nodes.conf is a directory, the rename is what fails.
     const step = reason === 'Is a directory' ? 'rename tmp' : 'open temp';
     if (logsSaveErrors(state.version))
       state.host.log('warning', `Could not ${step} cluster config file: ${reason}`);

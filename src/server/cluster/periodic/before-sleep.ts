@@ -1,4 +1,4 @@
-/** Work put off to the end of an input, before anything that was queued leaves the node (cluster.c, clusterBeforeSleep). */
+/** Runs deferred work after each input, before queued messages leave the node (cluster.c, clusterBeforeSleep). */
 
 import { since } from '../../releases/since.js';
 import { broadcastPong } from '../bus/broadcast.js';
@@ -16,7 +16,7 @@ const updatesStateFirst = since({ valkey: '9.0.0' });
 
 export function runBeforeSleep(state: ClusterState): void {
   const todo = state.todo;
-  // Steps below may ask for another round.
+  // The steps below may set new bits for the next call.
   state.todo = 0;
   const updatesFirst = updatesStateFirst(state.version);
   if (updatesFirst && (todo & Todo.UPDATE_STATE) !== 0) updateClusterState(state);

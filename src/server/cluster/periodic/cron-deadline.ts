@@ -7,10 +7,12 @@ import { NodeFlag } from '../membership/node-flags.js';
 import { mayMigrate } from '../shards/replica-migration.js';
 import { ITERATIONS_PER_RANDOM_PING } from './cron.js';
 
-/** In a larger cluster some ping is due on nearly every tick, so looking for a deadline costs more than it saves. */
+/**
+ * Above this many nodes, some ping is due on nearly every tick, so looking for a deadline costs more than it saves.
+ */
 const MAX_NODES = 64;
 
-/** Call it right after a tick. @returns the time before which no tick does anything; 0 when the next tick may. */
+/** The time before which no cron tick has work, or 0 if the next one may. Call it right after a tick. */
 export function clusterCronDeadline(state: ClusterState): number {
   const { host, nodes } = state;
   if (nodes.size > MAX_NODES || hasPendingWork(state)) return 0;
@@ -25,12 +27,12 @@ export function clusterCronDeadline(state: ClusterState): number {
   return deadlineMs;
 }
 
-/** Changes whenever a ping or pong may have brought the deadline forward. */
+/** A number that changes whenever a ping or pong may have made the cron's deadline earlier. */
 export function deadlineVersion({ nodes, slots, ok, todo }: ClusterState): number {
   return ok && todo === 0 ? nodes.changes + nodes.linkChanges + slots.changes : -1;
 }
 
-/** The cluster is down, or the node takes part in a failover or a migration. */
+/** Whether the cluster is down, or the node takes part in a failover or a migration. */
 export function hasPendingWork(state: ClusterState): boolean {
   const { host, myself } = state;
   if (!state.ok || state.todo !== 0 || state.manualFailover.endMs !== 0) return true;

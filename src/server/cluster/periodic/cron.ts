@@ -1,4 +1,7 @@
-/** What a node does ten times a second: connect, ping, suspect, fail over (cluster.c, clusterCron; specification, "Heartbeat and gossip messages" and "Failure detection"). */
+/**
+ * The cluster cron, which reconnects, pings, detects failures and runs failovers ten times a second (cluster.c,
+ * clusterCron; specification, "Heartbeat and gossip messages" and "Failure detection").
+ */
 
 import { since } from '../../releases/since.js';
 import { sendPing } from '../bus/broadcast.js';
@@ -20,7 +23,9 @@ import { considerReplicaMigration } from '../shards/replica-migration.js';
 import { replicateFrom } from '../shards/roles.js';
 
 const logsPfailAsNotice = since({ valkey: '8.0.0' });
-/** The only master of a cluster marks FAIL by itself. Since Valkey 8.1, every voter checks the quorum on PFAIL. */
+/**
+ * A cluster's only master turns PFAIL into FAIL by itself. Since Valkey 8.1, every voter checks the quorum on PFAIL.
+ */
 const singleMasterMarksFail = since({ redis: '7.4.0', valkey: '7.2.6' });
 const countsReportsAtOnce = since({ valkey: '8.1.0' });
 
@@ -112,7 +117,8 @@ function meetIfUnknown(state: ClusterState, node: ClusterNode, nowMs: number, ti
 }
 
 function connect(state: ClusterState, node: ClusterNode, nowMs: number): void {
-  // On loopback a refusal takes microseconds: Redis has the link for the rest of this cron run, and may queue a ping on it.
+  // On loopback a refusal takes microseconds. Redis keeps the link until this cron run ends, and may queue a ping on
+  // it.
   const isRefused = state.host.isRefused?.(node.ip, node.busPort) === true;
   const link = isRefused ? new DeadEndLink(nowMs) : state.host.connect(node.ip, node.busPort);
   if (link !== null) {
@@ -218,7 +224,7 @@ function watch(state: ClusterState, node: ClusterNode, when: Watch): boolean {
   }
   if (node.pingSentMs === 0) return false;
 
-  // Any data proves that the node lives: under load a pong may be late.
+  // Any data shows that the node is alive, because a pong may be late under load.
   if (Math.min(pingDelayMs, dataDelayMs) <= timeoutMs || node.hasFlag(NodeFlag.PFAIL | NodeFlag.FAIL))
     return false;
   node.flags |= NodeFlag.PFAIL;

@@ -10,22 +10,24 @@ import { pingIntervalMs } from './cron-deadline.js';
 
 /** Nodes with these flags are not expected to answer. */
 export const GIVEN_UP = NodeFlag.PFAIL | NodeFlag.FAIL | NodeFlag.NOADDR;
-/** The cron looks more often than that whether the node is still in a minority. */
+/** A node whose `lastMinorityMs` is at most this old is still in a minority, because the cron keeps renewing it. */
 const CRON_MS = 1000;
-/** In a small cluster random pings and gossip keep pongs younger than about this much for each node. */
+/**
+ * In a small cluster, random pings and gossip keep pongs younger than about this time multiplied by the number of
+ * nodes.
+ */
 const PONG_AGE_PER_NODE_MS = 500;
 
 /**
- * Tells whether everybody is connected both ways and has answered, or was given up, and no failover is under way. What
- * follows such news within some node timeouts (votes, migrating replicas, failures that are taken back) is for the caller to
- * wait for.
- * @returns until when it stays so by itself (Unix ms, maybe infinite); null when something is under way.
+ * Checks that no failover is running, and that each node has either both links and no pending ping, or a GIVEN_UP flag.
+ * The caller must wait for consequences that take several node timeouts: votes, replica migration and cleared failures.
+ * @returns the Unix ms until which this node stays idle (possibly infinite); null if it is not idle.
  */
 export function clusterIdleUntil(state: ClusterState): number | null {
   if (state.todo !== 0 || state.manualFailover.endMs !== 0 || state.droppedType !== null) return null;
   if (state.host.slotMigrations?.isActive === true) return null;
   if (isElectionPending(state) || !state.nodes.list.every(isSettled)) return null;
-  // Then gossip may bring the node back.
+  // When a blacklist entry expires, gossip may bring the forgotten node back.
   let untilMs = Number.POSITIVE_INFINITY;
   for (const [, forgottenUntilMs] of state.nodes.blacklisted()) untilMs = Math.min(untilMs, forgottenUntilMs);
   return untilMs;
@@ -45,7 +47,7 @@ export function skipHeartbeats(state: ClusterState, durationMs: number): void {
   }
 }
 
-/** Tells every node what heartbeats would have: the replication offsets of the others, and their reports about old failures. */
+/** Gives each node what heartbeats would have brought: the replication offsets, and the reports about old failures. */
 export function completeGossip(states: readonly ClusterState[]): void {
   addMissingReports(states);
   const offsets = offsetsOf(states);
@@ -61,7 +63,7 @@ function offsetsOf(states: readonly ClusterState[]): ReadonlyMap<string, number>
   return new Map(states.map(({ myself, host }) => [myself.id, host.replication.offset()]));
 }
 
-/** Draws the age of every peer's last pong, so that pings are not all due at once. */
+/** Randomizes the age of every peer's last pong, so that pings are not all due at once. */
 function spreadHeartbeats(state: ClusterState): void {
   const { host, nodes, timing } = state;
   const nowMs = host.nowMs();
@@ -85,7 +87,7 @@ export function restartHeartbeats(states: readonly ClusterState[], checkpoint: n
   for (const state of states) restartView(state, checkpoint, offsets);
 }
 
-/** They get their times from renewReports(). */
+/** Adds the missing reports about old failures. renewReports() sets their times. */
 function addMissingReports(states: readonly ClusterState[]): void {
   const byId = new Map(states.map((state) => [state.myself.id, state]));
   for (const state of states)
@@ -94,7 +96,10 @@ function addMissingReports(states: readonly ClusterState[]): void {
         for (const reporter of missingReporters(state, failed, byId)) failed.failReports.set(reporter, 0);
 }
 
-/** The masters whose gossip has yet to bring their report about `failed`. @param states of the running nodes, by id. */
+/**
+ * The masters whose gossip has yet to bring their report about `failed`.
+ * @param states the running nodes' states, by id.
+ */
 export function missingReporters(
   state: ClusterState,
   failed: ClusterNode,
@@ -121,14 +126,14 @@ function restartView(state: ClusterState, checkpoint: number, offsets: ReadonlyM
   }
 }
 
-/** As if each reporter's last pong had repeated its report. */
+/** Sets the time of each repeated failure report to that of its reporter's last pong. */
 function renewReports(state: ClusterState, failed: ClusterNode): void {
   if (!failed.hasFailReports) return;
   for (const reporter of failed.failReports.keys())
     if (repeatsReports(state, reporter, failed)) failed.failReports.set(reporter, reporter.pongReceivedMs);
 }
 
-/** See restartTiming() of the node. */
+/** Resets the cron's phase and the start times, for restartTiming() in node/lifecycle/timestamps.ts. */
 export function restartClusterTiming(state: ClusterState, startedAtMs: number): void {
   state.cronIteration = 0;
   state.firstStateUpdateMs = startedAtMs;
@@ -136,7 +141,7 @@ export function restartClusterTiming(state: ClusterState, startedAtMs: number): 
   for (const node of state.nodes.list) node.createdAtMs = startedAtMs;
 }
 
-/** The clock was shifted: moves every timestamp along. */
+/** Moves all timestamps after a shift of the clock. */
 export function shiftClusterTime(state: ClusterState, byMs: number): void {
   const { election, manualFailover } = state;
   state.nodes.shiftTime(byMs);
@@ -147,7 +152,7 @@ export function shiftClusterTime(state: ClusterState, byMs: number): void {
   manualFailover.endMs = shifted(manualFailover.endMs, byMs);
 }
 
-/** The reporter's heartbeats keep renewing its failure report about `failed`. */
+/** Whether the reporter's heartbeats keep renewing its failure report about `failed`. */
 export function repeatsReports(state: ClusterState, reporter: ClusterNode, failed: ClusterNode): boolean {
   return (
     !reporter.hasFlag(GIVEN_UP | NodeFlag.MYSELF) &&
@@ -162,7 +167,7 @@ function isSettled(node: ClusterNode): boolean {
   return !node.inHandshake && node.hasLink && node.hasInboundLink && node.pingSentMs === 0;
 }
 
-/** A replica of a failed master tries again and again, until its data are too old. */
+/** Whether this replica still tries to replace its failed master. It retries until its data is too old. */
 function isElectionPending({ myself, host, election }: ClusterState): boolean {
   const master = myself.replicaOf;
   if (!myself.isReplica || master?.isFailing !== true || master.slots.count === 0) return false;

@@ -13,7 +13,7 @@ export type RunningStates = ReadonlyMap<string, ClusterState>;
 /** The flags that a node announces about itself. */
 const ANNOUNCED = NodeFlag.MASTER | NodeFlag.REPLICA | NodeFlag.NOFAILOVER;
 
-/** Every running node is known to all others as it is, and every other node is marked as failed by all. */
+/** Whether all nodes have a current view of each running node, and have flagged all others FAIL. */
 export function haveConverged(states: RunningStates): boolean {
   const [first] = states.values();
   if (first === undefined) return true;

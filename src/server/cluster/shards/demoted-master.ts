@@ -7,10 +7,14 @@ import { addSlotRange, deleteSlotsOf } from '../slots/slot-assignment.js';
 import { setNodeAsMaster } from './roles.js';
 import { isInSameShard } from './shards.js';
 
-/** A new master from the same shard means a failover. It gets the slots at once, also those that this node imports. */
+/**
+ * If a master becomes a replica within its shard, that counts as a failover. Its new master gets the slots at once,
+ * even those that this node imports.
+ */
 const infersFailover = since({ redis: '7.4.0' });
 
 /**
+ * Takes the slots from a master that has become a replica.
  * @param master the demoted node's new master, if this node knows it.
  * @param epoch the config epoch of that master.
  * @returns true if the slots went to that master.
@@ -36,7 +40,8 @@ export function takeSlotsFromDemoted(
     if (master !== undefined) host.log('notice', `Node ${name} is now part of shard ${master.shardId}`);
     return false;
   }
-  // The heartbeat was delayed until after the next failover. The node keeps its slots, although it counts as a replica.
+  // This heartbeat is stale: it was sent before a later failover. The node keeps its slots, although it counts as a
+  // replica.
   if (epoch < demoted.configEpoch) {
     host.log(
       'notice',
@@ -46,7 +51,8 @@ export function takeSlotsFromDemoted(
   }
   const { ranges } = demoted.slots;
   const slotCount = deleteSlotsOf(state, demoted);
-  // Two server bugs are left out: Redis would list itself as a master while it replicates, and lower a master's epoch.
+  // Two bugs of Redis are not reproduced: it would list itself as a master while it replicates, and lower a master's
+  // epoch.
   if (master.isMyself && master.isReplica) return false;
   if (master.isReplica || master.configEpoch < epoch) master.configEpoch = epoch;
   setNodeAsMaster(state, master);

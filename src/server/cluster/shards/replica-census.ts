@@ -1,4 +1,4 @@
-/** How many replicas masters have, for replicas that may move to another one. */
+/** Counts the working replicas of each master, for replica migration. */
 import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
 import { countNonFailingReplicas } from './replica-list.js';
@@ -6,9 +6,9 @@ import { countNonFailingReplicas } from './replica-list.js';
 export class ReplicaCensus {
   readonly #myself: ClusterNode;
   orphanedMasters = 0;
-  /** Most working replicas one master has. */
+  /** The greatest number of working replicas of any master. */
   maxReplicas = 0;
-  /** Working replicas of my master. */
+  /** The number of working replicas of this node's master. */
   siblings = 0;
 
   constructor(myself: ClusterNode) {

@@ -6,17 +6,17 @@ import { NodeFlag } from '../membership/node-flags.js';
 
 const sortsReplicas = since({ valkey: '8.0.0' });
 
-/** The order of CLUSTER SLOTS and CLUSTER REPLICAS: as learned, or by id in Valkey. */
+/** The replicas as CLUSTER SLOTS and CLUSTER REPLICAS list them: as learned, or by id since Valkey 8. */
 export function listedReplicas(master: ClusterNode, version: RedisVersion): readonly ClusterNode[] {
   const { replicas } = master;
   if (replicas.length < 2 || !sortsReplicas(version)) return replicas;
   return [...replicas].sort((one, other) => (one.id < other.id ? -1 : 1));
 }
 
-/** Also makes the master one that replicas of other masters may migrate to. */
+/** Adds a replica, and makes the master a valid target of replica migration (MIGRATE_TO). */
 export function addReplica(master: ClusterNode, replica: ClusterNode): void {
   if (master.replicas.includes(replica)) return;
-  // push() would reserve room for 17, in each of half a million views.
+  // concat() saves memory: push() would reserve 17 elements in each of up to half a million entries.
   master.replicas = master.replicas.concat([replica]);
   master.watcher?.onNodeChanged(master);
   master.flags |= NodeFlag.MIGRATE_TO;
@@ -30,7 +30,7 @@ export function removeReplica(master: ClusterNode, replica: ClusterNode): void {
   if (master.replicas.length === 0) master.flags &= ~NodeFlag.MIGRATE_TO;
 }
 
-/** Replicas without FAIL; possibly failing ones count. */
+/** Counts the replicas that are not flagged FAIL, including those flagged PFAIL. */
 export function countNonFailingReplicas(master: ClusterNode): number {
   let count = 0;
   for (const replica of master.replicas) {

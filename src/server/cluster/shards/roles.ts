@@ -1,4 +1,4 @@
-/** Turning nodes into masters and this node into a replica (cluster.c, clusterSetNodeAsMaster and clusterSetMaster). */
+/** Changes the roles of nodes (cluster.c, clusterSetNodeAsMaster and clusterSetMaster). */
 
 import { since } from '../../releases/since.js';
 import { type ClusterState, Todo } from '../cluster-state.js';
@@ -10,7 +10,10 @@ import { NodeFlag } from '../membership/node-flags.js';
 import { addReplica, removeReplica } from './replica-list.js';
 import { setShardId } from './shards.js';
 
-/** Open slots survive a failover within the shard, and a new master cancels a pending election. */
+/**
+ * Migrating and importing slots survive a failover within the shard, and getting a new master cancels a
+ * pending election.
+ */
 const keepsStateInShardFailover = since({ valkey: '8.0.0' });
 /** A change of master or config epoch is broadcast immediately. */
 export const announcesChanges = since({ valkey: '8.1.0' });
@@ -19,12 +22,12 @@ const announcesNewMaster = since({ redis: '8.6.0' });
 const dropsChannelsOfOtherShards = since({ redis: '7.4.0', valkey: '8.0.0' });
 const logsRoleChanges = since({ valkey: '9.0.0' });
 
-/** A node that was a replica acts as a master now. */
+/** Records that a replica has become a master. */
 export function setNodeAsMaster(state: ClusterState, node: ClusterNode): void {
   if (node.isMaster) return;
   if (node.replicaOf !== null) {
     removeReplica(node.replicaOf, node);
-    // It took over from a master that had replicas, so it shall get replicas again.
+    // The node's shard had replicas, so replicas may migrate to it.
     if (node !== state.myself) node.flags |= NodeFlag.MIGRATE_TO;
   }
   if (logsRoleChanges(state.version)) {
@@ -42,11 +45,11 @@ export function setNodeAsMaster(state: ClusterState, node: ClusterNode): void {
 export interface NewMaster {
   /** The master has another replication history, so Valkey does not attempt a partial resync. */
   readonly afresh?: boolean;
-  /** Slots that are being moved stay so: the master has just taken over from one of the same shard. */
+  /** Keeps the migrating and importing slots, after a failover within the shard. */
   readonly keepsOpenSlots?: boolean;
 }
 
-/** Makes this node a replica of `master`, from a master without slots or from a replica of whomever. */
+/** Makes this node a replica of `master`. This node must have no slots. */
 export function setMyMaster(state: ClusterState, master: ClusterNode, how: NewMaster = {}): void {
   const { myself } = state;
   if (master === myself) throw new Error(`node ${myself.id} was told to replicate itself`);
@@ -89,7 +92,10 @@ export function followGrandmaster(state: ClusterState): boolean {
   return true;
 }
 
-/** Subscribers of slots that the master does not have would never get a message here (removeAllNotOwnedShardChannelSubscriptions of Valkey). */
+/**
+ * Unsubscribes clients from shard channels outside the master's slots, which would get no messages (Valkey's
+ * removeAllNotOwnedShardChannelSubscriptions).
+ */
 function dropChannelsOutside({ host }: ClusterState, master: ClusterNode): void {
   let first = 0;
   for (const [start, end] of master.slots.ranges) {
@@ -102,7 +108,7 @@ function dropChannelsOutside({ host }: ClusterState, master: ClusterNode): void 
 /** Points the replication of this node at the address that `master` has now. */
 export function replicateFrom(state: ClusterState, master: ClusterNode, afresh = false): void {
   const { config, clients, replication } = state.host;
-  // Redis sends blocked clients away each time it gets a master, even when it had another one before.
+  // Blocked clients are sent away whenever the node gets a master, even if it was a replica already.
   clients.disconnectBlockedClients();
   replication.replicateFrom(master.ip, config['tls-replication'] ? master.tlsPort : master.port, !afresh);
 }

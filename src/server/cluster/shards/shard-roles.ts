@@ -1,6 +1,6 @@
 /**
- * Roles and slots that a heartbeat claims, as Valkey takes them since 8.0: a failover within a shard is seen as one, even
- * before the new master has spoken (cluster_legacy.c of Valkey, clusterProcessPacket).
+ * Applies the role and slots in a heartbeat as Valkey does since 8.0, which recognizes a failover within a shard even
+ * before the new master announces it (cluster_legacy.c of Valkey, clusterProcessPacket).
  */
 import { since } from '../../releases/since.js';
 import type { MessageHeader } from '../bus/message.js';
@@ -15,14 +15,17 @@ import { addReplica, removeReplica } from './replica-list.js';
 import { setMyMaster, setNodeAsMaster } from './roles.js';
 import { isInSameShard, setShardId } from './shards.js';
 
-/** Role changes are interpreted by shard id. */
+/** These releases use shard ids to tell a failover from a move to another shard. */
 export const knowsShards = since({ valkey: '8.0.0' });
 /** The old master's heartbeat is enough to move its slots to the new master. */
 const movesSlotsAtOnce = since({ valkey: '9.0.0' });
-/** Earlier releases believe a late heartbeat from before the sender's promotion, which can leave a master without slots. */
+/**
+ * A heartbeat is also checked against the sender's known epoch. Earlier releases accept a late heartbeat from before
+ * the sender's promotion, which can leave a master without slots.
+ */
 const checksEpochOfSender = since({ valkey: '9.1.0' });
 
-/** @returns false when the heartbeat is older than what is known here: nothing more may be taken from it. */
+/** Applies the sender's role and slots. @returns false if the heartbeat is stale and must be ignored. */
 export function takeRoleInShard(state: ClusterState, sender: ClusterNode, header: MessageHeader): boolean {
   const wasReplica = sender.isReplica;
   if (header.replicaOf === null) {
@@ -53,7 +56,7 @@ function epochOf(node: ClusterNode): number {
   return (node.replicaOf ?? node).configEpoch;
 }
 
-/** A message that was on its way while the shard failed over once more would make a chain of replicas. */
+/** Detects a heartbeat from before the shard's latest failover. Applying it would create a chain of replicas. */
 function isStale(
   state: ClusterState,
   sender: ClusterNode,
@@ -71,7 +74,7 @@ function isStale(
   return true;
 }
 
-/** The old master's heartbeat names its successor before the successor's own arrives. */
+/** Applies a failover that the old master's heartbeat has reported before the new master's. */
 function seeFailover(state: ClusterState, former: ClusterNode, master: ClusterNode, epoch: number): void {
   const slotCount = former.slots.count;
   if (movesSlotsAtOnce(state.version)) {

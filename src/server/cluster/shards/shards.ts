@@ -6,7 +6,7 @@ import { topMasterOf } from './top-master.js';
 
 /** A replica's shard id is rejected if it differs from its master's. */
 const rejectsDivergentShardIds = since({ valkey: '8.1.0' });
-/** A replica takes no shard id but its master's, and moves with the master when that changes. */
+/** A replica takes no shard id but its master's, and moves with the master when the master's id changes. */
 const mastersDecideShardId = since({ redis: '7.4.7' });
 
 /** Puts a node that has just become known at the end of its shard. */
@@ -15,7 +15,7 @@ export function joinShard(state: ClusterState, node: ClusterNode): void {
   node.shardOrder = state.shardJoins;
 }
 
-/** Takes over the shard id that a node announced or got from its master. */
+/** Applies the shard id that a node announced or got from its master. */
 export function setShardId(state: ClusterState, node: ClusterNode, shardId: string): void {
   const { myself } = state;
   if (mastersDecideShardId(state.version)) {
@@ -33,7 +33,7 @@ export function setShardId(state: ClusterState, node: ClusterNode, shardId: stri
     return;
   }
   if (node.shardId !== shardId) moveToShard(state, node, shardId);
-  // The two differ only after an upgrade from a version without shard ids.
+  // The shard ids of this replica and its master differ only after an upgrade from a release without shard ids.
   if (node !== myself && myself.replicaOf === node && myself.shardId !== shardId) {
     moveToShard(state, myself, shardId);
     state.doBeforeSleep(Todo.FSYNC_CONFIG);
@@ -50,7 +50,7 @@ export function isInSameShard(one: ClusterNode, other: ClusterNode): boolean {
   return one.shardId === other.shardId;
 }
 
-/** The members of a shard in the order in which they joined it; handshakes belong to none. */
+/** The members of a shard in the order in which they joined it, without nodes in handshake. */
 export function nodesInShard(state: ClusterState, shardId: string): ClusterNode[] {
   const members: ClusterNode[] = [];
   for (const node of state.nodes.list) {

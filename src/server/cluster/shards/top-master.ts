@@ -5,7 +5,7 @@ export function topMasterOf(node: ClusterNode): ClusterNode {
   if (node.replicaOf?.replicaOf == null) return node.replicaOf ?? node;
   const seen = new Set<ClusterNode>();
   let master = node;
-  // Two nodes may take each other for their master after a takeover.
+  // After a takeover, two nodes may each be listed as the other's replica, so guard against a cycle.
   while (master.replicaOf !== null && !seen.has(master)) {
     seen.add(master);
     master = master.replicaOf;

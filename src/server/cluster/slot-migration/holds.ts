@@ -1,6 +1,6 @@
-/** How the newest migration of a slot stands, whatever the family calls it. */
+/** Lets tests observe and pause the atomic slot migrations of both Redis and Valkey. */
 export interface LatestMigration {
-  /** '' when there was none. */
+  /** The state of a slot's latest migration; '' if it has had none. */
   readonly state: string;
   readonly isFinished: boolean;
   readonly hasMoved: boolean;
@@ -12,7 +12,7 @@ export const NO_MIGRATION: LatestMigration = { state: '', isFinished: true, hasM
 /** Lets a test pause migrations in a given state until it releases them. */
 
 export class Holds {
-  /** By the name of the state. */
+  /** The names of the states in which migrations pause. */
   readonly #states = new Set<string>();
   #heldState = '';
   readonly #held = new Map<object, (() => void)[]>();
@@ -21,12 +21,12 @@ export class Holds {
     return this.#states.size === 0 && this.#held.size === 0;
   }
 
-  /** Migrations that come to this state stay there. */
+  /** Pauses migrations when they reach this state. */
   hold(state: string): void {
     this.#states.add(state);
   }
 
-  /** The state in which a migration is being held; null: none is. */
+  /** The state in which a migration is paused; null if none is. */
   get heldState(): string | null {
     return this.#held.size > 0 ? this.#heldState : null;
   }
@@ -39,14 +39,14 @@ export class Holds {
     for (const steps of held) for (const step of steps) step();
   }
 
-  /** A migration has come to a state. */
+  /** Called when a migration enters a state. */
   onState(job: object, state: string): void {
     if (!this.#states.has(state) || this.#held.has(job)) return;
     this.#held.set(job, []);
     this.#heldState = state;
   }
 
-  /** Does what moves a migration on, now or when it is let go. */
+  /** Runs a migration's next step now, or on release if it is paused. */
   step(job: object, run: () => void): void {
     const waiting = this.#held.get(job);
     if (waiting === undefined) run();

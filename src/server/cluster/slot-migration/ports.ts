@@ -1,4 +1,4 @@
-/** What atomic slot migrations need of the node around them. */
+/** The interfaces through which atomic slot migrations use their node. */
 import type { ByteString } from '../../resp/byte-string.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { SlotRange } from './slot-ranges.js';
@@ -7,7 +7,7 @@ export type Argv = readonly ByteString[];
 
 /** A connection that this node opened to the client port of another. */
 export interface MigrationStream {
-  /** Written, and more than the other end and the way there have taken so far. */
+  /** The written bytes that the network and the peer have not accepted yet. */
   readonly pendingBytes?: number;
   write(bytes: ByteString): void;
   /** Closes without a call of onClose. */
@@ -20,18 +20,18 @@ export interface MigrationStreamHandlers {
   onClose(reason?: string): void;
 }
 
-/** The connection of another node to this one, as far as a migration uses it. */
+/** An incoming connection from another node, as a migration uses it. */
 export interface MigrationSession {
   readonly kind: string;
-  /** What comes in over it, from now on; null = commands as from any client. */
+  /** The migration that receives this connection's commands; null if the node runs them as usual. */
   migration: MigrationInput | null;
   sendRaw(bytes: ByteString): void;
   close(reason: string): void;
 }
 
-/** Takes the commands of a connection instead of the node. */
+/** Receives a connection's commands in place of the node. */
 export interface MigrationInput {
-  /** What CLIENT LIST marks the connection with. */
+  /** The connection's flag in CLIENT LIST. */
   readonly clientFlag?: string;
   receive(argv: Argv): void;
   onClosed(): void;
@@ -55,34 +55,33 @@ export interface MigrationConfig {
 }
 
 export interface MigrationHost {
-  /** The state machine's; it exists when the first migration begins. */
+  /** The node's cluster state, which exists before the first migration begins. */
   readonly state: ClusterState;
   readonly config: MigrationConfig;
   nowMs(): number;
-  /** @returns null when it failed on the spot. */
+  /** Connects to another node's client port. @returns null if that fails immediately. */
   connect(host: string, port: number, handlers: MigrationStreamHandlers): MigrationStream | null;
-  /** AUTH with the password of masters; null: none is set. */
+  /** The AUTH command for masteruser and masterauth; null if masterauth is not set. */
   authCommand(): Argv | null;
-  /** A child process saves: a snapshot has to wait. */
+  /** Whether a child process is saving, so that a snapshot has to wait. */
   isChildRunning(): boolean;
   /** How long a child takes to write that many keys (rdb-key-save-delay). */
   saveTimeMs(keys: number): number;
-  /** Commands that make the keys of the slots as they are now, with SELECT before those of each database. */
+  /** Commands that recreate the current keys of the slots, with SELECT before those of each database. */
   snapshot(ranges: readonly SlotRange[]): Iterable<Argv>;
   countKeys(ranges: readonly SlotRange[]): number;
   /** Deletes the keys of slots that have moved away, here and on the replicas. */
   trim(ranges: readonly SlotRange[]): void;
-  /** For the commands of one source. @param keepsMaxmemory false: they run however full the node is. */
+  /** Creates the importer for one source. @param keepsMaxmemory false ignores maxmemory. */
   createImporter(keepsMaxmemory: boolean): Importer;
-  /** Clients see no keys of these slots, and all others. */
+  /** Hides the keys of exactly these slots from clients. */
   hide(ranges: readonly SlotRange[]): void;
-  /** Nothing may change the dataset now: writes are held back, or a script is in the middle of its run. */
+  /** Whether the dataset must not change now, because writes are paused or a script is running. */
   readonly isDatasetHeld: boolean;
   /** An RDB file or the AOF is being read. */
   readonly isLoading: boolean;
-  /** Sends a command to the replicas and the AOF, of no database. */
+  /** Sends a command to the replicas and the AOF, without selecting a database. */
   propagate(argv: Argv): void;
-  /** Holds back the writes of clients. */
   pauseWrites(untilMs: number): void;
   endPause(): void;
   readonly isPaused: boolean;

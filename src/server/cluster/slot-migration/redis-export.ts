@@ -1,4 +1,4 @@
-/** A slot migration at its source: it sends what the slots hold, then what is written to them, and holds back writes at the end. */
+/** The source's side of a Redis slot migration. redis-migrations.ts describes the steps. */
 import { lengthOfPieces } from '../../resp/pieces.js';
 import { requestPieces } from '../../resp/request-encoder.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
@@ -17,14 +17,14 @@ export class ExportTask extends MigrationTask implements MigrationInput {
   readonly #onPauseEnded: () => void;
   #selectedDb = 0;
   #snapshotEndsAtMs = 0;
-  /** What was written while the snapshot is made. */
+  /** The snapshot's commands and later writes, which wait until the snapshot ends. */
   #pending: Argv[] = [];
-  /** Commands sent, and the bytes of those that the destination has not acknowledged. */
+  /** The number of commands sent. `#sizes` has the size of each, from which the lag is computed. */
   #offset = 0;
   readonly #sizes: number[] = [];
   #acknowledged = 0;
   #pausedAtMs = 0;
-  /** The destination acknowledges regularly once it has the snapshot. */
+  /** Since when the destination has been silent. It sends ACKs regularly once it has the snapshot. */
   #silentSinceMs = 0;
 
   constructor(
@@ -51,7 +51,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     const keys = host.countKeys(this.what.ranges);
     this.log(`started for slots: ${printRanges(this.what.ranges)} (keys at start: ${keys})`);
     this.#snapshotEndsAtMs = host.nowMs() + host.saveTimeMs(keys);
-    // Made now, as a child would see the keys.
+    // The snapshot is taken now, as a forked child would see the keys.
     for (const argv of host.snapshot(this.what.ranges)) {
       if (argv[0] === 'SELECT') this.#selectedDb = Number(argv[1]);
       this.#pending.push(argv);
@@ -66,7 +66,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     const longestMs = this.host.config['cluster-slot-migration-write-pause-timeout'] ?? DEFAULT_PAUSE_MS;
     if (this.isPausing && this.host.nowMs() - this.#pausedAtMs >= longestMs)
       this.fail('Server paused timeout');
-    // A migration that a test has paused at either end is silent on purpose.
+    // A migration that a test has paused at either end must not time out.
     if (!this.holds.isEmpty) this.#silentSinceMs = this.host.nowMs();
     const silentMs = this.host.nowMs() - this.#silentSinceMs;
     if (this.state === 'send-stream' && silentMs > this.host.config['repl-timeout'] * 1000)
@@ -91,7 +91,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
   }
 
   onClosed(): void {
-    // Whether the destination took over is not known here: writes stay held back until that is heard of, or time is up.
+    // The destination may have taken over, so writes stay paused until it announces that or the pause times out.
     if (this.state === 'stream-eof') return;
     this.fail(
       this.state === 'send-bulk-and-stream'
@@ -163,7 +163,7 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     for (const piece of pieces) this.#session.sendRaw(piece);
   }
 
-  /** Bytes that the destination has not taken yet. */
+  /** Bytes that the destination has not acknowledged yet. */
   get #lag(): number {
     const open = this.#offset - this.#acknowledged;
     return open === 0 ? 0 : this.#sizes.slice(-open).reduce((sum, size) => sum + size, 0);

@@ -1,4 +1,4 @@
-/** A slot migration at its destination, which leads it: CLUSTER MIGRATION IMPORT. */
+/** The destination's side of a Redis slot migration, which CLUSTER MIGRATION IMPORT starts. */
 import { encodeRequest } from '../../resp/request-encoder.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import type { Holds } from './holds.js';
@@ -9,7 +9,7 @@ import { printRanges, slotsOf } from './slot-ranges.js';
 import { takeOverSlots } from './takeover.js';
 
 const RETRY_AFTER_MS = 1000;
-/** Linux gives up after six retransmissions of the SYN. */
+/** Linux gives up connecting after six retransmissions of the SYN. */
 const CONNECT_TIMEOUT_MS = 127_000;
 
 /** Imported keys are kept outside the dataset until the takeover, so they are invisible and a failed task leaves nothing. */
@@ -19,7 +19,7 @@ export class ImportTask extends MigrationTask {
   #stream: MigrationStream | null = null;
   #reader: AnswerReader;
   #received: Argv[] = [];
-  /** Bytes of commands are not counted: the number of commands is the offset that both ends go by. */
+  /** The offset that ACK reports. Both ends count commands, not bytes. */
   #offset = 0;
   #retryAtMs = 0;
   #lastInputMs = 0;
@@ -44,7 +44,7 @@ export class ImportTask extends MigrationTask {
       if (this.#retryAtMs !== 0 && this.host.nowMs() >= this.#retryAtMs) this.#retry();
       return;
     }
-    // A migration that a test has paused at either end is silent on purpose.
+    // A migration that a test has paused at either end must not time out.
     if (!this.holds.isEmpty) this.#lastInputMs = this.host.nowMs();
     if (this.#hasTimedOut) {
       this.#failChannel(
@@ -54,7 +54,7 @@ export class ImportTask extends MigrationTask {
       );
       return;
     }
-    // The source goes by it when it decides to hold back writes.
+    // The source uses the acknowledged offset to decide when to pause writes.
     if (this.state === 'wait-stream-eof') this.#acknowledge();
     else if (this.state === 'takeover') this.step(() => this.#takeOver());
   }
@@ -79,7 +79,7 @@ export class ImportTask extends MigrationTask {
     if (this.state !== 'failed' && !isFailover) this.#onClosed();
   }
 
-  /** It is tried again a little later. */
+  /** Ends this attempt and schedules a retry. */
   fail(reason: string): void {
     if (this.isFinished) return;
     this.setError(reason);
@@ -136,7 +136,7 @@ export class ImportTask extends MigrationTask {
     if (this.#stream === null) this.fail('Main channel - Connection refused');
   }
 
-  /** Redis has no timeout for the handshake. */
+  /** Whether the source has been silent for too long. As in Redis, the handshake has no timeout. */
   get #hasTimedOut(): boolean {
     const silentMs = this.host.nowMs() - this.#lastInputMs;
     if (this.state === 'connecting') return silentMs > CONNECT_TIMEOUT_MS;
@@ -161,7 +161,7 @@ export class ImportTask extends MigrationTask {
     this.#ask(encodeRequest(auth), 'auth-reply');
   }
 
-  /** The id of the source's shard shows that a node of the cluster speaks. */
+  /** Identifies this node. Knowing the source's shard id shows that it belongs to the cluster. */
   #introduce(): void {
     const { myself } = this.host.state;
     this.#ask(syncSlots('CONF', 'NODE-ID', myself.id, 'SHARD-ID', this.#source.shardId), 'handshake-reply');

@@ -1,4 +1,11 @@
-/** The atomic slot migrations of a node of Redis 8.4 and later: CLUSTER MIGRATION and SYNCSLOTS. */
+/**
+ * The atomic slot migrations of a node of Redis 8.4 and later: CLUSTER MIGRATION and SYNCSLOTS.
+ *
+ * The destination connects to the source, which sends a snapshot of the slots and then each write to them. Once the
+ * destination lags little, the source pauses writes, so that the destination can catch up completely. The destination
+ * then claims the slots with the greatest config epoch. When the source sees that claim, it resumes writes and deletes
+ * its keys.
+ */
 import type { ClusterNode } from '../membership/cluster-node.js';
 import type { SlotMigrationsPort } from '../ports.js';
 import { Holds, type LatestMigration, NO_MIGRATION } from './holds.js';
@@ -16,9 +23,9 @@ export class RedisMigrations implements SlotMigrationsPort {
   readonly family = 'redis';
   readonly holds = new Holds();
   readonly #host: MigrationHost;
-  /** The newest first. */
+  /** The tasks, newest first. */
   readonly #tasks: MigrationTask[] = [];
-  /** Connections of nodes that may speak SYNCSLOTS, and their ids. */
+  /** The connections that may send SYNCSLOTS, with the id of the node behind each. */
   readonly #peers = new WeakMap<MigrationSession, string>();
 
   constructor(host: MigrationHost) {
@@ -29,7 +36,7 @@ export class RedisMigrations implements SlotMigrationsPort {
     return this.#tasks;
   }
 
-  /** A node has one task at a time. */
+  /** The unfinished task. A node has at most one. */
   get current(): MigrationTask | undefined {
     return this.#tasks.find((task) => !task.isFinished);
   }
@@ -38,7 +45,7 @@ export class RedisMigrations implements SlotMigrationsPort {
     return this.current !== undefined;
   }
 
-  /** An import that waits for its next attempt gives way to a new task. @returns false when the node is busy. */
+  /** Cancels an import that waits for a retry. @returns false if another task is running. */
   makeWayFor(what: 'import' | 'migration'): boolean {
     if (this.current?.state === 'failed') this.current.cancel(`new ${what} requested`);
     return !this.isActive;
@@ -56,7 +63,7 @@ export class RedisMigrations implements SlotMigrationsPort {
     return this.#tasks.some((task) => !task.isFinished && hasSlot(task.what.ranges, slot));
   }
 
-  /** For the test kit. */
+  /** The status of the slot's latest migration, for the test kit. */
   latestOf(slot: number): LatestMigration {
     const task = this.#tasks.find(({ what }) => hasSlot(what.ranges, slot));
     if (task === undefined) return NO_MIGRATION;
@@ -64,7 +71,7 @@ export class RedisMigrations implements SlotMigrationsPort {
     return { state, isFinished, hasMoved: state === 'completed', reason: lastError };
   }
 
-  /** Epochs decide, as for any other claim. */
+  /** Redis grants no slots in advance: config epochs decide, as for any claim. */
   isGranted(): boolean {
     return false;
   }
@@ -80,7 +87,7 @@ export class RedisMigrations implements SlotMigrationsPort {
     return id;
   }
 
-  /** CLUSTER MIGRATION CANCEL. @param id null: all. @returns how many ended by it. */
+  /** CLUSTER MIGRATION CANCEL, for all tasks if `id` is null. @returns the number cancelled. */
   cancel(id: string | null): number {
     const tasks = this.#tasks.filter((task) => !task.isFinished && (id === null || task.what.id === id));
     for (const task of tasks) task.cancel('user request');
@@ -134,7 +141,7 @@ export class RedisMigrations implements SlotMigrationsPort {
     const active = this.#tasks.filter((task) => !task.isFinished).length;
     return [
       `cluster_slot_migration_active_tasks:${active}`,
-      // Slots that were given away are emptied at once here.
+      // This implementation deletes migrated keys at once, so the trim counters stay 0.
       'cluster_slot_migration_active_trim_running:0',
       'cluster_slot_migration_active_trim_current_job_keys:0',
       'cluster_slot_migration_active_trim_current_job_trimmed:0',

@@ -1,11 +1,14 @@
-/** One atomic slot migration as Redis 8.4 and later know it, at either end: a "task" of CLUSTER MIGRATION STATUS. https://redis.io/docs/latest/commands/cluster-migration/ */
+/**
+ * The base class for both ends of an atomic slot migration in Redis 8.4 and later: a "task" of CLUSTER MIGRATION
+ * STATUS. https://redis.io/docs/latest/commands/cluster-migration/
+ */
 import { encodeRequest } from '../../resp/request-encoder.js';
 import type { Holds } from './holds.js';
 import type { Argv, MigrationHost } from './ports.js';
 import { printRanges, type SlotRange } from './slot-ranges.js';
 
 export type TaskState =
-  // The destination, which leads
+  // States of the destination
   | 'connecting'
   | 'auth-reply'
   | 'handshake-reply'
@@ -13,12 +16,12 @@ export type TaskState =
   | 'accumulate-buffer'
   | 'wait-stream-eof'
   | 'takeover'
-  // The source
+  // States of the source
   | 'send-bulk-and-stream'
   | 'send-stream'
   | 'handoff'
   | 'stream-eof'
-  // Either
+  // Outcomes on both sides
   | 'completed'
   | 'failed'
   | 'canceled';
@@ -38,7 +41,7 @@ const CHANNEL_STATES: Partial<Record<TaskState, string>> = {
 export interface TaskWhat {
   readonly id: string;
   readonly ranges: readonly SlotRange[];
-  /** Node ids. */
+  /** The node ids of the source and the destination. */
   readonly source: string;
   readonly destination: string;
 }
@@ -48,12 +51,12 @@ export abstract class MigrationTask {
   what: TaskWhat;
   readonly createdAtMs: number;
   startedAtMs: number;
-  /** -1: it has not ended. */
+  /** When the task ended; -1 until then. */
   endedAtMs = -1;
   state: TaskState;
   lastError = '';
   retries = 0;
-  /** How long writes were held back for it. */
+  /** How long this task has paused writes. */
   writePauseMs = 0;
   protected readonly host: MigrationHost;
   protected readonly holds: Holds;
@@ -67,18 +70,20 @@ export abstract class MigrationTask {
     this.startedAtMs = this.createdAtMs;
   }
 
-  /** An import that failed is tried again. */
+  /** Whether the task is over. A failed import is not, because it is retried. */
   get isFinished(): boolean {
     return OUTCOMES.has(this.state) && !(this.state === 'failed' && this.operation === 'import');
   }
 
   abstract proceed(): void;
   abstract onOwnershipChanged(): void;
-  /** @param reason for STATUS. */
+  /** Fails the task. CLUSTER MIGRATION STATUS shows `reason`. */
   abstract fail(reason: string): void;
   abstract cancel(cause: string): void;
 
-  /** A real server sends the snapshot over a second connection, and tells the state of that too. */
+  /**
+   * Sets the last error. As in Redis, it includes the state of the RDB channel, a second connection for the snapshot.
+   */
   protected setError(reason: string): void {
     this.lastError = `${reason} (state: ${this.state}, rdb_channel_state: ${CHANNEL_STATES[this.state] ?? 'none'})`;
   }
@@ -98,7 +103,7 @@ export abstract class MigrationTask {
     else this.holds.onState(this, state);
   }
 
-  /** Does what moves the task on, unless it ends or a test holds it. */
+  /** Runs the next step, unless the task has ended. If a test has paused the task, the step waits. */
   protected step(run: () => void): void {
     this.holds.step(this, () => {
       if (!OUTCOMES.has(this.state)) run();
@@ -115,7 +120,7 @@ export function syncSlots(...words: readonly string[]): string {
   return encodeRequest(['CLUSTER', 'SYNCSLOTS', ...words]);
 }
 
-/** The word after CLUSTER SYNCSLOTS in small letters; null for any other command. */
+/** The word after CLUSTER SYNCSLOTS in lowercase; null for any other command. */
 export function syncWordOf(argv: Argv): string | null {
   const isSync = argv[0]?.toLowerCase() === 'cluster' && argv[1]?.toLowerCase() === 'syncslots';
   return isSync ? (argv[2]?.toLowerCase() ?? '') : null;

@@ -1,4 +1,4 @@
-/** Reads what the other end of a connection that this node opened sends: first answers, a line each, then commands. */
+/** Parses the input of an outgoing migration connection: first one-line replies, then commands. */
 import { asBuffer, type ByteString } from '../../resp/byte-string.js';
 import { RequestDecoder } from '../../resp/request-decoder.js';
 import type { Argv } from './ports.js';
@@ -8,7 +8,7 @@ export class AnswerReader {
   readonly #onCommand: (argv: Argv) => void;
   readonly #decoder = new RequestDecoder();
   #line: ByteString = '';
-  /** Answers that are still to come. */
+  /** The number of replies still expected. */
   expected = 0;
 
   constructor(onLine: (line: ByteString) => void, onCommand: (argv: Argv) => void) {

@@ -1,4 +1,4 @@
-/** Slot ranges as they were given: in order, and not merged. */
+/** Helpers for the slot ranges of a migration, which keep their given order and are not merged. */
 
 export type SlotRange = readonly [first: number, last: number];
 
@@ -6,7 +6,7 @@ export function hasSlot(ranges: readonly SlotRange[], slot: number): boolean {
   return ranges.some(([first, last]) => slot >= first && slot <= last);
 }
 
-/** @returns the range of `others` that has a slot in common with this one. */
+/** The first range of `others` that overlaps the given one. */
 export function overlappingRange(
   [first, last]: SlotRange,
   others: readonly SlotRange[],
@@ -14,7 +14,7 @@ export function overlappingRange(
   return others.find((other) => last >= other[0] && first <= other[1]);
 }
 
-/** `3300-3300 5000-5001` */
+/** Formats ranges as in `3300-3300 5000-5001`. */
 export function printRanges(ranges: readonly SlotRange[]): string {
   return ranges.map(([first, last]) => `${first}-${last}`).join(' ');
 }

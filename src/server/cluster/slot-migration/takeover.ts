@@ -1,4 +1,7 @@
-/** The last step of a migration, at the target: the slots are this node's from here on (performSlotImportJobFailover of cluster_migrateslots.c). */
+/**
+ * The last step of an atomic slot migration, in which the target claims the slots (performSlotImportJobFailover of
+ * cluster_migrateslots.c).
+ */
 import { inValkey } from '../../releases/since.js';
 import { type ClusterState, Todo } from '../cluster-state.js';
 import { bumpConfigEpoch } from '../failover/epochs.js';
@@ -8,7 +11,7 @@ import { type SlotRange, slotsOf } from './slot-ranges.js';
 
 export function takeOverSlots(state: ClusterState, ranges: readonly SlotRange[]): void {
   const { host, myself } = state;
-  // Others believe the new owner only under a greater epoch.
+  // Other nodes accept the new owner only with a greater config epoch.
   bumpConfigEpoch(state);
   let slotCount = 0;
   let from: string | null = null;
@@ -19,7 +22,7 @@ export function takeOverSlots(state: ClusterState, ranges: readonly SlotRange[])
     slotCount++;
   }
   host.emit({ kind: 'slots-moved', from, to: myself.id, slotCount, epoch: myself.configEpoch });
-  // Redis does not: a target without slots reports the old cluster_size until something else changes.
+  // Redis skips this update, so a target that had no slots reports the old cluster_size until the next change.
   if (inValkey(state.version)) updateClusterState(state);
   state.doBeforeSleep(Todo.SAVE_CONFIG | Todo.FSYNC_CONFIG | Todo.BROADCAST);
 }

@@ -1,4 +1,7 @@
-/** A slot migration at its source, which leads it: CLUSTER MIGRATESLOTS (cluster_migrateslots.c, "SOURCE"). */
+/**
+ * The source's side of a Valkey slot migration, which CLUSTER MIGRATESLOTS starts (cluster_migrateslots.c,
+ * "SOURCE").
+ */
 
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -26,10 +29,10 @@ export class SlotExport extends SlotMigrationJob {
   );
   #stream: MigrationStream | null = null;
   #selectedDb: number | null = null;
-  /** Until when writes are held back for it; 0 = they are not. */
+  /** When this migration's write pause ends; 0 if there is none. */
   pausedUntilMs = 0;
   #snapshotEndsAtMs = 0;
-  /** What was written meanwhile goes out after the snapshot. */
+  /** The snapshot and later writes, which wait until the snapshot ends. */
   #pending: ByteString[] = [];
   #bytesAfterSnapshot = 0;
   #belowSoftLimitAtS = this.nowS;
@@ -47,7 +50,7 @@ export class SlotExport extends SlotMigrationJob {
     this.#onPauseEnded = onPauseEnded;
   }
 
-  /** Bytes of changes that wait: for the end of the snapshot, or for the target to read. */
+  /** The bytes of writes that wait for the snapshot to end, or for the target to read them. */
   get pendingBytes(): number {
     if (this.state === 'snapshotting') return this.#bytesAfterSnapshot;
     return Math.min(this.#bytesAfterSnapshot, this.#stream?.pendingBytes ?? 0);
@@ -88,15 +91,15 @@ export class SlotExport extends SlotMigrationJob {
     }
   }
 
-  /** Once a second, while nothing else is sent. */
+  /** Sends the ACK that keeps the target from timing out. It is called once a second. */
   sendAck(): void {
-    // A real child sends key after key, which keeps the target from timing out.
+    // Valkey's child process keeps the target from timing out by sending keys. Here, an ACK does that.
     if (this.state === 'snapshotting') this.#stream?.write(syncSlots('ACK'));
     const isReady = this.state === 'waiting-to-snapshot' || this.state === 'replicating';
     if (isReady || this.state === 'waiting-to-pause' || this.state === 'failover-paused') this.#send('ACK');
   }
 
-  /** A command changed a key of this slot. */
+  /** Forwards a write to the target if its slot is being migrated. */
   feed(dbIndex: number, argv: Argv, slot: number): void {
     const isStreaming = this.#selectedDb !== null && this.isInProgress;
     if (!isStreaming || !hasSlot(this.ranges, slot)) return;
@@ -205,7 +208,7 @@ export class SlotExport extends SlotMigrationJob {
       return;
     }
     this.enter('waiting-to-snapshot');
-    // Takes the import out of its wait.
+    // The first ACK takes the target out of `waiting-for-ack`.
     this.#send('ACK');
     this.#step(() => this.#beginSnapshot());
   }
@@ -216,7 +219,7 @@ export class SlotExport extends SlotMigrationJob {
     host.log('notice', `Beginning snapshot of slot migration ${this.description}.`);
     this.enter('snapshotting');
     this.#snapshotEndsAtMs = host.nowMs() + host.saveTimeMs(host.countKeys(this.ranges));
-    // The commands are made now, as the child would see the keys, though they arrive when it has written them.
+    // The snapshot is taken now, as a forked child would see the keys, and is sent after the save time.
     for (const argv of host.snapshot(this.ranges)) {
       if (argv[0] === 'SELECT') this.#selectedDb = Number(argv[1]);
       this.#pending.push(...requestPieces(argv));
@@ -252,7 +255,7 @@ export class SlotExport extends SlotMigrationJob {
     else this.finish('failed', 'Unexpected state machine transition');
   }
 
-  /** The target has all but what was written last: nothing more may be written until it has that as well. */
+  /** Pauses writes so that the target can catch up, once few enough bytes are pending. */
   #pause(): void {
     const { host } = this;
     const mostBytes = host.config['slot-migration-max-failover-repl-bytes'] ?? 0;
@@ -302,7 +305,7 @@ export class SlotExport extends SlotMigrationJob {
       return;
     }
     this.host.log('notice', `Slot migration ${this.description} connection lost`);
-    // Whether the target took over is not known here: writes stay held back until that is heard of, or time is up.
+    // The target may have taken over, so writes stay paused until it announces that or the pause times out.
     if (this.state === 'failover-granted') return;
     this.finish(
       'failed',
@@ -320,7 +323,7 @@ export class SlotExport extends SlotMigrationJob {
     this.#bytesAfterSnapshot += bytes.length;
   }
 
-  /** The limits are those of replicas. */
+  /** Closes the connection if it exceeds the client-output-buffer-limit of replicas. */
   #keepOutputLimit(): void {
     const { hard, soft, softSeconds } = this.host.config['client-output-buffer-limit'].replica;
     const bytes = this.pendingBytes;

@@ -1,4 +1,4 @@
-/** A slot migration at its target, which takes what comes (cluster_migrateslots.c, "TARGET"), and at the target's replicas. */
+/** A Valkey slot migration on the target and its replicas (cluster_migrateslots.c, "TARGET"). */
 
 import { encodeRequest } from '../../resp/request-encoder.js';
 import { Todo } from '../cluster-state.js';
@@ -27,7 +27,7 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
   readonly clientFlag = 'i';
   readonly #onEnded: () => void;
   #importer: Importer | null = null;
-  /** What came while the dataset was not to be changed. */
+  /** The commands that arrived while the dataset could not be changed. */
   #waiting: Argv[] = [];
   #lastInputS: number;
 
@@ -108,7 +108,7 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
     if (this.isFinished) return;
     if (!myself.isMaster) {
       if (this.state === 'occurring-on-primary') return;
-      // What becomes of it now is the new master's affair.
+      // This node has become a replica, so its new master decides how the import ends.
       this.enter('occurring-on-primary');
       this.nodes = null;
       this.#leaveSession();
@@ -137,7 +137,7 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
     if (outcome === 'success' || !this.host.state.myself.isMaster) this.#end(outcome);
     else if (this.host.isLoading) this.#cleanUp();
     else {
-      // Replicas hear of the end when nothing is left of it.
+      // Replicas are told of the failure only after the imported keys are deleted.
       this.enter('cleaning-up');
       this.host.state.doBeforeSleep(Todo.HANDLE_SLOT_MIGRATION);
       this.#leaveSession();

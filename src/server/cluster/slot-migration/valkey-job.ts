@@ -1,4 +1,6 @@
-/** One slot migration as Valkey 9 knows it, at either end (slotMigrationJob of cluster_migrateslots.c). */
+/**
+ * The base class for both ends of a slot migration in Valkey 9 (slotMigrationJob of cluster_migrateslots.c).
+ */
 import type { ClusterNode } from '../membership/cluster-node.js';
 import type { Holds } from './holds.js';
 import type { MigrationHost } from './ports.js';
@@ -41,9 +43,9 @@ export abstract class SlotMigrationJob {
   abstract readonly operation: 'EXPORT' | 'IMPORT';
   readonly name: string;
   readonly ranges: readonly SlotRange[];
-  /** Null: the migration is another node's affair, and only followed here. */
+  /** The ids of the source and the target; null for an import learned from a master or a saved file. */
   nodes: JobNodes | null;
-  /** Unix seconds. */
+  /** The job's timestamps, in Unix seconds. */
   readonly createdAtS: number;
   updatedAtS: number;
   acknowledgedAtS: number;
@@ -72,7 +74,7 @@ export abstract class SlotMigrationJob {
     this.acknowledgedAtS = this.createdAtS;
   }
 
-  /** Nothing more happens to it: the entry is a record. */
+  /** Whether the job has ended, and is only kept for CLUSTER GETSLOTMIGRATIONS. */
   get isFinished(): boolean {
     return OUTCOMES.has(this.state);
   }
@@ -82,7 +84,7 @@ export abstract class SlotMigrationJob {
     return !this.isFinished && this.state !== 'cleaning-up';
   }
 
-  /** For log lines. */
+  /** The job as log lines describe it. */
   get description(): string {
     const kind = this.operation === 'EXPORT' ? 'target_node' : 'source_node';
     const name = this.#other?.nodename ?? '';
@@ -90,10 +92,10 @@ export abstract class SlotMigrationJob {
     return `{name: ${this.name}, operation: ${this.operation.toLowerCase()}, ${kind}_id: ${this.#other?.id ?? 'unknown'}${human}, slots: ${printRanges(this.ranges)}}`;
   }
 
-  /** Called by the cron, and when something may have changed. */
+  /** Advances the job. The cron calls it, and beforeSleep() on request. */
   abstract proceed(): void;
   abstract onOwnershipChanged(): void;
-  /** Ends it, with all that it holds. */
+  /** Ends the job, and releases its connection and any write pause. */
   abstract finish(outcome: Outcome, message?: string): void;
 
   protected get nowS(): number {

@@ -1,4 +1,11 @@
-/** The atomic slot migrations of a node of Valkey 9: CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS and SYNCSLOTS. https://valkey.io/topics/atomic-slot-migration/ */
+/**
+ * The atomic slot migrations of a node of Valkey 9: CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS and
+ * SYNCSLOTS. https://valkey.io/topics/atomic-slot-migration/
+ *
+ * The source connects to the target, and sends a snapshot of the slots and then each write to them. The target asks it
+ * to pause writes, so that none is lost, and then asks for the slots. Once the source grants them, the target claims
+ * them with the greatest config epoch. The source resumes writes when it sees that claim.
+ */
 import type { ClusterNode } from '../membership/cluster-node.js';
 import type { SlotMigrationsPort } from '../ports.js';
 import { Holds, type LatestMigration, NO_MIGRATION } from './holds.js';
@@ -20,7 +27,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
   readonly family = 'valkey';
   readonly holds = new Holds();
   readonly #host: MigrationHost;
-  /** The newest first. */
+  /** The jobs, newest first. */
   readonly #jobs: SlotMigrationJob[] = [];
   #lastAckS = 0;
 
@@ -40,7 +47,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     return this.#exports.some((job) => !job.isFinished);
   }
 
-  /** Those that are not over. */
+  /** The unfinished imports. */
   get imports(): readonly SlotMigrationJob[] {
     return this.#jobs.filter((job) => job.operation === 'IMPORT' && !job.isFinished);
   }
@@ -59,7 +66,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     );
   }
 
-  /** For the test kit. */
+  /** The status of the slot's latest migration, for the test kit. */
   latestOf(slot: number): LatestMigration {
     const job = this.#jobs.find(({ ranges }) => hasSlot(ranges, slot));
     if (job === undefined) return NO_MIGRATION;
@@ -72,7 +79,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     return job?.state === 'failover-granted';
   }
 
-  /** CLUSTER MIGRATESLOTS. @param requester for the log. */
+  /** CLUSTER MIGRATESLOTS. The log names `requester`. */
   migrate(requests: readonly ExportRequest[], requester: string): void {
     const jobs = requests.map(({ ranges, target }) => {
       const name = this.#host.state.host.random.hex(NAME_LENGTH);
@@ -93,7 +100,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     for (const job of this.#exports) if (job.isInProgress) job.finish('cancelled');
   }
 
-  /** CLUSTER SYNCSLOTS ESTABLISH. @param session null: our master has the migration. */
+  /** CLUSTER SYNCSLOTS ESTABLISH. `session` is null if the import comes from a master or a saved file. */
   establish(
     source: ClusterNode | null,
     name: string,
@@ -105,7 +112,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     hide();
   }
 
-  /** An RDB file was loaded: its imports take the place of those that were known, and the records go. */
+  /** Replaces all imports with those of a loaded RDB file, and drops the finished jobs. */
   onLoaded(imports: readonly Pick<SlotMigrationJob, 'name' | 'ranges'>[]): void {
     for (const job of this.imports) job.finish('failed', 'A new RDB is being loaded');
     this.#dropOld(0);
@@ -119,12 +126,12 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     return job !== undefined;
   }
 
-  /** A command of a client, or one it caused, changed a key. */
+  /** Passes a write to the exports that cover its slot. */
   feed(dbIndex: number, argv: readonly string[], slot: number): void {
     for (const job of this.#exports) job.feed(dbIndex, argv, slot);
   }
 
-  /** FLUSHALL or FLUSHDB: the next attempt will be quick. */
+  /** FLUSHALL and FLUSHDB fail all running migrations, which are quick to repeat without the data. */
   onFlush(): void {
     for (const job of this.#jobs) if (job.isInProgress) job.finish('failed', 'Data was flushed');
   }

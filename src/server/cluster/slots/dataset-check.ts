@@ -1,4 +1,4 @@
-/** After a start: keys in slots the configuration does not give to this node (cluster.c, verifyClusterConfigWithData). */
+/** Handles loaded keys in slots that this node does not own (cluster.c, verifyClusterConfigWithData). */
 
 import { since } from '../../releases/since.js';
 import type { ClusterState } from '../cluster-state.js';
@@ -10,10 +10,13 @@ import { slotsIn } from './slot-bitmap.js';
 /** Keys of slots that others own are deleted. */
 const deletesForeignKeys = since({ redis: '8.6.0', valkey: '8.0.0' });
 
-/** Takes unassigned slots that have keys. Older releases mark slots of others as importing, so that redis-cli can fix them. */
+/**
+ * Claims unassigned slots that have keys. If another node owns the slot, newer releases delete the keys, and older ones
+ * mark it as importing for redis-cli to fix.
+ */
 export function verifyKeysAfterLoad(state: ClusterState): void {
   const { host, myself, slots } = state;
-  // A replica gets its keys from its master, whatever they are.
+  // A replica keeps whatever keys its master sends.
   if (myself.isReplica || host.keys.totalKeys() === 0) return;
   let changed = false;
   for (const slot of host.keys.slotsWithKeys?.(0, SLOT_COUNT - 1) ?? slotsIn([[0, SLOT_COUNT - 1]])) {

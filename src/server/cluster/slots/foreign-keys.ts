@@ -1,16 +1,22 @@
-/** Keys that a node holds in slots of other shards: the rest of an abandoned migration, or what a replica's master is importing. */
+/**
+ * Hides a node's keys in slots of other shards: leftovers of an abandoned migration, or what a replica's master is
+ * importing.
+ */
 import { since } from '../../releases/since.js';
 import type { ClusterState } from '../cluster-state.js';
 import { SLOT_COUNT } from '../constants.js';
 
-/** Such keys are not listed, expired or evicted. */
+/** Keys in slots of other shards are not listed, expired or evicted. */
 export const hidesForeignKeys = since({ redis: '8.4.0' });
 
 export function isHiddenAsForeign({ version, slots, myMaster }: ClusterState, slot: number): boolean {
   return hidesForeignKeys(version) && myMaster?.slots.has(slot) !== true && !slots.importingFrom.has(slot);
 }
 
-/** Call it when slots or roles have changed, and before listing keys: a replica may have received new ones. */
+/**
+ * Updates the hidden slots. Call it when slots or roles have changed, and before listing keys: a replica may have
+ * received new ones.
+ */
 export function hideForeignKeys(state: ClusterState): void {
   if (!hidesForeignKeys(state.version)) return;
   const { keys } = state.host;

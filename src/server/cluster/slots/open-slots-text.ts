@@ -1,6 +1,6 @@
 /**
- * The slots that a master of Valkey has open for a move, as its snapshots for replicas tell them: `<slot><<source>,` for each
- * that it imports and `<slot>><target>,` for each that it migrates (cluster_legacy.c, clusterEncodeOpenSlotsAuxField).
+ * Encodes the open slots that a Valkey master sends to replicas in its RDB: `<slot><<source>,` for an importing slot
+ * and `<slot>><target>,` for a migrating one (cluster_legacy.c, clusterEncodeOpenSlotsAuxField).
  */
 
 import { type ClusterState, Todo } from '../cluster-state.js';
@@ -11,7 +11,7 @@ import { movesReplicasToo } from './slot-commands.js';
 
 const OPEN_SLOT = new RegExp(`(\\d+)([<>])(.{${NODE_ID_LENGTH}}),`, 'gs');
 
-/** Null if no slot is open, or the release does not replicate open slots. */
+/** The encoded open slots; null if no slot is open, or the release does not replicate open slots. */
 export function openSlotsText({ version, slots }: ClusterState): string | null {
   const { importingFrom, migratingTo } = slots;
   if (!movesReplicasToo(version) || importingFrom.size + migratingTo.size === 0) return null;
@@ -32,7 +32,7 @@ export function takeOpenSlots(state: ClusterState, text: string): void {
   }
 }
 
-/** An unknown node is added without flags, as when nodes.conf is read. */
+/** Finds a node by id. An unknown one is added without flags, as when nodes.conf is read. */
 function nodeOf({ nodes, host }: ClusterState, id: string): ClusterNode {
   const known = nodes.get(id);
   if (known !== undefined) return known;

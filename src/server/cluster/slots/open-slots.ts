@@ -1,6 +1,6 @@
 /**
- * Slots that SETSLOT opened for a move, and what becomes of the move when one of its two shards fails over or is done with
- * it: since Valkey 8.0, where replicas know of such slots too (cluster_legacy.c, clusterUpdateSlotsConfigWith).
+ * Updates migrating and importing slots when one of the two shards fails over or ends the migration. This applies since
+ * Valkey 8.0, whose replicas also know these slots (cluster_legacy.c, clusterUpdateSlotsConfigWith).
  */
 
 import { type ClusterState, Todo } from '../cluster-state.js';
@@ -18,7 +18,7 @@ export function followOpenSlot(state: ClusterState, claimer: ClusterNode, slot: 
   const { host, myself } = state;
   const { migratingTo, importingFrom } = state.slots;
   const target = migratingTo.get(slot);
-  // Within my shard it is a failover, after which the move goes on; else somebody has moved the slot.
+  // A claim from this shard is a failover, and the migration continues. Any other claim ends it.
   if (target !== undefined && !isInSameShard(claimer, myself)) {
     host.log('notice', `Slot ${slot} is no longer being migrated to node ${inShard(state, target)}.`);
     migratingTo.delete(slot);
@@ -64,7 +64,7 @@ export function followUnclaimedSlots(
     );
     slots.importingFrom.delete(slot);
     if (slots.ownerOf(slot) === myself) continue;
-    // The source has let go of it, and the master that was to take it went down before it could.
+    // The source has released the slot, probably to this node's former master, which failed before it could take it.
     deleteSlot(state, slot);
     addSlot(state, myself, slot);
     bumpConfigEpoch(state);

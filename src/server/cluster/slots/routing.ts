@@ -27,28 +27,30 @@ import {
 import type { ClusterNode } from '../membership/cluster-node.js';
 
 export interface RoutingRequest {
-  /** Keys or shard channels in the order of the arguments; of EXEC those of every queued command. */
+  /** Keys or shard channels in argument order. For EXEC, those of all queued commands. */
   readonly keys: readonly ByteString[];
-  /** The database of each key; absent = 0. */
+  /** The database of each key; 0 if absent. */
   readonly dbIndexes?: readonly number[];
-  /** MOVE, or COPY to another database: the key could slip past whoever moves the slot, one database after the other. */
+  /**
+   * The command is MOVE, or COPY to another database. A migration that goes database by database could miss the key.
+   */
   readonly crossesDatabases?: boolean;
   /** The command has the write flag, or it is EXEC and a queued command has it. */
   readonly isWrite: boolean;
-  /** The request is EXEC. A cluster that is down but allows reads looks at the flags of EXEC itself. */
+  /** The request is EXEC. With cluster-allow-reads-when-down, EXEC never counts as a write. */
   readonly isExec?: boolean;
-  /** It only joins a transaction. */
+  /** The command is being queued in MULTI. */
   readonly isQueued?: boolean;
   /** The client sent READONLY. */
   readonly readonlyMode: boolean;
   /** The client sent ASKING, or the command implies it (RESTORE-ASKING). */
   readonly asking: boolean;
   readonly isMigrate: boolean;
-  /** A script called it. */
+  /** A script has called the command. */
   readonly isInScript?: boolean;
-  /** SSUBSCRIBE, SUNSUBSCRIBE or SPUBLISH; since Redis 7.4 and in Valkey also an EXEC of one of them. */
+  /** The command is SSUBSCRIBE, SUNSUBSCRIBE or SPUBLISH; since Redis 7.4 and in Valkey also an EXEC of one of them. */
   readonly isShardedPubsub: boolean;
-  /** For such an EXEC: how many of `keys` come before the first channel. */
+  /** For an EXEC with sharded Pub/Sub: how many of `keys` come before the first channel. */
   readonly keysBeforeChannel?: number;
 }
 
@@ -67,7 +69,7 @@ export type RoutingResult =
 
 const LOCAL: RoutingResult = { kind: 'local' };
 
-/** In an open slot, keys are looked up at EXEC only, not when a command is queued. */
+/** In a migrating or importing slot, keys are looked up at EXEC only, not when a command is queued. */
 const looksAtKeysInExec = since({ valkey: '9.0.0' });
 /** Replicas know the open slots, and answer ASK for a key that has been migrated. */
 const replicasRedirectWithAsk = since({ valkey: '8.0.0' });
@@ -75,7 +77,7 @@ const hasDatabases = since({ valkey: '9.0.0' });
 const checksCrossSlotFirst = since({ redis: '8.4.0', valkey: '9.0.0' });
 const checksCrossSlotFirstInScripts = since({ valkey: '9.0.0' });
 
-/** The common case without a look at the request: true when this node serves anything that asks for the slot alone. */
+/** The fast path: whether this node serves any request that involves only this slot. */
 export function servesLocally(state: ClusterState, slot: number): boolean {
   const { slots } = state;
   return (
@@ -137,7 +139,7 @@ export function routeRequest(state: ClusterState, request: RoutingRequest): Rout
   const refusal = refuseWhenDown(state, request);
   if (refusal !== null) return refusal;
 
-  // MIGRATE works on the keys that are here: that is how the slot is moved.
+  // A master runs MIGRATE locally in a migrating or importing slot, because that is how the keys move.
   if (isOpen && request.isMigrate && !isSlotAwareReplica) return LOCAL;
   if (target !== undefined && missingKeys > 0) {
     if (existingKeys > 0) return { kind: 'tryagain' };
@@ -156,7 +158,7 @@ export function routeRequest(state: ClusterState, request: RoutingRequest): Rout
   return { kind: 'moved', slot, node: owner };
 }
 
-/** Channels are not looked up: the source serves them until the slot changes owner. */
+/** How many keys are checked for existence. Channels are not: the source serves them until the slot changes owner. */
 function countKeysToLookUp({ version }: ClusterState, request: RoutingRequest): number {
   if (!request.isShardedPubsub) return request.keys.length;
   return inRedis(version) ? (request.keysBeforeChannel ?? 0) : 0;
@@ -204,7 +206,7 @@ export function redirectError(
 
 /** A client that waits for keys (BLPOP, BZPOPMIN, XREAD BLOCK...). */
 export interface BlockedRequest {
-  /** One of the keys it waits for, as all are in one slot. */
+  /** Any of the keys that the client waits for. They are all in one slot. */
   readonly key: ByteString;
   /** The command has the write flag. */
   readonly isWrite: boolean;
@@ -217,7 +219,7 @@ export function redirectForBlockedClient(
   request: BlockedRequest,
   audience: ClusterAudience = PLAIN_CLIENT,
 ): ErrorReply | null {
-  // Even with cluster-allow-reads-when-down, because the write that would unblock the client is refused.
+  // The wait ends even with cluster-allow-reads-when-down, because the write that would unblock it is refused.
   if (!state.ok) return CLUSTER_DOWN;
   const { myself, slots } = state;
   const slot = hashSlotOfBytes(request.key);

@@ -7,10 +7,10 @@ import { NodeFlag } from '../membership/node-flags.js';
 
 const unsubscribesOnEveryNode = since('7.2');
 
-/** @returns false when the slot has an owner. */
+/** Assigns a slot. @returns false if it already has an owner. */
 export function addSlot(state: ClusterState, node: ClusterNode, slot: number): boolean {
   if (!state.slots.assign(slot, node)) return false;
-  // A new master may get replicas of other masters, but only in a cluster that has replicas at all.
+  // A master with its first slot becomes a target of replica migration, if any master has replicas.
   if (node.slots.count === 1 && anyMasterHasReplicas(state)) node.flags |= NodeFlag.MIGRATE_TO;
   return true;
 }
@@ -22,14 +22,14 @@ export function addSlotRange(state: ClusterState, node: ClusterNode, first: numb
   if (isNewMaster && anyMasterHasReplicas(state)) node.flags |= NodeFlag.MIGRATE_TO;
 }
 
-/** Takes slots from the node that owns all of them. */
+/** Unassigns slots, which must all belong to `owner`. */
 export function deleteSlotRange(state: ClusterState, owner: ClusterNode, first: number, last: number): void {
   const { clients } = state.host;
   if (losesSubscribers(state, owner)) clients.dropShardChannels(first, last);
   state.slots.unassignRange(first, last, owner);
 }
 
-/** @returns false when the slot has no owner. */
+/** Unassigns a slot. @returns false if it has no owner. */
 export function deleteSlot(state: ClusterState, slot: number): boolean {
   const owner = state.slots.ownerOf(slot);
   if (owner === null) return false;
@@ -39,14 +39,14 @@ export function deleteSlot(state: ClusterState, slot: number): boolean {
 }
 
 /**
- * Subscribers of the slot's channels have to subscribe again, at the new owner: wherever they are, since 7.2. Before, those
- * stay who are at a node that did not serve the slot (clusterDelSlot of cluster.c), as one that takes it over.
+ * Whether unassigning a slot of `owner` unsubscribes this node's clients from its shard channels. Since 7.2 it always
+ * does; before, only on the owner and its replicas (cluster.c, clusterDelSlot).
  */
 function losesSubscribers({ version, myself }: ClusterState, owner: ClusterNode): boolean {
   return unsubscribesOnEveryNode(version) || owner === myself || owner.replicas.includes(myself);
 }
 
-/** @returns how many slots the node had. */
+/** Unassigns all slots of a node. @returns their number. */
 export function deleteSlotsOf(state: ClusterState, node: ClusterNode): number {
   const { count, ranges } = node.slots;
   for (const [first, last] of ranges) deleteSlotRange(state, node, first, last);

@@ -1,4 +1,7 @@
-/** The effects of the CLUSTER commands about slots; the commands check before that they may happen (cluster.c, clusterCommand; specification, "Cluster live reconfiguration"). */
+/**
+ * Applies the CLUSTER commands that change slots, once the commands have validated them (cluster.c, clusterCommand;
+ * specification, "Cluster live reconfiguration").
+ */
 import { since } from '../../releases/since.js';
 import { broadcastPong } from '../bus/broadcast.js';
 import { type ClusterState, Todo } from '../cluster-state.js';
@@ -8,7 +11,7 @@ import type { ClusterNode } from '../membership/cluster-node.js';
 import { announcesChanges, setMyMaster } from '../shards/roles.js';
 import { addSlot, deleteSlot, deleteSlotsOf } from './slot-assignment.js';
 
-/** Replicas get SETSLOT in the stream of their master. */
+/** CLUSTER SETSLOT is replicated. */
 export const movesReplicasToo = since({ valkey: '8.0.0' });
 
 const SAVE_AND_UPDATE = Todo.SAVE_CONFIG | Todo.UPDATE_STATE;
@@ -87,7 +90,7 @@ export function setSlotNode(state: ClusterState, slot: number, node: ClusterNode
   state.doBeforeSleep(SAVE_AND_UPDATE);
 }
 
-/** This shard lost its last slot to `owner`: the node becomes its replica, if that is allowed. */
+/** Makes this node a replica of `owner`, which took its shard's last slot, if replica migration is allowed. */
 function followSlot(state: ClusterState, owner: ClusterNode): void {
   const { host, myself } = state;
   const name = loggedName(state, owner);

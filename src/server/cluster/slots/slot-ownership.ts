@@ -9,19 +9,20 @@ import { followOpenSlot, followUnclaimedSlots } from './open-slots.js';
 import { addSlotRange, deleteSlotRange } from './slot-assignment.js';
 import { type SlotSet, slotsIn } from './slot-bitmap.js';
 
-/** Slots that are being moved keep up with failovers on either side. */
+/** Migrating and importing slots survive a failover of the source or the target. */
 export const followsOpenSlots = since({ valkey: '8.0.0' });
 
 const SAVE_AND_UPDATE = Todo.SAVE_CONFIG | Todo.UPDATE_STATE | Todo.FSYNC_CONFIG;
 
 interface Rebinding {
-  /** Slots that changed hands, by former owner. */
+  /** The number of slots that have moved, by former owner. */
   readonly moved: Map<ClusterNode | null, number>;
   /** Slots this node lost while it still has keys in them. */
   readonly dirty: number[];
 }
 
 /**
+ * Applies a master's claim of slots.
  * @param owner the master the claim is about: the sender of a heartbeat, or the subject of an UPDATE.
  * @param epoch the configEpoch under which it claims.
  */
@@ -61,9 +62,9 @@ export function updateSlotOwnership(
     setMyMaster(state, owner);
     state.doBeforeSleep(SAVE_AND_UPDATE);
   } else if (!followGrandmaster(state)) {
-    // An atomic migration that ends here removes its own keys.
+    // If this claim completes an atomic slot migration, that migration deletes its keys itself.
     if (moved.size > 0) host.slotMigrations?.onOwnershipChanged();
-    // Still a master: what it no longer owns it must not keep. A node that turned replica gets a new dataset anyway.
+    // Delete the keys of lost slots. A node that has become a replica skips this, because it gets a new dataset.
     for (const slot of dirty) host.keys.deleteKeysInSlot(slot);
     return;
   }
@@ -75,7 +76,7 @@ interface Claim {
   readonly epoch: number;
   readonly claimed: SlotSet;
   readonly myMaster: ClusterNode;
-  /** Slots of my shard that went to the owner. */
+  /** The number of slots that `owner` has taken from this node's shard. */
   readonly lost: number;
   readonly dirty: readonly number[];
 }
@@ -87,7 +88,7 @@ function applyClaimToMyself(
 ): void {
   const { host, myself } = state;
   const isOfMyShard = isInSameShard(owner, myself);
-  // Masters without slots are replaced as well, and nothing shows it but the epoch.
+  // A master without slots can be failed over too, and only the greater epoch shows that.
   const replacesEmpty =
     isOfMyShard &&
     claimed.count === 0 &&
@@ -113,7 +114,10 @@ function applyClaimToMyself(
   }
 }
 
-/** Without replica migration a node follows only the successor of its whole shard. */
+/**
+ * Without cluster-allow-replica-migration, a node only follows a master that claims just the slots that its shard has
+ * lost.
+ */
 function mayFollow(state: ClusterState, claimed: SlotSet, lost: number): boolean {
   return state.host.config['cluster-allow-replica-migration'] || claimed.count === lost;
 }
@@ -121,7 +125,7 @@ function mayFollow(state: ClusterState, claimed: SlotSet, lost: number): boolean
 function rebindSlots(state: ClusterState, owner: ClusterNode, epoch: number, claimed: SlotSet): Rebinding {
   const { slots } = state;
   const rebinding: Rebinding = { moved: new Map(), dirty: [] };
-  // Immutable: it stays as it is while slots are added below.
+  // The snapshot does not change while slots are added below.
   const owned = owner.slots.snapshot();
   updateOwnerNotClaiming(state, owned, claimed);
   const noneOpen =
@@ -151,7 +155,7 @@ function updateOwnerNotClaiming(state: ClusterState, owned: SlotSet, claimed: Sl
   for (const slot of slotsIn(owned.rangesWithout(claimed))) ownerNotClaiming.add(slot);
 }
 
-/** All slots of the range have the same owner, or none, and the same migration state. */
+/** Applies a claim to a range whose slots all have the same owner (or none) and the same migration state. */
 function claimSlots(
   state: ClusterState,
   claimer: ClusterNode,
@@ -161,7 +165,7 @@ function claimSlots(
   { moved, dirty }: Rebinding,
 ): void {
   const { host, slots, myself } = state;
-  // An imported slot changes owner only by CLUSTER SETSLOT.
+  // An importing slot changes owner only by CLUSTER SETSLOT.
   if (slots.importingFrom.has(first) && !followsOpenSlots(state.version)) return;
   const former = slots.ownerOf(first);
   if (former !== null) {

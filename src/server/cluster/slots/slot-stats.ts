@@ -1,4 +1,7 @@
-/** What CLUSTER SLOT-STATS knows of the use of each slot (cluster_slot_stats.c of Valkey). Kept only where cluster-slot-stats-enabled says so. */
+/**
+ * The usage counters of CLUSTER SLOT-STATS (cluster_slot_stats.c of Valkey). They are kept only with
+ * cluster-slot-stats-enabled.
+ */
 
 export interface SlotUsage {
   cpuUs: number;
@@ -26,7 +29,7 @@ export class SlotStats {
     sum.bytesOut += usage.bytesOut ?? 0;
   }
 
-  /** The slots change hands. */
+  /** Clears the counters of slots that change owner. */
   forget(first: number, last: number): void {
     if (this.#slots.size === 0) return;
     for (let slot = first; slot <= last; slot++) this.#slots.delete(slot);

@@ -8,12 +8,12 @@ import { SlotStats } from './slot-stats.js';
 const NOBODY = new Uint16Array(SLOT_COUNT);
 
 export class SlotTable {
-  /** Index into #owners for each slot; 0 = unassigned. Shared with other nodes until it changes. */
+  /** Index into #owners for each slot; 0 if it is unassigned. Shared with other nodes until it changes. */
   #ownerIndex = NOBODY;
   #isShared = true;
   /** The results of endOfRun() since the last change. */
   #runEnds: Map<number, number> | null = null;
-  /** Grows when a slot gets another owner. */
+  /** Incremented when a slot changes owner. */
   changes = 0;
   readonly #owners: (ClusterNode | null)[] = [null];
   readonly #indexes = new Map<ClusterNode, number>();
@@ -39,7 +39,7 @@ export class SlotTable {
   }
 
   /**
-   * All slots of an empty table get their owners, who hold them in their bitmaps already. The table shares `owners`.
+   * Fills an empty table, without copying `owners`. The nodes' bitmaps must already have their slots.
    * @param owners for each slot, 1 plus the index of its owner in `nodes`, or 0 if it has no owner.
    */
   begin(owners: Uint16Array<ArrayBuffer>, nodes: readonly ClusterNode[]): void {
@@ -72,7 +72,7 @@ export class SlotTable {
     this.#assigned += last - first + 1;
   }
 
-  /** Takes slots from the one node that owns all of them. */
+  /** Unassigns slots, which must all belong to `owner`. */
   unassignRange(first: number, last: number, owner: ClusterNode): void {
     this.usage.forget(first, last);
     this.#toChange().fill(0, first, last + 1);
@@ -84,7 +84,7 @@ export class SlotTable {
     if (owner.slots.count === 0) this.#release(owner);
   }
 
-  /** The last slot up to `limit` that has the same owner as all from `slot` on. */
+  /** The end of the range from `slot` on that has one owner, at most `limit`. */
   endOfRun(slot: number, limit: number): number {
     const ownerIndex = this.#ownerIndex;
     const index = ownerIndex[slot];

@@ -1,6 +1,6 @@
 /**
- * Turns the bytes of one bus packet into a message. A packet that Redis would ignore is reported as dropped; what Redis
- * would log about it comes along.
+ * Turns the bytes of one bus packet into a message. A packet that Redis would ignore is reported as dropped, with the
+ * warning that Redis would log.
  */
 import { asBuffer, type SliceableBuffer } from '../../resp/byte-string.js';
 import {
@@ -38,11 +38,13 @@ export type DropReason = 'signature' | 'version' | 'length' | 'extension' | 'unk
 
 export interface DroppedPacket {
   readonly dropped: DropReason;
-  /** Redis counts a packet as received before it checks it; null = no type that is counted. */
+  /** The type under which the packet is counted, which Redis does before checking it; null if it is not counted. */
   readonly type: MessageType | null;
-  /** The line Redis logs as a warning; null = it says nothing. */
+  /** The warning that Redis logs; null if none. */
   readonly warning: string | null;
-  /** Of a packet of unknown type only: Redis takes time, epochs and offset of a known sender from it. */
+  /**
+   * The header if the type is unknown, otherwise null. Redis still updates a known sender's time, epochs and offset.
+   */
   readonly header: MessageHeader | null;
 }
 
@@ -102,7 +104,7 @@ function isLight(bytes: SliceableBuffer): boolean {
   return bytes.length >= LIGHT_HEADER_LENGTH && (bytes.readUInt16BE(HeaderOffset.TYPE) & LIGHT_BIT) !== 0;
 }
 
-/** Only what Valkey sends so may come under a light header. */
+/** Decodes a packet with Valkey's light header, which only PUBLISH, SPUBLISH and MODULE may use. */
 function decodeLight(bytes: SliceableBuffer): BusMessage | DroppedPacket {
   const type = MESSAGE_TYPES[bytes.readUInt16BE(HeaderOffset.TYPE) & ~LIGHT_BIT] ?? null;
   const header = (): MessageHeader => UNTOLD_HEADER;
@@ -114,7 +116,7 @@ function decodeLight(bytes: SliceableBuffer): BusMessage | DroppedPacket {
   return 'dropped' in message ? message : { ...message, light: true };
 }
 
-/** @param start where the payload begins; its fields lie as behind a full header. */
+/** Decodes PUBLISH or SPUBLISH. `start` is the length of the header, full or light. */
 function decodePublish(
   bytes: SliceableBuffer,
   type: PublishMessage['type'],
@@ -158,7 +160,7 @@ function decodePing(
   const gossipCount = bytes.readUInt16BE(HeaderOffset.GOSSIP_COUNT);
   const gossipEnd = HEADER_LENGTH + gossipCount * GOSSIP_ENTRY_LENGTH;
   if (gossipEnd > bytes.length) return wrongLength(bytes, type, gossipEnd);
-  // Without the flag Redis does not check the extensions, and a well-formed packet has none.
+  // Without the EXTENSIONS flag, Redis does not check the extensions, and a well-formed packet has none.
   const hasExtensions = ((bytes[HeaderOffset.MESSAGE_FLAGS] ?? 0) & MessageFlag.EXTENSIONS) !== 0;
   const extensionCount = hasExtensions ? bytes.readUInt16BE(HeaderOffset.EXTENSION_COUNT) : 0;
   const decoded = decodeExtensions(bytes, gossipEnd, extensionCount);

@@ -64,7 +64,7 @@ export function encodeMessage(message: BusMessage, version: RedisVersion = DEFAU
     case 'module': {
       const { payload } = message;
       const packet = framed(message, ModuleOffset.PAYLOAD + payload.length);
-      // Redis copies this field as it lies in memory, which is little-endian on every machine in use.
+      // Redis sends the module id in host byte order, which is little-endian on common machines.
       packet.writeBigUInt64LE(BigInt.asUintN(64, message.moduleId), ModuleOffset.ID);
       packet.writeUInt32BE(payload.length, ModuleOffset.PAYLOAD_LENGTH);
       packet[ModuleOffset.TYPE] = message.moduleType;
@@ -87,7 +87,7 @@ function framed(message: BusMessage, length: number, ping: Omit<PacketFrame, 'ty
   return packet;
 }
 
-/** The same payload under a light header. */
+/** Replaces a packet's full header with the light header. */
 function lightened(packet: Buffer, { type }: BusMessage): Buffer {
   const light = packet.subarray(HEADER_LENGTH - LIGHT_HEADER_LENGTH).fill(0, 0, LIGHT_HEADER_LENGTH);
   writeLightHeader(light, MESSAGE_TYPES.indexOf(type));

@@ -1,6 +1,6 @@
 /**
- * The ping extensions: hostname, nodename, forgotten nodes, shard id, and what Valkey added, each in a block that is a
- * multiple of 8 bytes long. Redis 7.0 knows the hostname only.
+ * Encodes and decodes the ping extensions: hostname, nodename, forgotten nodes, shard id, and what Valkey added, each
+ * in a block that is a multiple of 8 bytes long. Redis 7.0 knows the hostname only.
  */
 import type { RedisVersion } from '../../releases/releases.js';
 import { until } from '../../releases/since.js';
@@ -24,15 +24,17 @@ const ExtensionType = {
 } as const;
 
 const ALIGNMENT = 8;
-/** u32 length of the whole block, u16 type, u16 zero. */
+/** Each extension begins with its total length (u32), its type (u16) and two zero bytes. */
 const PREFIX_LENGTH = 8;
 const FORGOTTEN_NODE_LENGTH = PREFIX_LENGTH + NODE_ID_LENGTH + 8;
 const SHARD_ID_LENGTH = PREFIX_LENGTH + NODE_ID_LENGTH;
 const PORT_LENGTH = PREFIX_LENGTH + ALIGNMENT;
-/** Redis adds up the lengths of extensions in 16 bits. */
+/** The longest valid extension, because Redis handles these lengths in 16 bits. */
 const MAX_LENGTH = 0xffff;
 
-/** The blocks in the order in which Redis writes them. Empty names are left out, as Redis does. */
+/**
+ * Encodes one block per extension, in the order in which Redis writes them. Empty names are left out, as Redis does.
+ */
 export function encodeExtensions(extensions: PingExtensions, version: RedisVersion): Buffer[] {
   const { hostname = '', nodename = '', forgottenNodes = [], shardId } = extensions;
   const blocks: Buffer[] = [];
@@ -66,7 +68,7 @@ function valkeyBlocks(extensions: PingExtensions): Buffer[] {
   return blocks;
 }
 
-/** How many bytes the blocks of 7.2 and later take. */
+/** The encoded length of the extensions, in the format of 7.2 and later. */
 export function extensionsLength(extensions: PingExtensions): number {
   const { hostname, nodename, clientIpv4, clientIpv6, availabilityZone, shardId } = extensions;
   let length = (extensions.forgottenNodes?.length ?? 0) * FORGOTTEN_NODE_LENGTH;
@@ -111,8 +113,8 @@ export type DecodedExtensions =
   | BrokenExtension;
 
 /**
- * Reads `count` blocks beginning at `start`. Redis looks at the low 16 bits of each length and trusts the rest, even when it
- * then reads beyond the packet; such blocks (length 0 or above 65535, an id that is cut off) are refused here.
+ * Reads `count` blocks beginning at `start`. Redis checks only the low 16 bits of each length, and may read beyond the
+ * packet. This refuses such blocks: a length of 0 or above 65535, or a truncated id.
  */
 export function decodeExtensions(packet: SliceableBuffer, start: number, count: number): DecodedExtensions {
   let hostname = '';
@@ -178,7 +180,7 @@ export function decodeExtensions(packet: SliceableBuffer, start: number, count: 
   return { extensions, end: offset };
 }
 
-/** The types of what Valkey added, for nodes to which they are unknown. */
+/** The type numbers of the Valkey extensions that are present, for releases that log them as unknown. */
 export function typesOfValkey(extensions: PingExtensions): number[] {
   const types: number[] = [];
   if (extensions.clientIpv4 !== undefined) types.push(ExtensionType.CLIENT_IPV4);

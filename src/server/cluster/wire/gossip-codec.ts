@@ -1,4 +1,4 @@
-/** The 104-byte gossip entries of pings, pongs and meets. */
+/** Encodes and decodes the 104-byte gossip entries of pings, pongs and meets. */
 import type { SliceableBuffer } from '../../resp/byte-string.js';
 import type { Gossip, GossipEntry } from '../bus/message.js';
 import { readId, readText, writeId, writeText } from './packet-fields.js';
@@ -9,7 +9,7 @@ export function writeGossip(packet: Buffer, entries: Gossip): void {
   let start = HEADER_LENGTH;
   for (const entry of entries) {
     writeId(packet, start + GossipOffset.ID, entry.id);
-    // The low 32 bits, as in Redis: virtual time may be beyond the year 2106.
+    // Keep the low 32 bits, as Redis does, because virtual time may be beyond the year 2106.
     packet.writeUInt32BE(entry.pingSentS >>> 0, start + GossipOffset.PING_SENT);
     packet.writeUInt32BE(entry.pongReceivedS >>> 0, start + GossipOffset.PONG_RECEIVED);
     writeText(packet, start + GossipOffset.IP, IP_FIELD_LENGTH, entry.ip);
@@ -21,7 +21,7 @@ export function writeGossip(packet: Buffer, entries: Gossip): void {
   }
 }
 
-/** Reads `count` entries; the packet is long enough for them. */
+/** Reads `count` entries. The packet must be long enough for them. */
 export function readGossip(packet: SliceableBuffer, count: number): GossipEntry[] {
   const entries: GossipEntry[] = [];
   for (let index = 0; index < count; index++) {

@@ -1,4 +1,4 @@
-/** The 2256-byte header that begins every bus packet: what the sender says of itself. */
+/** Encodes and decodes the 2256-byte header of bus packets, which describes the sender. */
 import type { SliceableBuffer } from '../../resp/byte-string.js';
 import type { MessageHeader } from '../bus/message.js';
 import { NODE_ID_LENGTH } from '../constants.js';
@@ -24,17 +24,17 @@ import {
 
 const NO_NODE = '\0'.repeat(NODE_ID_LENGTH);
 
-/** The part of a header that the payload decides. */
+/** The header fields that depend on the payload. */
 export interface PacketFrame {
   /** Index in MESSAGE_TYPES. */
   readonly type: number;
   readonly gossipCount: number;
   readonly extensionCount: number;
-  /** Say so that extensions are understood, though none is here. */
+  /** Sets the EXTENSIONS flag to advertise support, even if the packet has no extension. */
   readonly takesExtensions: boolean;
 }
 
-/** Writes the header into a packet that is zero and has its final length. */
+/** Writes the header into a zeroed packet of its final length. */
 export function writeHeader(packet: Buffer, header: MessageHeader, frame: PacketFrame): void {
   packet.write(SIGNATURE, HeaderOffset.SIGNATURE, 'latin1');
   packet.writeUInt32BE(packet.length, HeaderOffset.TOTAL_LENGTH);
@@ -68,7 +68,7 @@ export function writeLightHeader(packet: Buffer, type: number): void {
   packet.writeUInt16BE(type | LIGHT_BIT, HeaderOffset.TYPE);
 }
 
-/** A light message has no information about its sender. */
+/** The placeholder header for light messages, which say nothing about their sender. */
 export const UNTOLD_HEADER: MessageHeader = {
   sender: '',
   currentEpoch: 0,

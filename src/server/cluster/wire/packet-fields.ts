@@ -1,17 +1,23 @@
-/** The field types of a bus packet that Buffer does not have: 64-bit integers as numbers, padded text, node ids, slot bitmaps. */
+/**
+ * Reads and writes the packet fields that Buffer has no methods for: 64-bit integers as numbers, padded text, node ids,
+ * slot bitmaps.
+ */
 import { asCString, type SliceableBuffer } from '../../resp/byte-string.js';
 import { NODE_ID_LENGTH, SLOT_BITMAP_BYTES } from '../constants.js';
 import { SlotSet } from '../slots/slot-bitmap.js';
 
 const TWO_POW_32 = 0x1_0000_0000;
 
-/** A u64. Values above 2^53 - 1, which no cluster reaches by itself, are read as 2^53 - 1: the packet still counts, as in Redis. */
+/**
+ * Reads a u64. Values above 2^53 - 1, which no cluster reaches by itself, are read as 2^53 - 1, so the packet is still
+ * processed, as in Redis.
+ */
 export function readU64(packet: Buffer, offset: number): number {
   const value = packet.readUInt32BE(offset) * TWO_POW_32 + packet.readUInt32BE(offset + 4);
   return Math.min(value, Number.MAX_SAFE_INTEGER);
 }
 
-/** A replication offset: Redis keeps it in a signed integer. Values beyond ±(2^53 - 1) are cut to that. */
+/** Reads a signed 64-bit integer, such as a replication offset, and clamps it to ±(2^53 - 1). */
 export function readI64(packet: Buffer, offset: number): number {
   const value = packet.readInt32BE(offset) * TWO_POW_32 + packet.readUInt32BE(offset + 4);
   return Math.max(-Number.MAX_SAFE_INTEGER, Math.min(value, Number.MAX_SAFE_INTEGER));
@@ -23,9 +29,9 @@ export function write64(packet: Buffer, offset: number, value: number): void {
   packet.writeInt32BE(value | 0, offset + 4);
 }
 
-/** Text in a NUL-padded field of `length` bytes, of which the last one is always NUL. */
+/** Reads text from a NUL-padded field of `length` bytes, of which the last one is always NUL. */
 export function readText(packet: SliceableBuffer, offset: number, length: number): string {
-  // Nearly always empty in headers.
+  // A fast path, because a header's IP field is nearly always empty.
   if (packet[offset] === 0) return '';
   return asCString(packet.latin1Slice(offset, offset + length - 1));
 }
@@ -34,7 +40,7 @@ export function writeText(packet: Buffer, offset: number, length: number, text: 
   packet.write(text, offset, length - 1, 'latin1');
 }
 
-/** A node or shard id: 40 bytes that Redis compares without looking at them. */
+/** Reads a node or shard id: 40 bytes, which are not validated here. */
 export function readId(packet: SliceableBuffer, offset: number): string {
   return packet.latin1Slice(offset, offset + NODE_ID_LENGTH);
 }
@@ -43,12 +49,12 @@ export function writeId(packet: Buffer, offset: number, id: string): void {
   packet.write(id, offset, NODE_ID_LENGTH, 'latin1');
 }
 
-/** The slots of a packet: `previous` itself when nothing changed since, so that views share memory. */
+/** Reads a slot bitmap. Returns `previous` if that is equal, so that views share memory. */
 export function readSlots(packet: Buffer, offset: number, previous: SlotSet): SlotSet {
   const bytes = packet.subarray(offset, offset + SLOT_BITMAP_BYTES);
   for (const known of [previous, SlotSet.EMPTY]) {
     if (Buffer.compare(bytes, known.bytes) === 0) return known;
   }
-  // A copy that is no Buffer: Buffer's slice() would not copy, and a view would keep the packet in memory.
+  // Copy into a plain Uint8Array: Buffer's slice() returns a view, which would keep the packet in memory.
   return new SlotSet(new Uint8Array(bytes));
 }

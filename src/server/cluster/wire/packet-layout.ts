@@ -1,15 +1,15 @@
-/** Where the fields of a cluster bus packet lie (cluster.h of Redis 7.2). Offsets and sizes in bytes, integers are big-endian. */
+/** The layout of cluster bus packets (cluster.h of Redis 7.2). Offsets and sizes in bytes, integers are big-endian. */
 import { SLOT_BITMAP_BYTES } from '../constants.js';
 
 export const SIGNATURE = 'RCmb';
 export const PROTOCOL_VERSION = 1;
-/** Signature and total length: all that is needed to cut a stream into packets. */
+/** The bytes of the signature and total length, which suffice to split a stream into packets. */
 export const PACKET_PREFIX_LENGTH = 8;
-/** The header is also the shortest packet. */
+/** The length of the full header, which is also the shortest packet that has one. */
 export const HEADER_LENGTH = 2256;
-/** Valkey's header of frequent messages: signature, length, version, zero, type, zero. */
+/** Valkey's light header for frequent messages: signature, length, version, zero, type, zero. */
 export const LIGHT_HEADER_LENGTH = 16;
-/** In the type: a light header. */
+/** The bit of the type field that marks a light header. */
 export const LIGHT_BIT = 0x8000;
 export const IP_FIELD_LENGTH = 46;
 
@@ -44,7 +44,7 @@ export const MessageFlag = {
 
 export const GOSSIP_ENTRY_LENGTH = 104;
 
-/** Relative to the start of a gossip entry. */
+/** The field offsets within a gossip entry. */
 export const GossipOffset = {
   ID: 0,
   PING_SENT: 40,

@@ -1,4 +1,4 @@
-/** How many bytes a message takes on the wire, without making them. */
+/** Computes the length of a message on the wire, without encoding it. */
 import type { BusMessage } from '../bus/message.js';
 import { extensionsLength } from './extensions-codec.js';
 import {

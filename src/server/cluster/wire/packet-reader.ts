@@ -1,4 +1,4 @@
-/** Cuts the byte stream of a bus link into packets, as the reader of Redis does: eight bytes tell the length, then the rest follows. */
+/** Splits the byte stream of a bus link into packets, by the length in the first eight bytes of each. */
 import { asBuffer, type SliceableBuffer } from '../../resp/byte-string.js';
 import {
   HEADER_LENGTH,
@@ -16,17 +16,17 @@ export class PacketReader {
   #buffer: SliceableBuffer = NOTHING;
   #start = 0;
   #end = 0;
-  /** False while #buffer is a chunk of the caller's. */
+  /** False while #buffer is the caller's chunk, which must not be written to. */
   #owned = false;
   #broken = false;
   readonly #takesLight: boolean;
 
-  /** @param takesLight packets with Valkey's light header may come. */
+  /** @param takesLight whether to accept Valkey's light header. */
   constructor(takesLight = false) {
     this.#takesLight = takesLight;
   }
 
-  /** True once the stream turned out to be no bus traffic: the link has to be freed. Nothing more is read then. */
+  /** True after an invalid signature or length. Nothing more is read, and the link must be freed. */
   get broken(): boolean {
     return this.#broken;
   }
@@ -67,7 +67,7 @@ export class PacketReader {
     return packet;
   }
 
-  /** Valkey reads as far as the type before it judges the length. */
+  /** The bytes needed to validate a packet's length. Valkey also needs the type for that. */
   get #prefixLength(): number {
     return this.#takesLight ? LIGHT_HEADER_LENGTH : PACKET_PREFIX_LENGTH;
   }
@@ -83,13 +83,13 @@ export class PacketReader {
   }
 
   /**
-   * A copy of the pending bytes with room for `extra` more: up to twice of what is needed, so that many small chunks cost
-   * little, but no more than the packet asks for. The length a packet claims is never allocated before its bytes are there.
+   * Copies the pending bytes into a buffer with room for `extra` more. It allocates up to twice the needed size, to
+   * make small chunks cheap, but not beyond the packet's declared length. That length is never allocated in advance.
    */
   #withRoomFor(extra: number): SliceableBuffer {
     const needed = this.pendingBytes + extra;
     const claimed = this.pendingBytes < PACKET_PREFIX_LENGTH ? HEADER_LENGTH : this.#claimedLength();
-    // Of its own memory, not of Buffer's pool: packets are views on it.
+    // Avoid Buffer's shared pool, because packets are views of this buffer.
     const copy = asBuffer(Buffer.allocUnsafeSlow(Math.max(needed, Math.min(claimed, needed * 2))));
     this.#buffer.copy(copy, 0, this.#start, this.#end);
     return copy;
