@@ -15,9 +15,9 @@ export interface BlockingRoute {
   readonly ip: string;
   readonly port: number;
   readonly network: Network;
-  /** The other node has left the address that was dialed, which swallows packets now. */
+  /** Whether the other node has left the dialed address, which now drops all packets. */
   readonly isLost?: () => boolean;
-  /** Wraps the delivery of an input to the other side, if a direct call is not enough. */
+  /** Runs an input on the other node. By default, the input is called directly. */
   readonly enter?: (run: () => void) => void;
   /** Advances the waiting node's time. */
   readonly spend: (durationMs: number) => void;
@@ -39,7 +39,10 @@ export function connectBlocking(
 
 type Travelling = Pick<FrameInfo, 'from' | 'to' | 'step' | 'payload'>;
 
-/** Spends the frame's delay. @returns false if it exceeds the timeout, or the frame never arrives. */
+/**
+ * Lets the node wait for the frame's delay.
+ * @returns false if that exceeds the timeout, or the frame never arrives.
+ */
 function mayTravel({ network, spend, isLost }: BlockingRoute, frame: Travelling, timeoutMs: number): boolean {
   const verdict: CombinedVerdict = network.hasRules
     ? network.judge({ ...frame, traffic: 'migration', bytes: 0 })
@@ -59,15 +62,15 @@ class WaitingEnd implements BlockingConnection {
   #received: ByteString = '';
   /** The other side closed. */
   #closed = false;
-  /** The same, while its packets were lost. */
+  /** The other side closed while a fault dropped its packets, so this side has not noticed. */
   #closedUnseen = false;
   /** This side closed. */
   #left = false;
   /** Bytes that did not arrive within the timeout. The kernel has taken them, so it is the next read that fails. */
   #stuck: ByteString = '';
-  /** What a node has sent to itself. It reads that once its command has failed. */
+  /** The bytes that a node has sent to itself. It reads them after its command has failed. */
   #toItself: ByteString = '';
-  /** The bytes that have arrived since the last read, and the most of them. */
+  /** The bytes delivered to the peer since the last readLine(), and the largest such count. */
   #burst = 0;
   #largestBurst = 0;
 
@@ -151,7 +154,7 @@ class WaitingEnd implements BlockingConnection {
     this.#closeFarEnd();
   }
 
-  /** The kernel goes on sending what a closed socket has left, so it arrives if the partition heals in time. */
+  /** Keeps retransmitting the unsent data of the closed socket, which arrives if the partition heals in time. */
   #retransmit(frame: FrameInfo & { readonly payload: ByteString }): void {
     const { network, isLost } = this.#route;
     const lane = new Lane(network, () => {
@@ -159,7 +162,7 @@ class WaitingEnd implements BlockingConnection {
       if (!this.#isBroken && isLost?.() !== true) this.#enter(() => this.#handlers?.onData(frame.payload));
       this.#closeFarEnd();
     });
-    // The last retransmission is due at the limit itself.
+    // The last retransmission is due exactly at ORPHAN_LIMIT_MS.
     const limit = network.clock.scheduleAfter(ORPHAN_LIMIT_MS + (network.hasOwnHosts ? 1 : 0), () => {
       lane.clear();
       this.#closeFarEnd();
@@ -178,7 +181,7 @@ class WaitingEnd implements BlockingConnection {
     else enter(run);
   }
 
-  /** No packet of the other side arrives, so neither does its close. */
+  /** Whether the other side's packets are lost, including its close. */
   get #isSilent(): boolean {
     const { network, from, isLost } = this.#route;
     const frame = { from: this.#listener.host, to: from, step: 'data', payload: '', bytes: 0 } as const;

@@ -10,10 +10,11 @@ export const CONNECT_TIMEOUT_MS = 127_000;
 export const SYN_RETRIES_MS = [1000, 2000, 3000, 4000, 5000, 7000, 11_000, 19_000, 35_000, 67_000];
 
 /**
- * Calls `done` when packets have passed in both directions, which is at once without a fault, or when the attempt has timed out.
- * Whether something listens on the host is for the caller to find out then.
- * @param hasMoved the node has left the machine that the attempt was made to, so healing the partition does not help.
- * @param retries if given, the attempt succeeds only with its next SYN after the heal. Until then, this set has a function that sends one.
+ * Calls `done` when packets have passed in both directions, which is at once without a fault, or when the attempt has
+ * timed out. The caller must then check whether anything listens on the host.
+ * @param hasMoved whether the node has left the dialed machine, so that healing the partition does not help.
+ * @param retries if given, the attempt succeeds only with its next SYN after the heal. Until then, this set has a
+ * function that sends one.
  * @returns a function that gives up, for a client that closes its socket first.
  */
 export function shakeHands(

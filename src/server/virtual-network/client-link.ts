@@ -1,4 +1,7 @@
-/** The connection between one client and a node, over any transport. Replies that a test holds wait here, above its TCP. */
+/**
+ * The connection between one client and a node, over any transport. Replies that a test holds wait here, before they
+ * enter the TCP model.
+ */
 
 import type { Config } from '../config/config.js';
 import type { ClientSession } from '../node/clients/client-session.js';
@@ -13,7 +16,7 @@ import { sendBufferBytes } from './socket-buffers.js';
 import type { Segment } from './tcp-end.js';
 import { keepAliveOfRedis } from './tcp-timeouts.js';
 
-/** The alert that a TLS client sends ahead of its FIN. */
+/** The size of the close_notify alert, which a TLS client sends before its FIN. */
 const CLOSE_NOTIFY_BYTES = 24;
 
 /** A socket, or an in-memory stream. */
@@ -34,16 +37,18 @@ export interface ClientTransport {
   reset(): void;
 }
 
-/** What a new connection gets. `stall`: it is never answered. */
+/** How a new connection is treated. With `stall`, it stays open but is never answered. */
 export type Welcome = 'accept' | 'reset' | 'stall';
 
 /** An interceptor that also decides whether a new connection is accepted. */
 export interface ClientInterceptor extends CommandInterceptor {
-  /** A client connects from that address. With TLS, its handshake is still to come. */
+  /** Called when a client connects, before any TLS handshake. */
   onConnect(address: string): Welcome;
-  /** A client has found the port closed. The operating system does not report those that it refuses itself. */
+  /**
+   * Called when a client finds the port closed, except for refusals by the operating system, which are not reported.
+   */
   onPortClosed(): void;
-  /** It has become a client of the node. */
+  /** Called when the node accepts a client's connection. */
   onAccepted(): void;
 }
 
@@ -53,23 +58,25 @@ export interface ClientHost {
   readonly name: string;
   readonly network: Network;
   readonly isRunning: boolean;
-  /** It is frozen, and deliver() queues its inputs. A relay, which runs while its server is frozen, lacks this. */
+  /**
+   * Whether the process is frozen, so that deliver() queues its inputs. A relay lacks this, because it keeps running.
+   */
   readonly isSuspended?: boolean;
-  /** Changes when the node moves to another machine. Its open connections then swallow packets. */
+  /** Changes when the node moves to another machine. Its open connections then lose all packets. */
   readonly machine?: number;
   readonly interceptor: ClientInterceptor | null;
   readonly connectionInterceptor?: ConnectionInterceptor | undefined;
   readonly node: {
     readonly config: Pick<Config, 'values'>;
-    /** A relay lacks this, and leaves `maxclients` to its server. */
+    /** The node's room for more clients. A relay lacks this, and leaves `maxclients` to its server. */
     readonly clients?: { readonly room: number; countRejection(): void };
   };
-  /** The connection comes from another node, not from a client. */
+  /** Whether this address belongs to another node rather than a client. */
   isPeer(address: string): boolean;
-  /** Of a relay: the server at the other end of a replication link or a Sentinel's link. */
+  /** For a relay: the name of the server at the other end of each replication or Sentinel link. */
   readonly peerNames?: WeakMap<ClientSession, string>;
   acceptClient(connection: ClientConnection): ClientSession;
-  /** Loads the code that a request needs. Call it before the input, which reads the clock. */
+  /** Loads the code that a request needs. Call it before deliver(), because the input reads the clock. */
   warmUp?(request: Uint8Array): void;
   /** Runs an input now, or when the node resumes. */
   deliver(run: () => void, source?: ClientSession | null, bytes?: number): void;
@@ -90,7 +97,9 @@ export function isBlackholed({ network, name }: Pick<ClientHost, 'network' | 'na
   return network.dropsClientPackets(CLIENTS, name) || network.dropsClientPackets(name, CLIENTS);
 }
 
-/** Asks the faults about a new connection. Call it once for each, within an input of the cluster. */
+/**
+ * Decides how the active faults treat a new connection. Call it once per connection, within an input of the cluster.
+ */
 export function welcomeOf(process: ClientHost, address: string): Welcome {
   if (!process.isRunning) return 'reset';
   return process.isPeer(address) ? 'accept' : (process.interceptor?.onConnect(address) ?? 'accept');
@@ -100,7 +109,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly tls: boolean;
-  /** They have reached the node's machine, and its process has not read them. */
+  /** The bytes that have reached the node's machine, but that its process has not read. */
   unreadBytes = 0;
   readonly #process: ClientHost;
   readonly #transport: ClientTransport;
@@ -110,7 +119,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
   readonly #tcp: ClientTcp;
   #held: Lane | null = null;
   #undeliveredBytes = 0;
-  /** Of those that have reached the client. */
+  /** The size of the largest write that has reached the client. */
   #largestWrite = 0;
   #isClientGone = false;
   /** The transport has ended. */
@@ -159,19 +168,21 @@ export class ClientLink implements ClientConnection, TcpOwner {
     return this.#transport.certificateNames;
   }
 
-  /** Includes the bytes that faults keep back, except those that the kernel has taken into its send buffer. */
+  /**
+   * The node's unsent bytes. This includes those that faults hold back, unless they fit in the kernel's send buffer.
+   */
   get pendingBytes(): number {
     const { pendingBytes } = this.#transport;
     const inKernel = pendingBytes > 0 ? 0 : sendBufferBytes(this.#largestWrite);
     return pendingBytes + (this.#held?.heldBytes ?? 0) + Math.max(0, this.#tcp.node.queuedBytes - inKernel);
   }
 
-  /** Of all that the node has written: what faults still hold or have lost, and what came after the client had closed. */
+  /** The written bytes that the client has not received: held or lost by a fault, or sent after the client closed. */
   get undeliveredBytes(): number {
     return this.#undeliveredBytes;
   }
 
-  /** The node has closed the connection, and a partition or a lost machine keeps that from the client. */
+  /** The node has closed the connection, and a partition or a lost machine hides the close from the client. */
   get isCutOff(): boolean {
     if (this.isLost || (this.#tcp.isDisturbed && this.#tcp.node.state !== 'open')) return true;
     return this.#held?.isEmpty === false && this.#held.heldBytes === 0;
@@ -190,7 +201,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
     return this.#session?.libName ?? '';
   }
 
-  // From the client
+  // Input from the client
 
   receive(chunk: Uint8Array): void {
     this.#tcp.fromClient(chunk);
@@ -219,7 +230,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
     this.#tcp.closeByClient();
   }
 
-  // From the node
+  // Output from the node
 
   write(bytes: ByteString | Uint8Array, mark?: object): void {
     this.#undeliveredBytes += bytes.length;
@@ -233,12 +244,12 @@ export class ClientLink implements ClientConnection, TcpOwner {
   destroy(): void {
     const { isRunning, network } = this.#process;
     const { node } = this.#tcp;
-    // Replies that the test holds or delays die with their node.
+    // Replies that the test holds or delays are lost when their node dies.
     if (!isRunning) this.#held?.dropData(() => true);
     if (node.state === 'open') node.truncate(sendBufferBytes(this.#largestWrite));
     // The kernel resets a connection whose process dies with unread data.
     const resets = !isRunning && !network.isStopping && this.unreadBytes > 0;
-    // What is left belongs to the kernel, unless an earlier reply still waits for room.
+    // The kernel still sends the queued bytes, unless an earlier reply is waiting for room in the transport.
     const flushes = node.queuedBytes > 0 && this.#transport.pendingBytes === 0;
     this.#close(resets ? 'reset' : flushes ? 'end' : 'destroy');
   }
@@ -247,7 +258,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
     this.#close('reset');
   }
 
-  // From TCP
+  // Called by the TCP model (client-tcp.ts)
 
   toClient(bytes: ByteString | Uint8Array): void {
     if (!this.#isClientGone) this.#undeliveredBytes -= bytes.length;
@@ -280,7 +291,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
     return this.#session?.isStalled ?? true;
   }
 
-  /** A fault keeps the client's FIN from the node, or the node's FIN from the client. What the test holds back does not. */
+  /** Whether a fault delays the client's FIN or the node's answer to it. Replies that the test holds do not count. */
   get #answersLate(): boolean {
     if (this.isOurs) return false;
     const isReleased = this.#held?.isEmpty === false && this.#held.heldBytes === 0;
@@ -297,19 +308,19 @@ export class ClientLink implements ClientConnection, TcpOwner {
     if (!this.#holdsCloseForPeer(how) && !this.#holds('close', how)) this.#tcp.closeByNode(how);
   }
 
-  /** Keeps a marked reply for as long as the rules say, and whatever follows it. */
+  /** Holds a marked reply, and all output after it, as long as the rules say. @returns false if it can be sent now. */
   #holds(step: 'data' | 'close', payload: ByteString | Uint8Array, mark?: object): boolean {
     if ((mark === undefined && this.#held?.isEmpty !== false) || this.isOurs) return false;
     const { network, name } = this.#process;
     const bytes = step === 'data' ? payload.length : 0;
-    // It has not left the node, so it crosses no partition.
+    // A held reply has not left the node, so its frame goes from the node to itself and crosses no partition.
     const frame: FrameInfo = { from: name, to: name, traffic: 'clients', step, payload, bytes, mark };
     return !Lane.admits(network, this.#held, frame, (verdict) =>
       this.#lane.push(frame, network.clock.nowMs(), verdict),
     );
   }
 
-  /** A real server does not learn of its peer's close, or death, through a partition. */
+  /** Holds back the close while a partition separates two real servers, so that the peer does not notice it. */
   #holdsCloseForPeer(payload: Closing): boolean {
     const { network, name: from, peerNames } = this.#process;
     const to = this.#session === null ? undefined : peerNames?.get(this.#session);
@@ -328,7 +339,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
     return this.#held;
   }
 
-  /** The node has read up to the client's FIN. Its own follows its replies, except those that the test holds back. */
+  /** Answers the client's FIN. The node sends its replies, except those that the test holds, and then its own FIN. */
   #answerHalfClose(): void {
     if (this.#session?.onHalfClose?.() === true) return;
     const isStalled = this.#isStalled;

@@ -1,6 +1,6 @@
 /**
- * Both kernels of a client's connection. They run beside the node, and the client's socket only carries what the client's end
- * reads and writes. A healthy connection bypasses them, and has no timer.
+ * Models the TCP stacks at both ends of a client's connection. Both run beside the node, and the client's socket only
+ * carries what the client's end reads and writes. A healthy connection bypasses them, and has no timer.
  */
 import type { Timer } from '../time/clock.js';
 import { CLIENTS, type HostId } from './frames.js';
@@ -10,35 +10,38 @@ import { receiveWindowBytes } from './socket-buffers.js';
 import { NEVER, type Segment, TcpEnd, type TcpError } from './tcp-end.js';
 import type { KeepAlive } from './tcp-timeouts.js';
 
-/** What the bytes of a connection do not show, and only the client's process knows. */
+/** The state of a client's socket that only the client's process knows. */
 export interface ClientSocket {
   readonly keepAlive: KeepAlive | null;
-  /** Null while the program has the socket, also after end(). */
+  /** How the program has closed the socket; null while it has not, even after end(). */
   readonly closure: 'close' | 'reset' | null;
-  /** It stays open when it has read the node's FIN. */
+  /** Whether the socket stays open after it has read the node's FIN. */
   readonly allowsHalfOpen?: boolean;
-  /** The node's receive window has grown with it. */
+  /** The client's largest write, from which the node's receive window is computed. */
   readonly largestWrite?: number;
-  /** The steady time of its last read, where a reply takes time to arrive. */
+  /** When the client last read data, on the steady clock. It is set where replies take time to arrive. */
   readonly readAtMs?: number;
   /** Ends the socket with ETIMEDOUT. */
   timeOut(): void;
-  /** Data of the client may have been acknowledged, or have begun to wait. */
+  /** Called when the client's data may have been acknowledged, or may have begun to wait. */
   onProgress(client: TcpEnd): void;
 }
 
-/** Undefined for a real socket that no router has seen. A socket that is found may call `tcp.update()` when it changes. */
+/**
+ * Finds the client's socket; undefined for a real one that no router has seen. The socket may call `tcp.update()` when
+ * it changes.
+ */
 export type FindSocket = (tcp: ClientTcp) => ClientSocket | undefined;
 
 export type Closing = 'end' | 'destroy' | 'reset';
 
-/** The programs at the two ends. */
+/** The client and the node, as the TCP model sees them. */
 export interface TcpOwner {
-  /** Partitions from clients do not apply to it. */
+  /** Whether the peer is another server, to which partitions between node and clients do not apply. */
   readonly isOurs: boolean;
   /** The node has left the machine that the connection was made to. */
   readonly isLost: boolean;
-  /** What a frozen node has been given. */
+  /** The bytes that a frozen node has received but not read. */
   readonly unreadBytes: number;
   toNode(segment: Segment): void;
   toClient(bytes: NonNullable<Segment>): void;
@@ -56,21 +59,27 @@ interface TcpHost {
 export class ClientTcp {
   readonly client: TcpEnd;
   readonly node: TcpEnd;
-  /** Segments pass through the two ends, because a fault is active or has left something behind. */
+  /** Whether segments pass through the TCP model, because a fault is active or its effects remain. */
   isDisturbed = false;
   readonly #host: TcpHost;
   readonly #owner: TcpOwner;
   readonly #findSocket: FindSocket | undefined;
   readonly #keepAliveOfNode: KeepAlive | null;
-  /** The first lost segment of each end. It is a hit of the partition, and keeps the end's place in the order of a heal. */
+  /**
+   * The first lost segment of each end. It counts as a hit of the partition, and fixes the order in which ends
+   * retransmit after the heal.
+   */
   readonly #lost = new Map<TcpEnd, Lane>();
   #socket: ClientSocket | undefined;
   #closing: Closing = 'end';
   #hasClientEnded = false;
   #isCarrierClosed = false;
-  /** The process switches keep-alive on, so a connection in the queue of a frozen one has none. */
+  /**
+   * Whether the node has accepted the connection. Only then does it turn on keep-alive, so a frozen node has none for
+   * new connections.
+   */
   #isAccepted = false;
-  /** The node's FIN has arrived, and only the client's keep-alive is left. */
+  /** The node has closed, but the client keeps its socket half open. Only the client's keep-alive still runs. */
   #isOutlived = false;
   #isOver = false;
   #timer: Timer | null = null;
@@ -95,7 +104,7 @@ export class ClientTcp {
     this.node = new TcpEnd(clock, {
       room: () => this.#roomOfNode,
       onSegment: (segment) => this.#onSegmentOfClient(segment),
-      // The node may be in the middle of the write that has caused it.
+      // Deferred, because the node may be in the middle of the write that caused the error.
       onError: () => clock.scheduleAfter(0, () => owner.breakNode()),
       onLost: (segment) => this.#onLost(this.node, segment),
     });
@@ -110,12 +119,14 @@ export class ClientTcp {
     return this.#socket;
   }
 
-  /** Call it when a fault begins or ends, and when the client's socket has changed. */
+  /**
+   * Updates which directions are cut. Call it when a fault begins or ends, and when the client's socket has changed.
+   */
   readonly update = (): void => {
     if (this.#isOutlived && this.socket?.closure) this.#stop();
     if (this.#isOver) return;
     this.#isAccepted ||= this.#host.isSuspended !== true;
-    // After end(), the carrier does not show that the client has closed its socket too.
+    // After end(), the transport does not show that the client has also closed its socket.
     if (this.#hasClientEnded && !this.#isCarrierClosed && this.socket?.closure)
       this.#owner.closeClient('destroy');
     const { network, name } = this.#host;
@@ -197,7 +208,10 @@ export class ClientTcp {
     });
   }
 
-  /** Data go first if a reset from the other end would discard them. */
+  /**
+   * Retransmits at both ends now. A closed node goes first, because the client's segment would cause a reset that
+   * discards its data.
+   */
   retransmitNow(): void {
     const { client, node } = this;
     this.#act(() => {
@@ -211,7 +225,7 @@ export class ClientTcp {
     return this.#timer !== null;
   }
 
-  /** The Unix ms of a retransmission that will get through. */
+  /** When the next retransmission will get through, in Unix ms; infinite if none will. */
   get nextArrivalMs(): number {
     const arrives = [this.client, this.node].some((end) => end.isWaiting && !end.isCut && !end.peer.isCut);
     return arrives ? (this.#timer?.dueAtMs ?? NEVER) : NEVER;
@@ -231,14 +245,15 @@ export class ClientTcp {
     this.node.onHeard();
   }
 
-  /** Every step of the two ends runs through here. */
+  /** Runs a step of the TCP model: brings both ends up to date first, and sets the timer afterwards. */
   #act(step: () => void): void {
     if (this.#isOver) return;
     const wasHealthy = !this.isDisturbed;
     this.#setDisturbed(true);
     const { client, node, socket } = this;
     if (wasHealthy && socket?.readAtMs !== undefined) client.onHeard(socket.readAtMs);
-    // Without its keep-alive, a client that has missed the node's close might never find out. So then nobody gives up.
+    // If the client's socket is unknown, so is its keep-alive, and it might never notice the node's close. Then neither
+    // end gives up.
     client.givesUp = node.givesUp = socket !== undefined;
     if (socket !== undefined) {
       client.catchUp();

@@ -5,7 +5,9 @@ import { Lane, type LaneNetwork } from './lane.js';
 import { LOOPBACK_IP } from './own-host.js';
 import { BUFFER_BYTES, sendBufferBytes } from './socket-buffers.js';
 
-/** Frames are handed over as they are: bus messages, byte strings or byte arrays. */
+/**
+ * The events of one end of a connection. Payloads are not encoded: they are bus messages, byte strings or byte arrays.
+ */
 export interface ConnectionHandlers {
   /** This end never reconnects by itself, so connecting needs no time beyond the latency. */
   readonly connectsAtOnce?: boolean;
@@ -27,11 +29,11 @@ export interface ConnectionEnd {
   readonly localPort: number;
   readonly peerPort: number;
   readonly peerHost: HostId;
-  /** Frames sent before the connect are kept and follow it. Ignored on a closed end. */
+  /** Sends a frame, or queues it until the connection is open. Does nothing on a closed end. */
   send(payload: unknown, bytes: number): void;
   /** Bytes sent that have not left because the connection is not open yet, is held or is lost. */
   readonly pendingBytes: number;
-  /** Bytes that were sent to a MIGRATE after it had given up. */
+  /** The reply bytes that were sent after the peer's MIGRATE had given up. */
   readonly undeliveredBytes?: number;
   close(): void;
 }
@@ -39,7 +41,7 @@ export interface ConnectionEnd {
 export interface Listener {
   readonly host: HostId;
   readonly traffic: Traffic;
-  /** Its process is frozen or has paused its clients, and so answers no write. */
+  /** Whether the listening process is frozen or has paused its clients, and so answers no write. */
   isSilent?(): boolean;
   /** @returns the handlers of the accepted end, or null to refuse. */
   accept(end: ConnectionEnd): ConnectionHandlers | null;
@@ -83,7 +85,7 @@ export class Connection {
   readonly serverIp: string;
   readonly serverPort: number;
   readonly client: End;
-  /** Connections are numbered as they are opened. */
+  /** The connection's sequence number, in the order of opening. */
   number = 0;
   /** Indexes in the connection lists of both hosts; -1 if not listed. */
   clientPlace = -1;
@@ -123,12 +125,12 @@ export class Connection {
     return end;
   }
 
-  /** A host that dials its loopback address reaches itself there, and not at the address that others know. */
+  /** The server's IP as both ends see it. A host that dials itself over loopback sees the loopback address. */
   get reachedIp(): string {
     return this.network.hasOwnHosts && this.clientIp === LOOPBACK_IP ? LOOPBACK_IP : this.serverIp;
   }
 
-  /** Its first frame has not arrived yet. */
+  /** Whether the connect frame has yet to reach the server's host. */
   get isUnanswered(): boolean {
     return this.#server === null;
   }
@@ -147,7 +149,7 @@ export class Connection {
     if (this.serverHost === host) this.#server?.dropBlocked();
   }
 
-  /** Breaks the connection when one of its ends is that host's. */
+  /** Breaks the connection if one of its ends is on this host. */
   breakOf(host: HostId): void {
     if (this.clientHost !== host && this.serverHost !== host) return;
     for (const end of [this.client, this.#server]) end?.receive(CLOSE);
@@ -168,7 +170,7 @@ export class Connection {
     return (isClient ? this.#server : this.client)?.hasWaitingFrames === true;
   }
 
-  /** A frame arrived at the end opposite to where it was sent. */
+  /** Delivers a frame to the other end. */
   deliver(fromClient: boolean, frame: Frame, info: FrameInfo | null): void {
     if (this.isLost) return;
     if (info !== null) this.network.tell(info, 'delivered');
@@ -203,15 +205,15 @@ class End implements ConnectionEnd {
   #handlers: ConnectionHandlers | null;
   isOpen = false;
   closed = false;
-  /** Frames from before the connection was open. */
+  /** The frames that were sent before the connection was open. */
   #early: Frame[] | null = null;
   /** Frames that the rules hold or delay, and those behind them. */
   #lane: Lane | null = null;
-  /** On the steady clock. */
+  /** When the latest frame is due, on the steady clock. */
   #lastDueMs = 0;
-  /** Of those that have arrived at the other end. */
+  /** The size of this end's largest write that has arrived. */
   largestWrite = 0;
-  /** Sent to an address that swallows packets, and so never acknowledged. */
+  /** The bytes sent to an address that drops all packets. They are never acknowledged. */
   #lostBytes = 0;
 
   constructor(connection: Connection, isClient: boolean, handlers: ConnectionHandlers | null) {
@@ -247,7 +249,7 @@ class End implements ConnectionEnd {
   get pendingBytes(): number {
     let bytes = (this.#lane?.heldBytes ?? 0) + (this.#connection.opposite(this.#isClient)?.excessBytes ?? 0);
     if (this.#early !== null) for (const frame of this.#early) bytes += frame.bytes;
-    // A rule may be holding the same bytes.
+    // Take the maximum, not the sum, because a rule may be holding the lost bytes too.
     return Math.max(bytes, this.#lostBytes - sendBufferBytes(this.largestWrite));
   }
 
@@ -264,8 +266,9 @@ class End implements ConnectionEnd {
   }
 
   /**
-   * A node that gives up a bus link behind a partition opens a new one. After the heal, that one usually arrives before the kernel's
-   * next retransmission, and makes the peer close the old link. So the Pub/Sub messages and the news of CLUSTER FORGET on it are lost.
+   * Closes this end. A node that closes a bus link during a partition opens a new one. After the heal, the new link
+   * usually arrives before the kernel's next retransmission, and makes the peer close the old link. So the Pub/Sub
+   * messages and the news of CLUSTER FORGET on the old link are lost.
    */
   close(): void {
     const { traffic, network } = this.#connection;
@@ -277,7 +280,8 @@ class End implements ConnectionEnd {
   #close(): void {
     if (this.closed) return;
     this.closed = true;
-    // A listener may answer and close while it accepts, as at `maxclients`. Both then follow the accept.
+    // A listener may answer and close while it accepts, as at `maxclients`. Its reply and its close are then sent after
+    // the accept frame.
     this.#early = this.#isClient || this.isOpen ? null : [...(this.#early ?? []), CLOSE];
     this.#connection.opposite(this.#isClient)?.dropExcess?.();
     if (this.#lane !== null) this.#leaveToKernel(this.#lane);
@@ -285,14 +289,15 @@ class End implements ConnectionEnd {
     this.#connection.onEndClosed();
   }
 
-  /** For a bus link that is given up after use: see lazy-links.ts. */
+  /** Removes the connection from the network without closing it, when lazy-links.ts releases a bus link. */
   forget(): void {
     this.#connection.network.forget(this.#connection);
   }
 
   /**
-   * Its process has died, and with it the part of a stream that a lag or a hold kept from leaving. What only a partition holds is
-   * the kernel's, which goes on retransmitting it. Delayed bus messages stand for packets on their way, and arrive too.
+   * Closes this end because its process has died. Stream data that a lag or a hold kept from leaving is lost. The
+   * kernel keeps retransmitting data that only a partition holds. Delayed bus messages count as packets in flight, and
+   * also arrive.
    */
   abort(): void {
     const { traffic, network } = this.#connection;
@@ -305,14 +310,13 @@ class End implements ConnectionEnd {
     this.#lane?.dropData((frame) => this.#connection.network.isCut(frame));
   }
 
-  /** The connection was accepted here. */
+  /** Opens the server's end, after the listener has accepted the connection. */
   open(handlers: ConnectionHandlers): void {
     this.#handlers = handlers;
     this.push(ACCEPT);
     this.#flush();
   }
 
-  /** Refuses the connection. */
   refuse(): void {
     this.closed = true;
     this.push(CLOSE);
@@ -324,7 +328,7 @@ class End implements ConnectionEnd {
       this.push(CLOSE);
       return;
     }
-    // Redis sends what its connect handler queues first, then what waited for the connect.
+    // As in Redis, what the connect handler sends goes before the frames that waited for the connection.
     const early = this.#early;
     this.#early = null;
     this.isOpen = true;
@@ -394,13 +398,14 @@ class End implements ConnectionEnd {
     else clock.schedule(dueMs, deliver);
   }
 
-  /** When it arrives if no rule delays it. */
+  /** When a frame arrives if no rule delays it. */
   #earliestOf(frame: Frame): number {
     const { clock, latencyMs } = this.#connection.network;
     const isSlow = frame.step === 'connect' && this.handlers?.connectsAtOnce !== true;
     const ownMs = isSlow ? Math.max(latencyMs, MIN_CONNECT_MS) : latencyMs;
     const steadyMs = clock.steadyMs();
-    // Stored only when needed: each stored time is a heap object, and large clusters have a million connections.
+    // The time is stored only when needed: each stored time is a heap object, and large clusters have a million
+    // connections.
     if (ownMs > 0) this.#lastDueMs = Math.max(steadyMs + ownMs, this.#lastDueMs);
     return clock.nowMs() + Math.max(0, this.#lastDueMs - steadyMs);
   }

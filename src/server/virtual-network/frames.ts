@@ -2,27 +2,27 @@
 import type { BusMessage } from '../cluster/bus/message.js';
 import { HELLO_CHANNEL } from '../replication/primary-side.js';
 
-/** Who sends or receives: a node's process, by a name that survives its restarts. */
+/** The name of a node's process, which survives its restarts. */
 export type HostId = string;
 
-/** What a connection carries. Rules can tell bus traffic from the links between masters and replicas from what MIGRATE sends, and from clients. */
+/** What a connection carries, so that rules can select it. 'migration' is the traffic of MIGRATE. */
 export type Traffic = 'bus' | 'replication' | 'migration' | 'clients';
 
-/** The host that all clients are: they come from outside. */
+/** The one host that stands for all clients. */
 export const CLIENTS: HostId = 'clients';
 
 export interface FrameInfo {
   readonly from: HostId;
   readonly to: HostId;
   readonly traffic: Traffic;
-  /** It belongs to a module's query or an atomic slot migration, which count as 'replication' traffic. */
+  /** The frame belongs to a module's query or an atomic slot migration, which count as 'replication' traffic. */
   readonly isBetweenShards?: boolean;
   /** 'data' frames carry a message or bytes; the others open and close a connection. */
   readonly step: 'connect' | 'accept' | 'data' | 'close';
   /** The bus message or the bytes; undefined for other steps. */
   readonly payload: unknown;
   readonly bytes: number;
-  /** Of a reply to a client: by this rules know it. */
+  /** The token by which rules recognize a particular reply to a client. */
   readonly mark?: object | undefined;
 }
 
@@ -33,7 +33,7 @@ export function headOf(frame: FrameInfo, bytes: number): FrameInfo | null {
   return isStream && bytes > 0 ? { ...frame, payload: payload.slice(0, bytes), bytes } : null;
 }
 
-/** Holds the hellos of thirty Sentinels. */
+/** The largest frame that is checked for a Sentinel's hello. The hellos of thirty Sentinels fit in it. */
 const MAX_HELLO_FRAME_BYTES = 8192;
 
 export function isSentinelHello({ traffic, payload, bytes }: FrameInfo): boolean {
@@ -41,7 +41,10 @@ export function isSentinelHello({ traffic, payload, bytes }: FrameInfo): boolean
   return typeof payload === 'string' && payload.includes(HELLO_CHANNEL);
 }
 
-/** A bus message whose news later heartbeats may not repeat: a Pub/Sub message, or the ban of a forgotten node, which expires. */
+/**
+ * Whether a bus message carries something that later heartbeats may not repeat: a Pub/Sub message, or a blacklist entry
+ * of CLUSTER FORGET, which expires.
+ */
 export function hasFleetingNews({ traffic, payload }: FrameInfo): boolean {
   const message = traffic === 'bus' ? (payload as BusMessage | undefined) : undefined;
   if (message?.type === 'ping' || message?.type === 'pong' || message?.type === 'meet')
@@ -49,13 +52,18 @@ export function hasFleetingNews({ traffic, payload }: FrameInfo): boolean {
   return message?.type === 'publish' || message?.type === 'publishshard';
 }
 
-/** What happens to a frame. `hold` keeps it, and all that follows on its direction, until the rules change: a cut cable on which TCP keeps trying. */
+/**
+ * What a rule does with a frame. `hold` keeps it and all later frames in that direction until the rules change, like a
+ * cut cable on which TCP keeps retrying.
+ */
 export type Verdict = 'pass' | 'drop' | 'hold' | { readonly delayMs: number };
 
-/** Asked once for each frame; one that holds is asked again whenever the rules change. A frame is the same object each time. */
+/**
+ * Decides the fate of each frame. For a held frame it is called again, with the same object, whenever the rules change.
+ */
 export type Rule = (frame: FrameInfo) => Verdict;
 
-/** A delay, for as long as the rule that wants it is in force. */
+/** A delay, which applies as long as its rule is in force. */
 export interface DelayingRule {
   readonly rule: Rule;
   readonly delayMs: number;

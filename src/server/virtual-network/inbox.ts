@@ -16,15 +16,20 @@ export interface Input {
   readonly bytes: number;
 }
 
-/** One turn reads at most this much from a client (PROTO_IOBUF_LEN). The bus is read until it is empty. */
+/**
+ * One turn of the event loop reads at most this much from a client (PROTO_IOBUF_LEN). The bus is read until it is
+ * empty.
+ */
 const READ_BYTES = 16_384;
 
-/** What sockets take for a process that does not read: measured on the loopback of Linux with its default limits. */
+/**
+ * The bytes that the kernel buffers for a process that does not read, measured on Linux loopback with default limits.
+ */
 const SOCKET_BYTES = 3_900_000;
 
 export class Inbox {
   #inputs = new Deque<Input>();
-  /** Connections that were opened meanwhile. */
+  /** The connections that were opened during the pause. */
   readonly #fresh = new Set<Source>();
   readonly #bytes = new Map<Source, number>();
 
@@ -62,7 +67,7 @@ export class Inbox {
     this.#bytes.clear();
   }
 
-  /** Bytes that the sender still has, as no socket takes them. */
+  /** The bytes that do not fit in the socket buffers, and so stay with the sender. */
   excessOf(source: Source): number {
     return Math.max(0, (this.#bytes.get(source) ?? 0) - SOCKET_BYTES);
   }
@@ -99,7 +104,7 @@ export class Inbox {
       const turn = (this.#fresh.has(source) ? 2 : 1) + (kind === 'bus' ? 0 : Math.floor(before / READ_BYTES));
       return { input, turn, place: places.get(source) ?? index };
     });
-    // Infinity - Infinity is no number.
+    // Equal places are handled separately, because Infinity - Infinity is NaN.
     ranked.sort(
       (one, other) => one.turn - other.turn || (one.place === other.place ? 0 : one.place - other.place),
     );

@@ -1,4 +1,7 @@
-/** One direction of a connection on which rules hold or delay something: frames wait here in the order they were sent, as on TCP, where nothing overtakes. */
+/**
+ * The queue for one direction of a connection on which rules hold or delay frames. As in TCP, no frame overtakes
+ * another.
+ */
 import type { Clock, Timer } from '../time/clock.js';
 import {
   type CombinedVerdict,
@@ -28,19 +31,22 @@ export interface WaitingFrame {
   readonly sentAtMs: number;
   /** Virtual time of its arrival; null while it is held. */
   readonly dueAtMs: number | null;
-  /** Delivers it now, after all earlier frames of its connection. Does nothing if it is no longer in flight. */
+  /** Delivers the frame now, after all earlier frames of its connection. Does nothing if it is no longer in flight. */
   deliver(): void;
-  /** Drops it, so that later frames can continue. @returns false if it is no longer in flight. */
+  /** Drops the frame, so that later frames can continue. @returns false if it is no longer in flight. */
   drop(): boolean;
 }
 
-/** A linked list, so that no operation on one frame costs more when many wait. The frames with a due time come first. */
+/**
+ * The frames form a linked list, so that no operation on one frame costs more when many wait. The frames with a due
+ * time come first.
+ */
 export class Lane {
   readonly #network: LaneNetwork;
   readonly #deliver: (frame: FrameInfo) => void;
   #first: Entry | null = null;
   #last: Entry | null = null;
-  /** This frame and all behind it have no due time. */
+  /** The first held frame. Neither it nor any later frame has a due time. */
   #firstHeld: Entry | null = null;
   #heldBytes = 0;
   #timer: Timer | null = null;
@@ -49,7 +55,7 @@ export class Lane {
   /** When the kernel gives up the data of a socket that was closed behind a partition, on the steady clock. */
   #givesUpAtMs: number | null = null;
   #hasPeerSent: (() => boolean) | undefined;
-  /** Set between the heal and the next retransmission of that data. */
+  /** The timer for the next retransmission of a closed socket's data, after the partition has healed. */
   #retransmission: Timer | null = null;
 
   constructor(network: LaneNetwork, deliver: (frame: FrameInfo) => void) {
@@ -80,7 +86,7 @@ export class Lane {
     return this.#first === null;
   }
 
-  /** Oldest first. */
+  /** The waiting frames, oldest first. */
   get waiting(): Iterable<WaitingFrame> {
     return entriesFrom(this.#first);
   }
@@ -130,7 +136,7 @@ export class Lane {
     this.#arm();
   }
 
-  /** The clock was shifted. */
+  /** Moves all timestamps after a shift of the clock. */
   shiftTime(byMs: number): void {
     for (const entry of entriesFrom(this.#first)) {
       entry.sentAtMs += byMs;
@@ -139,23 +145,23 @@ export class Lane {
     }
   }
 
-  /** When the last frame arrives, if the lane waits for a heartbeat; otherwise 0. */
+  /** When the last frame arrives, if the first one is a Sentinel's hello; otherwise 0. */
   get heartbeatsArriveAtMs(): number {
     return this.#timer !== null && this.#waitsForHeartbeat ? (this.#last?.dueAtMs ?? 0) : 0;
   }
 
-  /** Idle time was skipped, and the clock has postponed the heartbeats. */
+  /** Follows a skip of idle time, which has postponed the lane's timer if that is a heartbeat. */
   onSkipped(durationMs: number): void {
     if (this.#timer !== null && this.#waitsForHeartbeat) this.shiftTime(durationMs);
   }
 
-  /** What waits here never arrives. */
+  /** Discards all waiting frames. */
   clear(): void {
     for (const entry of entriesFrom(this.#first)) this.#remove(entry);
     this.#arm();
   }
 
-  /** The sender has died, and with it the data from the first frame that it still had. Its close still arrives. */
+  /** Drops the first data frame that `isUnsent` selects, and all data after it. A close frame still arrives. */
   dropData(isUnsent: (frame: FrameInfo) => boolean): void {
     const data = [...entriesFrom(this.#first)].filter(
       ({ frame, forced }) => frame.step === 'data' && !forced,
@@ -168,7 +174,7 @@ export class Lane {
     this.release();
   }
 
-  /** The sender has closed the connection and freed its output buffer. Only what its kernel has taken is left. */
+  /** Drops the held data beyond the kernel's send buffer, because the sender has closed and freed its output buffer. */
   dropExcess(bufferBytes: number): void {
     if (this.#heldBytes <= bufferBytes) return;
     const taken = new Set<FrameInfo>();
@@ -188,9 +194,10 @@ export class Lane {
   }
 
   /**
-   * The sender has closed its socket behind a partition, so its kernel retransmits the data only for a while. The close arrives even
-   * after that: it stands for the reset that answers the peer's next heartbeat.
-   * @param hasPeerSent whether the peer has blocked data too, which resets a closed socket. Left out: the data arrives at the heal.
+   * The sender has closed its socket behind a partition, so its kernel retransmits the data only for a while. The close
+   * frame arrives even after that, and stands for the reset that answers the peer's next heartbeat.
+   * @param hasPeerSent whether the peer has blocked data too, which resets a closed socket. If it is omitted, the data
+   * arrives at the heal.
    */
   orphan(hasPeerSent?: () => boolean): void {
     if (this.#first === null) return;
@@ -199,7 +206,10 @@ export class Lane {
     this.#givesUpAtMs = clock.steadyMs() + ORPHAN_LIMIT_MS - (clock.nowMs() - this.#first.sentAtMs);
   }
 
-  /** It needs no timer, because nothing can arrive before the rules change. */
+  /**
+   * Decides whether a closed socket's data is dropped or retransmitted. This needs no timer, because nothing can arrive
+   * before the rules change.
+   */
   #expireOrphan(): void {
     if (this.#givesUpAtMs === null || this.#first === null) return;
     const leftMs = this.#givesUpAtMs - this.#network.clock.steadyMs();
@@ -244,11 +254,12 @@ export class Lane {
     return true;
   }
 
-  /** @param entry the first held one. */
+  /** Applies the rules to `entry`, which must be the first held frame. */
   #judge(entry: Entry, given: CombinedVerdict | null): void {
     if (this.#retransmission !== null) return;
     const verdict = given ?? this.#network.judge(entry.frame);
-    // A rule calls functions of the test, which may end faults and so judge the frame themselves.
+    // Check `#firstHeld` again: a rule can call the test's code, which may end a fault and so have this frame judged
+    // already.
     if (verdict === 'hold' || this.#firstHeld !== entry) return;
     if (verdict === 'drop') {
       this.#remove(entry);
@@ -331,7 +342,8 @@ export class Lane {
       this.#timer = null;
       this.#drain();
     };
-    // With a lag of a second or more, some hello is always in flight. As an event it would end every skip of idle time.
+    // A Sentinel's hello counts as a heartbeat. With a lag of a second or more, one is always in flight, and would end
+    // every skip of idle time.
     this.#waitsForHeartbeat = isSentinelHello((this.#first as Entry).frame);
     this.#timer = this.#waitsForHeartbeat
       ? clock.scheduleHeartbeat(dueAtMs, run)
@@ -339,7 +351,7 @@ export class Lane {
   }
 }
 
-/** The caller may remove the entry that it has just got. @param end is left out. */
+/** Yields the entries from `first` up to, but excluding, `end`. The caller may remove the current one. */
 function* entriesFrom(first: Entry | null, end: Entry | null = null): Generator<Entry> {
   for (let entry = first; entry !== null && entry !== end; ) {
     const next: Entry | null = entry.next;
@@ -354,9 +366,9 @@ class Entry implements WaitingFrame {
   frame: FrameInfo;
   sentAtMs: number;
   readonly latencyMs: number;
-  /** When it arrives if nothing delays it; counts from the moment at which it was let go. */
+  /** When the frame arrives if nothing delays it. For a held frame, this is computed again on release. */
   earliestMs: number;
-  /** The test delivered it explicitly. */
+  /** The test delivered the frame explicitly. */
   forced = false;
   delays: readonly DelayingRule[] = NO_DELAYS;
   dueAtMs: number | null = null;

@@ -13,12 +13,15 @@ export interface Member {
 
 type LinkEnds = readonly [outbound: ProcessBusLink, inbound: ProcessBusLink];
 
-/** Up to this many nodes keep their links. More give each link up after use, because links would take most of their memory. */
+/**
+ * Clusters of up to this many nodes keep their links. Larger ones release each link after use, because links would take
+ * most of their memory.
+ */
 const FEW_NODES = 64;
-/** Before any cron tick of the same millisecond can send something. */
+/** The timer rank that runs before all cron ticks of the same millisecond. */
 const BEFORE_ALL_TICKS = -1;
 
-/** Connects all of them with each other, in both directions. All are running, and know each other. */
+/** Links all members with each other, in both directions. They must be running and know each other. */
 export function joinMembers(members: readonly Member[]): void {
   const byId = new Map(members.map((member) => [member.state.myself.id, member]));
   const network = members[0]?.process.network;
@@ -36,7 +39,10 @@ export function joinMembers(members: readonly Member[]): void {
   }
 }
 
-/** `subject` is what `from` knows of `to`, and `caller` is the reverse. */
+/**
+ * Creates the link from `from` to `to`. `subject` is the entry for `to` in the table of `from`, and `caller` the
+ * reverse.
+ */
 function makeLink(from: Member, to: Member, subject: ClusterNode, caller: ClusterNode): LinkEnds | null {
   const ends = from.process.joinBus(to.process);
   if (ends === null) return null;
@@ -45,7 +51,9 @@ function makeLink(from: Member, to: Member, subject: ClusterNode, caller: Cluste
   return ends;
 }
 
-/** @returns a function that gives a link up in the next millisecond, if everything sent on it has been handled by then. */
+/**
+ * @returns a function that releases a link in the next millisecond, if everything sent on it has been handled by then.
+ */
 function releaserFor(network: Network): (ends: LinkEnds) => void {
   const made: LinkEnds[] = [];
   let changes = 0;

@@ -3,16 +3,16 @@ import type { NodeStorage } from '../node/ports.js';
 import type { FileContent } from '../persistence/storage.js';
 
 interface StoredFile {
-  /** Makes the content when it is asked for; null = it is there. */
+  /** Produces the content on first access; null if `pieces` already has it. */
   late: (() => Uint8Array) | null;
   /** Appended pieces, joined on read. */
   pieces: Uint8Array[];
   size: number;
-  /** Bytes that a loss of power leaves. */
+  /** The number of bytes that survive a power loss. */
   durableSize: number;
 }
 
-/** The files of a disk, and what makes those that nobody has read. */
+/** A copy of a disk. Lazy files that nobody has read yet remain functions. */
 export interface DiskSnapshot {
   readonly directory: string;
   readonly files: ReadonlyMap<string, FileContent>;
@@ -20,12 +20,12 @@ export interface DiskSnapshot {
 
 export class MemoryStorage implements NodeStorage {
   directory = '/data';
-  /** Why nothing can be written now, in the words of a system ("No space left on device"); null: it can. */
+  /** The system error with which writes fail, such as "No space left on device"; null if the disk works. */
   failure: string | null = null;
-  /** Nodes rewrite nodes.conf often, and it is rarely read. */
+  /** Files may be produced lazily, because nodes rewrite nodes.conf often and it is rarely read. */
   readonly takesLazyContent = true;
   readonly #files = new Map<string, StoredFile>();
-  /** Those that were made. Any directory a node may be told to work in is taken to be there. */
+  /** The directories from makeDirectory(). The working directory is always assumed to exist. */
   readonly #directories = new Set<string>();
 
   changeDirectory(path: string): void {
@@ -110,7 +110,7 @@ export class MemoryStorage implements NodeStorage {
     return this.#directories.has(path) || this.files.some((file) => file.startsWith(`${path}/`));
   }
 
-  /** Every node has a disk of its own. */
+  /** Locking always succeeds, because every node has its own disk. */
   lock(): boolean {
     return true;
   }
@@ -121,12 +121,12 @@ export class MemoryStorage implements NodeStorage {
     else this.remove(file);
   }
 
-  /** What a loss of power does, after the process was killed: bytes that no fsync made durable are gone. */
+  /** Simulates a power loss, which discards the bytes that were not fsynced. Kill the process first. */
   losePower(): void {
     for (const path of this.#files.keys()) this.truncate(path, this.#stored(path)?.durableSize ?? 0);
   }
 
-  /** Everything that is on it. */
+  /** Captures all files. */
   snapshot(): DiskSnapshot {
     const files = new Map(
       [...this.#files].map(([path, { late }]) => [path, late ?? this.read(path) ?? new Uint8Array()]),
@@ -134,7 +134,7 @@ export class MemoryStorage implements NodeStorage {
     return { directory: this.directory, files };
   }
 
-  /** As it was then; it works again, if it had failed. */
+  /** Restores the files of a snapshot, and clears `failure`. */
   restore(snapshot: DiskSnapshot): void {
     this.failure = null;
     this.#files.clear();
@@ -143,7 +143,7 @@ export class MemoryStorage implements NodeStorage {
     for (const [path, content] of snapshot.files) this.write(path, content, true);
   }
 
-  /** Absolute paths. */
+  /** The absolute paths of all files. */
   get files(): readonly string[] {
     return [...this.#files.keys()];
   }
@@ -168,7 +168,7 @@ export class MemoryStorage implements NodeStorage {
   }
 }
 
-/** A path, absolute and without dots. */
+/** Makes a path absolute, and resolves `.` and `..`. */
 function resolvePath(directory: string, path: string): string {
   const parts: string[] = [];
   for (const part of (path.startsWith('/') ? path : `${directory}/${path}`).split('/')) {

@@ -21,7 +21,7 @@ interface StreamProcess {
   dropExcess(source: Source): void;
 }
 
-/** The replica's side. */
+/** Opens a stream to another node's client port, as a replica does. */
 export function connectStream(
   process: StreamProcess,
   host: string,
@@ -53,7 +53,7 @@ export function connectStream(
   };
 }
 
-/** The master's side: a client like any other until it sends PSYNC. */
+/** Accepts a stream from another node. It is an ordinary client until it sends PSYNC. */
 export function acceptStream(process: StreamProcess, end: ConnectionEnd): ConnectionHandlers | null {
   if (!process.isRunning) return null;
   const session = process.acceptClient({

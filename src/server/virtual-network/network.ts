@@ -1,4 +1,7 @@
-/** The network between the nodes of one process: listeners by address, connections made of two directed pipes, and rules that decide over every frame. Pure: it lives on the cluster's clock. */
+/**
+ * The in-memory network between nodes: listeners by address, connections, and the fault rules that judge each frame. It
+ * uses no real IO or time, only the cluster's clock. See "Faults" in src/DESIGN.md.
+ */
 
 import type { Strict } from '../../base/strict.js';
 import type { Clock, Timer } from '../time/clock.js';
@@ -45,7 +48,7 @@ interface DisturbedClient {
 export class Network implements ConnectionNetwork {
   readonly clock: Clock;
   readonly processes = new Set<NetworkProcess>();
-  /** Grows whenever something changes about who can reach whom. */
+  /** Incremented whenever reachability may have changed. */
   changes = 0;
   /** The deployment is being stopped. That is no fault, so its clients get no reset. */
   isStopping = false;
@@ -53,50 +56,54 @@ export class Network implements ConnectionNetwork {
   #ranks = 0;
   /** Counts the frames that a listener or a rule matched. Rules that treat all frames alike, such as a partition, count none. */
   notable = 0;
-  /** The Unix ms until which each fault holds something back from clients. */
+  /** For each command or reply that a fault delays in virtual time, when the delay ends (Unix ms). */
   readonly heldUntil = new Map<object, number>();
-  /** What a fault delays by real time. */
+  /** The commands and replies that a fault delays in real time. */
   readonly heldInRealTime = new Set<object>();
-  /** Lanes on which something waits. */
+  /** The lanes that have waiting frames. */
   readonly waitingLanes = new Set<Lane>();
-  /** For each lag or hold, the frames that it applies to. They count as not having left their sender. */
+  /** For each lag or hold, a test for the frames that it applies to. Those count as not having left their sender. */
   readonly backlogs = new Set<(frame: FrameInfo) => boolean>();
-  /** Where the replies with these marks wait. */
+  /** The lane in which each marked reply waits. */
   readonly lanesOfMarks = new WeakMap<object, Lane>();
   /** Open client connections that a fault has kept from their node. */
   readonly unansweredClients = new Set<{ destroy(): void }>();
-  /** Client connections on which a fault is active, or has left something behind. */
+  /** Client connections on which a fault is active, or its effects remain. */
   readonly disturbedClients = new Set<DisturbedClient>();
   /** The option `strict`: a client's lost data wait for their retransmission after a heal, and nodes scramble their hash tables. */
   strict: Strict = false;
   /** All nodes scan in the same order, even with `strict: 'latest'`. */
   keepsCommonScanOrder = false;
-  /** Null: nodes know only real addresses. */
+  /** Resolves hostnames and made-up IP addresses; null if nodes know only real addresses. */
   resolver: Resolver | null = null;
-  /** Null unless addresses are redirected to these nodes. */
+  /** The link to the setup entry or the launcher; null unless they redirect addresses to these nodes. */
   surroundings: Surroundings | null = null;
-  /** Open connections to an address that swallows packets. Nothing arrives on them, not even a close. */
+  /** Open connections to an address that drops all packets. Nothing arrives on them, not even a close. */
   readonly lost = new Set<Connection>();
-  /** For each partition, the frames that cross it. Asking these counts no hit of a fault. */
+  /** For each partition, a test for whether a frame crosses it. Calling one does not count as a hit of the fault. */
   readonly partitions = new Set<(frame: FrameInfo) => boolean>();
-  /** They are called when the packets between some node and its clients may have begun or ceased to get lost, or when a pause ends. */
+  /** Callbacks for when packet loss between a node and its clients may have begun or ended, or a pause has ended. */
   readonly lossWatchers = new Set<() => void>();
-  /** For each socket that waits to repeat a lost SYN, or the data that it had when it was closed, a function that sends it now. */
+  /** For each socket that waits to retransmit a SYN, or its data after a close, a function that does so now. */
   readonly retransmissions = new Set<() => void>();
-  /** Nodes wait for their next SYN too, their closed sockets for a retransmission, and a restart refuses them once. Otherwise they connect as soon as they can, which released seeds rely on. */
+  /**
+   * Whether each node has its own machine. If so, lost SYNs and the data of closed sockets wait for a retransmission,
+   * and a restarting node refuses pending connects. Otherwise nodes connect as soon as they can, which released seeds
+   * rely on.
+   */
   hasOwnHosts = false;
   /** For each connection between nodes whose SYN is lost, a function that ends the attempt. */
   readonly #handshakes = new Map<Connection, () => void>();
   /** The made-up IP addresses to which open connections were made. */
   readonly #dialed = new Map<Connection, string>();
-  /** Partitions are checked first, because other rules do not apply to a held frame. */
+  /** The rules of partitions. They are checked first, because other rules do not apply to a held frame. */
   readonly #cuts = new Set<Rule>();
   readonly #rules = new Set<Rule>();
   readonly #frameListeners = new Set<FrameListener>();
   readonly #listeners = new AddressMap<Listener>();
   /** Addresses that belong to this network even while nothing listens there, with their hosts. */
   readonly #reserved = new AddressMap<HostId>();
-  /** By both of their hosts. */
+  /** The connections of each host. A connection is listed under both of its hosts. */
   readonly #connections = new Map<HostId, HostConnections>();
   #connectionCount = 0;
   #opened = 0;
@@ -121,7 +128,7 @@ export class Network implements ConnectionNetwork {
     this.onChanged();
   }
 
-  /** True when every frame arrives, and at once. */
+  /** True if no latency or fault delays or loses any frame. */
   get isFaultless(): boolean {
     return (
       this.#latencyMs === 0 &&
@@ -152,7 +159,7 @@ export class Network implements ConnectionNetwork {
     this.wakeCrons();
   }
 
-  /** Whether a partition drops the packets from one to the other, of which one is CLIENTS. */
+  /** Whether a partition drops client traffic from `from` to `to`. One of them is CLIENTS. */
   dropsClientPackets(from: HostId, to: HostId): boolean {
     return this.dropsPackets(from, to, 'clients');
   }
@@ -169,7 +176,7 @@ export class Network implements ConnectionNetwork {
     for (const client of [...this.disturbedClients]) client.retransmitNow();
   }
 
-  /** The Unix ms of the next one that will get through; infinite if no client's connection waits for one. */
+  /** When the next retransmission on a client connection will get through, in Unix ms; infinite if none will. */
   get nextClientRetransmissionMs(): number {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const { nextArrivalMs } of this.disturbedClients) nextMs = Math.min(nextMs, nextArrivalMs);
@@ -180,7 +187,7 @@ export class Network implements ConnectionNetwork {
     for (const client of [...this.disturbedClients]) client.endIfHalfOpen();
   }
 
-  /** Begins anew the attempts of a host whose SYNs are lost. */
+  /** Restarts a host's connection attempts whose SYNs are being lost. */
   restartHandshakesOf(host: HostId): void {
     for (const [connection, giveUp] of [...this.#handshakes]) {
       if (connection.clientHost !== host) continue;
@@ -198,7 +205,7 @@ export class Network implements ConnectionNetwork {
     for (const process of this.processes) process.wakeCron();
   }
 
-  /** The clock was shifted: moves every stored timestamp along. */
+  /** Moves all stored timestamps after a shift of the clock. */
   shiftTime(byMs: number): void {
     for (const lane of this.waitingLanes) lane.shiftTime(byMs);
     for (const [held, untilMs] of this.heldUntil) this.heldUntil.set(held, untilMs + byMs);
@@ -214,7 +221,7 @@ export class Network implements ConnectionNetwork {
     this.#lastPort = LAST_EPHEMERAL_PORT;
   }
 
-  /** @returns a function that stops listening. */
+  /** Listens at an address. @returns a function that stops listening. */
   listen(ip: string, port: number, listener: Listener): () => void {
     this.#listeners.set(ip, port, listener);
     this.onChanged();
@@ -223,7 +230,6 @@ export class Network implements ConnectionNetwork {
     };
   }
 
-  /** Who listens there now. */
   listenerAt(ip: string, port: number): Listener | undefined {
     return this.#listeners.get(ip, port);
   }
@@ -233,7 +239,7 @@ export class Network implements ConnectionNetwork {
     this.#reserved.set(ip, port, host);
   }
 
-  /** Whose address it is, also while its process does not run: a cut holds for it all the same. */
+  /** The host of an address, even while its process is stopped, because partitions still apply to it. */
   hostAt(ip: string, port: number): HostId {
     return this.#listeners.get(ip, port)?.host ?? this.#reserved.get(ip, port) ?? `${ip}:${port}`;
   }
@@ -247,7 +253,7 @@ export class Network implements ConnectionNetwork {
     );
   }
 
-  /** The host has connections that are not made yet; `make` makes them. */
+  /** Registers a function that creates a host's lazy connections. */
   connectLazily(host: HostId, make: () => void): void {
     this.#late.set(host, make);
   }
@@ -300,7 +306,7 @@ export class Network implements ConnectionNetwork {
     return this.#lastPort;
   }
 
-  /** Refuses now the attempts that are on their way to a host whose process has ended, unless their packets are lost. */
+  /** Refuses the connection attempts in flight to a host whose process has ended, unless their packets are lost. */
   refuseAttemptsAt(host: HostId): void {
     for (const connection of this.#connectionsOf(host)) {
       const { clientHost: peer, traffic, isUnanswered } = connection;
@@ -310,13 +316,13 @@ export class Network implements ConnectionNetwork {
     }
   }
 
-  /** The host's machine has vanished, so no kernel retransmits the data that a partition has blocked. */
+  /** Drops a host's data that a partition has blocked. Its machine has vanished, so no kernel retransmits it. */
   dropBlockedOf(host: HostId): void {
     if (this.waitingLanes.size === 0) return;
     for (const connection of this.#connectionsOf(host)) connection.dropBlockedOf(host);
   }
 
-  /** A made-up IP address has begun to swallow packets. */
+  /** Marks the connections to a made-up IP address as lost, because it now drops all packets. */
   loseConnectionsTo(ip: string): void {
     for (const [connection, dialed] of this.#dialed) if (dialed === ip) this.lost.add(connection);
     this.onChanged();
@@ -336,7 +342,7 @@ export class Network implements ConnectionNetwork {
     });
   }
 
-  /** The host has not noticed yet that one of the connections that it opened is lost. */
+  /** Whether a connection that this host opened is lost, and the host has not noticed yet. */
   hasLostConnection(host: HostId): boolean {
     return this.lost.size > 0 && [...this.lost].some(({ clientHost }) => clientHost === host);
   }
@@ -360,12 +366,12 @@ export class Network implements ConnectionNetwork {
     this.#connectionCount = 0;
   }
 
-  /** Adds a rule. @returns a function that takes it out and releases what only it held or delayed. */
+  /** Adds a rule. @returns a function that removes it and releases the frames that only it held or delayed. */
   addRule(rule: Rule): () => void {
     return this.#add(this.#rules, rule);
   }
 
-  /** Adds a rule that only holds or passes; it is asked again where a frame that was on a slow way arrives. */
+  /** Adds a rule that only holds or passes frames. It is checked again when a delayed frame arrives. */
   addCut(rule: Rule): () => void {
     return this.#add(this.#cuts, rule);
   }
@@ -379,7 +385,7 @@ export class Network implements ConnectionNetwork {
     };
   }
 
-  /** Looks again at every frame that waits: call it when a rule changed its mind. */
+  /** Judges the waiting frames again. Call it when a rule's verdict may have changed. */
   rulesChanged(): void {
     this.onChanged();
     for (const lane of [...this.waitingLanes]) lane.release();
@@ -404,7 +410,7 @@ export class Network implements ConnectionNetwork {
     return this.#rules.has(rule);
   }
 
-  /** Asks every rule that has a say. */
+  /** Combines the verdicts of all rules on a frame. Partitions come first. */
   judge(frame: FrameInfo): CombinedVerdict {
     if (this.isCut(frame)) return 'hold';
     let delays: DelayingRule[] | null = null;
@@ -430,17 +436,19 @@ export class Network implements ConnectionNetwork {
       if (frameListener(frame, fate) !== false) this.notable++;
   }
 
-  /** Everything that was sent and is held or on a slow way, link by link. */
+  /** All held or delayed frames, lane by lane. */
   get waiting(): WaitingFrame[] {
     return [...this.waitingLanes].flatMap((lane) => [...lane.waiting]);
   }
 
-  /** Closes every connection of a host whose process died: the other ends see it as TCP would tell them. */
+  /** Closes every connection of a host whose process died, and notifies the peers as TCP would. */
   dropConnectionsOf(host: HostId): void {
     for (const connection of this.#connectionsOf(host)) connection.abortEndOf(host);
   }
 
-  /** Breaks every connection of a host that lives on, as a middlebox does: both ends are told, and what is under way is lost. */
+  /**
+   * Breaks every connection of a running host, as a middlebox does: both ends are notified, and data in flight is lost.
+   */
   breakConnectionsOf(host: HostId): void {
     this.makeLazyConnections(host);
     for (const connection of this.#connectionsOf(host)) connection.breakOf(host);
@@ -487,7 +495,7 @@ export class Network implements ConnectionNetwork {
     return ofHost;
   }
 
-  /** In the order in which they were opened. */
+  /** A host's connections, in the order in which they were opened. */
   #connectionsOf(host: HostId): Connection[] {
     const { opened, accepted } = this.#ofHost(host);
     const all = new Set([...opened.all, ...accepted.all]);
@@ -503,7 +511,7 @@ export class Network implements ConnectionNetwork {
   }
 }
 
-/** Which place a connection has in a list: in that of its client's host, or in that of its server's. */
+/** The field that stores a connection's index in the list of its client's or its server's host. */
 type Place = 'clientPlace' | 'serverPlace';
 
 /** The connections of a host, with cheap insertion and removal. There are thousands, and they are rarely listed. */
@@ -519,7 +527,7 @@ class ConnectionList {
     connection[this.#place] = this.#all.push(connection) - 1;
   }
 
-  /** The last one takes its place. @returns false when it was not there. */
+  /** Removes a connection by moving the last one to its index. @returns false if it was not listed. */
   remove(connection: Connection): boolean {
     const index = connection[this.#place];
     if (this.#all[index] !== connection) return false;
@@ -542,7 +550,7 @@ interface HostConnections {
   readonly accepted: ConnectionList;
 }
 
-/** Values by address. Looking one up makes no text of the address: nodes look for dead ones ten times a second. */
+/** A map keyed by IP and port. Lookups build no string, because nodes try to reach dead nodes ten times a second. */
 class AddressMap<T> {
   readonly #byPort = new Map<number, Map<string, T>>();
 

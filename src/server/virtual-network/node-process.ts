@@ -1,4 +1,4 @@
-/** The process a node lives in: it can be started, killed, paused and restarted, and keeps its address and its disk meanwhile. */
+/** The simulated process of a node. It can be started, killed, paused and restarted, and keeps its address and disk. */
 
 import { RedisTestClusterError } from '../../base/error.js';
 import type { BusLink } from '../cluster/bus/bus-link.js';
@@ -65,11 +65,11 @@ export interface OutsideConnector {
     port: number,
     handlers: ByteStreamHandlers,
   ): ByteStream | null;
-  /** The process has ended. */
+  /** Closes the streams of a process that has ended. */
   dropStreamsOf?(process: NodeProcess): void;
-  /** Its node is replaced while its ports stay open. */
+  /** Closes the bus links of a process whose node is replaced while its ports stay open. */
   dropBusLinksOf?(process: NodeProcess): void;
-  /** As `connectBlocking` of the node's host; real time passes meanwhile. */
+  /** Opens a blocking connection, as for MIGRATE. Real time passes while it waits. */
   connectBlocking(
     process: NodeProcess,
     host: string,
@@ -82,7 +82,7 @@ export interface OutsideConnector {
 export interface ProcessObserver {
   onEvent(process: NodeProcess, event: NodeEvent): void;
   onLog(process: NodeProcess, level: LogLevel, text: string): void;
-  /** The process started or ended: its listeners have to follow. */
+  /** Called when the process has started or ended, so that its ports can be opened or closed. */
   onStateChanged?(process: NodeProcess): void;
   /** The process ended by itself. */
   onExit?(process: NodeProcess, code: number): void;
@@ -90,7 +90,10 @@ export interface ProcessObserver {
 
 export type ProcessState = 'running' | 'paused' | 'stopped';
 
-/** By disk, the RDB file that saveData() has replaced for one start. After changeAddress(), that is the start of another process. */
+/**
+ * For each disk, the RDB file that saveData() has replaced for one start. The key is the disk because changeAddress()
+ * starts another process on it.
+ */
 const formerRdbs = new WeakMap<
   object,
   { readonly name: string; readonly content: Uint8Array | null } | null
@@ -104,25 +107,27 @@ export class NodeProcess implements NodeHost {
   readonly storage: NodeStorage;
   readonly scripting: ScriptingHost | null;
   outside: OutsideConnector | null = null;
-  /** By `host:port`, the real port to which each redirected address has led this node's latest stream. */
+  /** For each redirected `host:port`, the real port that this node last connected to. */
   readonly redirectedPorts = new Map<string, number>();
-  /** What stands between this process and its clients, in all its lives. */
+  /** Applies faults to this process's clients. It is kept across restarts. */
   interceptor: ClientInterceptor | null = null;
   /** Sees the bytes of client connections before the node does. It is kept across restarts. */
   connectionInterceptor: ConnectionInterceptor | undefined;
   /** The addresses announced to clients. They survive restarts. */
   advertisedAddresses: AdvertisedAddresses | null = null;
-  /** What becomes of messages of the bus before the node gets them; null = they stay as they are. */
+  /** Changes or drops bus messages before the node gets them; null if there is no filter. */
   busFilter: ((message: BusMessage) => BusMessage | null) | null = null;
-  /** Counts reschedule() calls. Older client connections go silent. */
+  /** The number of reschedule() calls. Client connections from before the last one lose all packets. */
   machine = 0;
-  /** The made-up IP address that it connects from and, from its next start, listens at. Null: it has only its real address. */
+  /**
+   * The made-up IP address that the process connects from and, from its next start, listens at; null if it has none.
+   */
   ownIp: string | null = null;
   /** The RDB file that saveData() wrote for this start alone. It is no longer on the disk. */
   keptRdb: Uint8Array | null = null;
   readonly #observer: ProcessObserver;
   #clock: ProcessClock;
-  /** The clock skew of its machine. It survives restarts. */
+  /** The clock skew of this process's machine. It survives restarts. */
   #clockAheadMs = 0;
   #node: Node | null = null;
   #hasRun = false;
@@ -134,14 +139,17 @@ export class NodeProcess implements NodeHost {
   #isEnding = false;
   /** The timer of DEBUG RESTART. */
   #comingBack: Timer | null = null;
-  /** Runs the MIGRATE that waits for its target, because a real node has sent the keys before it dies. */
+  /**
+   * Runs a MIGRATE that still waits for its target. kill() calls it, because a real node would have sent the keys
+   * already.
+   */
   #sendWaitingMigration: (() => void) | null = null;
   #preconfigured: PreconfiguredState | null;
-  /** Between discard() and start(). */
+  /** The clients that stay connected between discard() and start(). */
   #keptClients: DetachedClients | null = null;
-  /** Between holdClients() and releaseClients(): the blocked clients. */
+  /** The clients that were blocked at holdClients(), until releaseClients(). */
   #heldWaiters: readonly Waiter[] | null = null;
-  /** What the node was when it last ended; null before. */
+  /** The node's cluster identity when it last stopped; null until then. */
   lastIdentity: NodeIdentity | null = null;
 
   constructor(network: Network, random: Random, options: NodeProcessOptions, observer: ProcessObserver) {
@@ -165,7 +173,10 @@ export class NodeProcess implements NodeHost {
     return this.ownIp ?? this.options.ip;
   }
 
-  /** CONFIG SET bind has taken its own address from its client port. The bus port stays as it is, as in Redis. */
+  /**
+   * Whether `bind` excludes the node's own IP, so that other hosts cannot reach its client port. As in Redis, the bus
+   * port is not affected.
+   */
   get refusesOtherHosts(): boolean {
     return (
       this.ownIp !== null && this.#node !== null && !isBoundTo(this.#node.config.values.bind, this.ownIp)
@@ -177,7 +188,10 @@ export class NodeProcess implements NodeHost {
     return this.#inputs.isPaused ? 'paused' : 'running';
   }
 
-  /** It does not read its sockets: during pause(), up to the end of resume(), and while a command such as DEBUG SLEEP blocks it. */
+  /**
+   * Whether the process is not reading its sockets: during pause(), up to the end of resume(), and while a command such
+   * as DEBUG SLEEP blocks it.
+   */
   get isSuspended(): boolean {
     return this.#inputs?.isSuspended === true;
   }
@@ -186,19 +200,22 @@ export class NodeProcess implements NodeHost {
     return this.#clock;
   }
 
-  /** The clock of its machine is set while the process runs, or while it does not. @param byMs back when negative. */
+  /** Sets the machine's clock forward, or back if `byMs` is negative. This also works while the process is stopped. */
   jumpClock(byMs: number): void {
     this.network.onChanged();
     this.#clockAheadMs += byMs;
     this.#clock.jump(byMs);
   }
 
-  /** How far jumpClock() has set it ahead. */
+  /** How far jumpClock() has set the clock ahead. */
   get skewMs(): number {
     return this.#clockAheadMs;
   }
 
-  /** Returns to an earlier skew. Going back, its timestamps move along, since those in the future would keep its timeouts from firing. */
+  /**
+   * Restores an earlier skew. If the clock goes back, the node's timestamps move too, because future ones would keep
+   * its timeouts from firing.
+   */
   restoreSkew(skewMs: number): void {
     const byMs = skewMs - this.#clockAheadMs;
     if (byMs >= 0) {
@@ -209,11 +226,12 @@ export class NodeProcess implements NodeHost {
       this.#clock.slew(byMs);
       this.shiftTime(byMs);
     }
-    // Some timestamps are from before the skew and some from during it, so no one shift suits them all.
+    // Renew the times of last contact: some are from before the skew and some from during it, so no single shift fits
+    // all.
     if (this.#node !== null) renewContacts(this.#node);
   }
 
-  /** The cluster's clock was shifted. Unlike after jumpClock(), no timeout notices. */
+  /** Moves all timestamps after a shift of the cluster's clock. Unlike jumpClock(), this affects no timeout. */
   shiftTime(byMs: number): void {
     this.#clock.onShifted(byMs);
     this.#inputs?.shiftTime(byMs);
@@ -244,12 +262,12 @@ export class NodeProcess implements NodeHost {
     restartTiming(this.node, startedAtMs);
   }
 
-  /** Its clock has never been skewed or set. */
+  /** Whether the process's clock has no skew, and has not been set since the start. */
   get hasTrueClock(): boolean {
     return this.#clockAheadMs === 0 && !this.#clock.wasSet;
   }
 
-  /** Its clock was set back, and it may know of moments that are still to come. */
+  /** Whether the clock was set back, so that stored timestamps may lie in the future. */
   get repeatsTime(): boolean {
     return this.#clock.isRepeating;
   }
@@ -282,12 +300,13 @@ export class NodeProcess implements NodeHost {
   }
 
   /**
-   * Starts the process with what its disk holds. Does nothing when it runs.
-   * @param loadingMs virtual time that loading takes at least.
+   * Starts the process with what its disk holds. Does nothing if it is already running.
+   * @param loadingMs the minimum virtual time that loading takes.
    */
   start(loadingMs = 0): void {
     if (this.#node !== null) return;
-    // A replica reconnects as soon as its master has ended, and a real restart takes longer than that attempt.
+    // Refuse the pending connects. A replica reconnects as soon as its master has ended, and a real restart takes
+    // longer than that attempt.
     if (this.network.hasOwnHosts && this.#hasRun) this.network.refuseAttemptsAt(this.name);
     this.#hasRun = true;
     this.#clock = this.#newClock();
@@ -331,7 +350,7 @@ export class NodeProcess implements NodeHost {
     this.#observer.onStateChanged?.(this);
   }
 
-  /** The process ends at once, as by SIGKILL: connections break, memory is lost, the disk stays. */
+  /** Ends the process as SIGKILL does: connections break and memory is lost, but the disk stays. */
   kill(): void {
     this.#comingBack?.cancel();
     const node = this.#node;
@@ -359,12 +378,12 @@ export class NodeProcess implements NodeHost {
 
   /**
    * Stops the node, together with all its peers, so that the next start() is like the first.
-   * @param keepsClients its ports stay open and its clients connected. Call start() before anything else can arrive.
+   * @param keepsClients keeps its ports open and its clients connected. Call start() before anything else can arrive.
    */
   discard(keepsClients: boolean): void {
     this.#sendWaitingMigration?.();
     if (keepsClients) this.#keptClients = detachClients(this.node);
-    // No peer is left to see links break, so those that were never used need not be made.
+    // No peer is left to see links break, so those that were never used need not be created.
     this.network.connectLazily(this.name, () => undefined);
     this.kill();
     this.#ended = null;
@@ -390,7 +409,8 @@ export class NodeProcess implements NodeHost {
 
   /**
    * Writes the data that the process has, or had when it ended, to its disk, as if it had just saved them.
-   * @param isForOneStart without save points, the file is as before once the next start has loaded it.
+   * @param isForOneStart restores the former RDB file after the next start has loaded this one, unless the node has
+   * save points.
    */
   saveData(isForOneStart = false): void {
     const node = this.#node ?? this.#ended;
@@ -409,13 +429,13 @@ export class NodeProcess implements NodeHost {
     this.storage.remove(saved ?? readConfig(this.options).values['cluster-config-file']);
   }
 
-  /** As SIGSTOP: connections stay open, nothing is handled or answered. */
+  /** Pauses the process as SIGSTOP does: connections stay open, but nothing is handled. */
   pause(): void {
     this.network.onChanged();
     this.#inputs?.pause();
   }
 
-  /** As SIGCONT: what arrived meanwhile is handled in order. */
+  /** Resumes the process as SIGCONT does, and handles the queued inputs. */
   resume(): void {
     this.network.onChanged();
     this.#inputs?.resume(false);
@@ -441,7 +461,7 @@ export class NodeProcess implements NodeHost {
     return this.#inputs?.excessOf(source) ?? 0;
   }
 
-  /** The sender closed the connection. */
+  /** Drops the bytes that did not fit in the socket buffer, because their sender has closed the connection. */
   dropExcess(source: Source): void {
     this.#inputs?.dropExcess(source);
   }
@@ -456,7 +476,10 @@ export class NodeProcess implements NodeHost {
     return session;
   }
 
-  /** Another node opened a bus link to this one. @returns what its transport has to call, or null when the process is stopped. */
+  /**
+   * Accepts a bus link from another node.
+   * @returns the handlers for its transport, or null if the process is stopped.
+   */
   acceptBus(transport: BusTransport): ProcessBusLink | null {
     const link = this.#newLink(true);
     if (link === null) return null;
@@ -465,7 +488,10 @@ export class NodeProcess implements NodeHost {
     return link;
   }
 
-  /** Has a bus link to another process, as if they had connected when they started. @returns its two ends; null when one of them does not run. */
+  /**
+   * Creates a bus link to another process, as if they had connected at their start.
+   * @returns both ends; null if either process is stopped.
+   */
   joinBus(other: NodeProcess): readonly [own: ProcessBusLink, others: ProcessBusLink] | null {
     const own = this.#newLink(false, this.#inputs?.startedAtMs);
     const others = other.#newLink(true, other.#inputs?.startedAtMs);
@@ -477,7 +503,7 @@ export class NodeProcess implements NodeHost {
     return [own, others];
   }
 
-  // NodeHost
+  // The methods of NodeHost
 
   takePreconfiguredState(): PreconfiguredState | null {
     const preconfigured = this.#preconfigured;
@@ -631,7 +657,7 @@ export class NodeProcess implements NodeHost {
     return configFileFor(this.options);
   }
 
-  /** Where a host that is not in the table of names leads from this process. */
+  /** The address that this process dials for a host that is not in the table of hostnames. */
   #ipOf(host: string): string {
     if (this.ownIp !== null && isLoopback(host)) return this.ownIp;
     return host === 'localhost' ? this.options.ip : host;
@@ -643,7 +669,7 @@ export class NodeProcess implements NodeHost {
       this.#clockAheadMs,
       this.network.nextRank(),
       (run) => {
-        // Timers of an earlier life of the process are not run.
+        // Timers from before a restart do not run.
         if (this.#clock === clock) this.#inputs?.onTimer(run);
       },
     );

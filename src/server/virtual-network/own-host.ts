@@ -1,4 +1,4 @@
-/** The addresses of a host that a node has to itself. */
+/** Loopback and `bind` addresses for a node that has its own machine. */
 
 export const LOOPBACK_IP = '127.0.0.1';
 const EVERY_IPV4 = ['*', '0.0.0.0'];

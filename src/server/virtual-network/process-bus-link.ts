@@ -15,9 +15,9 @@ export interface BusTransport {
   readonly peerIp: string;
   readonly peerPort: number;
   readonly localIp: string;
-  /** Of what was sent, that which has not left. */
+  /** The sent bytes that have not left yet. */
   readonly pendingBytes: number;
-  /** @param bytes about what it takes on the wire. */
+  /** Sends a message. `bytes` is its approximate size on the wire. */
   send(message: BusMessage, bytes: number): void;
   /** Closes without a call of onClosed. */
   close(): void;
@@ -29,16 +29,16 @@ export interface BusTransport {
 export interface BusTransportHandlers {
   onConnected(): void;
   onMessage(message: BusMessage): void;
-  /** A packet came that has to be ignored. */
+  /** Called for a packet that the decoder has dropped. */
   onDropped(packet: IgnoredPacket): void;
   onClosed(reason: string): void;
   /** Bytes that stay with the sender, because the process is paused and its socket is full. */
   readonly excessBytes: number;
-  /** The sender gave the connection up with what it still had. */
+  /** Discards `excessBytes`, because the sender has closed the connection. */
   dropExcess(): void;
 }
 
-/** Length of the wire header: what the memory of a queued message is measured by. */
+/** The length of the packet header, for estimating the memory of queued messages. */
 const HEADER_BYTES = 2256;
 const GOSSIP_ENTRY_BYTES = 104;
 
@@ -48,15 +48,17 @@ export interface LinkOwner {
   readonly isCaughtUp: boolean;
   /** When the process started, by its own clock. */
   readonly startedAtMs: number;
-  /** Null once the life of the process that the link was made in is over. */
+  /** The node's cluster state machine; null once the run in which the link was created has ended. */
   readonly machine: ClusterStateMachine | null;
-  /** The message as the process gets it; null = not at all. */
+  /** Passes a received message through the bus filter; null if that drops it. */
   hear(message: BusMessage): BusMessage | null;
   /** The link has messages to flush after the current input. */
   onQueued(link: ProcessBusLink): void;
-  /** Handles an input now, or when the process wakes. @param message null: it takes no room in a socket. */
+  /**
+   * Handles an input now, or when the process wakes. Only an input with a `message` takes room in the socket buffer.
+   */
   deliver(input: () => void, link: ProcessBusLink, message: BusMessage | null): void;
-  /** Of what came over the link: bytes that no socket takes, as the process stands still. */
+  /** The link's incoming bytes that do not fit in the socket buffer of the paused process. */
   excessOf(link: ProcessBusLink): number;
   dropExcess(link: ProcessBusLink): void;
 }
@@ -64,7 +66,7 @@ export interface LinkOwner {
 export class ProcessBusLink implements BusLink, BusTransportHandlers, ConnectionHandlers {
   node: ClusterNode | null = null;
   readonly inbound: boolean;
-  /** Relative to the start of the process, so that it follows when the clock is shifted. */
+  /** When the link was created, relative to the start of the process, so that it follows a shift of the clock. */
   readonly #createdAfterMs: number;
   readonly #owner: LinkOwner;
   #transport: BusTransport | null = null;
@@ -130,12 +132,12 @@ export class ProcessBusLink implements BusLink, BusTransportHandlers, Connection
     this.#transport?.close();
   }
 
-  /** It is open, and no message waits at this end. */
+  /** Whether the link is open, and no message waits at this end. */
   get isIdle(): boolean {
     return !this.#closed && this.#queue === null && this.#owner.isCaughtUp;
   }
 
-  /** Its node goes back to a link that is created when needed (lazy-links.ts). */
+  /** Releases this link, which is created again when it is needed (lazy-links.ts). */
   release(): void {
     this.node?.releaseLazyLink(this);
     this.#transport?.forget?.();
@@ -147,7 +149,7 @@ export class ProcessBusLink implements BusLink, BusTransportHandlers, Connection
     this.#input((machine) => machine.onLinkConnected(this));
   }
 
-  /** From an in-memory connection. */
+  /** Receives a message from an in-memory connection. */
   onData(payload: unknown): void {
     this.onMessage(payload as BusMessage);
   }
@@ -197,7 +199,7 @@ export class ProcessBusLink implements BusLink, BusTransportHandlers, Connection
   }
 }
 
-/** About the bytes that the message takes on the wire. */
+/** The approximate size of a message on the wire. */
 export function messageBytes(message: BusMessage): number {
   if ('gossip' in message) return HEADER_BYTES + GOSSIP_ENTRY_BYTES * message.gossip.length;
   if ('payload' in message) return HEADER_BYTES + message.payload.length;

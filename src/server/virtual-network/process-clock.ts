@@ -1,17 +1,17 @@
 /**
- * The clock of one process: the cluster's time, but its timers wait while the process is paused and die with it, and it can be
- * set. What counts by the time of the day (mstime() of Redis) then sees a jump; what counts by a monotonic clock (ae.c) does not.
+ * The clock of one process. It follows the cluster's clock, but its timers wait during a pause and end with the
+ * process. It can also be set, which affects wall-clock time (mstime() in Redis) but not monotonic time (ae.c).
  */
 import type { Clock, Timer } from '../time/clock.js';
 
 export class ProcessClock implements Clock {
   readonly #clock: Clock;
   readonly #deliver: (run: () => void) => void;
-  /** How far it is ahead of the cluster's time. */
+  /** How far this clock is ahead of the cluster's. */
   #aheadMs: number;
-  /** Timers that are due at a time of the day, and that time. */
+  /** The timers that are due at a wall-clock time, with that time. */
   readonly #byTimeOfDay = new Map<ProcessTimer, number>();
-  /** The latest time that it has shown before it was set back; 0 = it never was. */
+  /** The latest time that the clock has shown before a jump; 0 if it has not jumped. */
   #latestMs = 0;
   #wasSet = false;
   /** Orders the cron ticks of processes within one millisecond. */
@@ -35,7 +35,7 @@ export class ProcessClock implements Clock {
     return this.nowMs() < this.#latestMs;
   }
 
-  /** @param byMs forward, or back when negative. */
+  /** Sets the clock forward, or back if `byMs` is negative, and reschedules the wall-clock timers. */
   jump(byMs: number): void {
     this.#latestMs = Math.max(this.#latestMs, this.nowMs());
     this.#aheadMs += byMs;
@@ -44,7 +44,7 @@ export class ProcessClock implements Clock {
       timer.waitFor(this.#clock.schedule(dueAtMs - this.#aheadMs, timer.onDue));
   }
 
-  /** Shows another time, and leaves its timers as they are. Call onShifted() too. */
+  /** Changes the time without rescheduling any timer. Call onShifted() too. */
   slew(byMs: number): void {
     this.#aheadMs += byMs;
   }
@@ -100,13 +100,13 @@ export class ProcessClock implements Clock {
   }
 }
 
-/** Can be cancelled until it runs, even if it is already due in a paused process. */
+/** A timer that can be cancelled until it runs, even if it is already due in a paused process. */
 class ProcessTimer implements Timer {
   readonly #deliver: (run: () => void) => void;
-  /** Has it until it is due. */
+  /** The map of wall-clock timers, which has this one until it is due; null for other timers. */
   readonly #list: Map<ProcessTimer, number> | null;
   #timer: Timer | null = null;
-  /** Null once it was cancelled. */
+  /** The callback; null once the timer is cancelled. */
   #run: (() => void) | null;
 
   constructor(run: () => void, deliver: (run: () => void) => void, list: Map<ProcessTimer, number> | null) {
@@ -124,7 +124,7 @@ class ProcessTimer implements Timer {
     return this.#timer?.dueAtMs ?? 0;
   }
 
-  /** @param timer of the cluster's clock, in place of the one before. */
+  /** Waits for this timer of the cluster's clock, and cancels the previous one. */
   waitFor(timer: Timer): this {
     this.#timer?.cancel();
     this.#timer = timer;

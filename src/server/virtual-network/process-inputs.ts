@@ -23,13 +23,18 @@ export class ProcessInputs implements LinkOwner {
   machine: ClusterStateMachine | null;
   startedAtMs: number;
   readonly #process: InputProcess;
-  /** Null once the process has exited. */
+  /** The running node; null once the process has exited. */
   #node: Node | null;
   /** What arrived while the process was paused. */
   readonly #inbox = new Inbox();
-  /** Bus connections that came while the node loads at its start, and all that came over them: they wait in the backlog of the port. */
+  /**
+   * The bus connections that arrive while the node loads its data at the start, with their inputs. They wait as in a
+   * listen backlog.
+   */
   readonly #backlog = new Map<Source, Input[]>();
-  /** A script has yielded, and `step` resumes it. Meanwhile nothing is handled or, if `busy`, no timers. */
+  /**
+   * The script that has yielded, which `step` resumes. Meanwhile all inputs wait or, once it is `busy`, only timers.
+   */
   #script: { readonly busy: boolean; readonly step: () => void } | null = null;
   /** Timers that wait for the script's end. */
   #afterScript: Input[] = [];
@@ -37,7 +42,7 @@ export class ProcessInputs implements LinkOwner {
   readonly #unaccepted: ClientTimes[] = [];
   #linksToFlush: ProcessBusLink[] = [];
   #isPaused = false;
-  /** It has resumed, and inputs that were sent during the pause are still being collected. */
+  /** The process has resumed, but still collects the inputs that were sent during the pause. */
   #isCollecting = false;
   #draining = false;
   #frozenUntilMs = 0;
@@ -86,7 +91,7 @@ export class ProcessInputs implements LinkOwner {
     this.#isPaused = true;
   }
 
-  /** @param collects true: it handles nothing until the next call with false. */
+  /** Ends a pause. With `collects`, inputs are only queued until the next call without it. */
   resume(collects: boolean): void {
     if (!this.#isPaused && !this.#isCollecting) return;
     this.#isPaused = false;
@@ -141,7 +146,8 @@ export class ProcessInputs implements LinkOwner {
       source: link,
       bytes: 0,
     };
-    // News of the cluster might change the data that are being loaded (clusterAcceptHandler of cluster.c).
+    // Accept no bus link while loading, because a cluster update could change the data (cluster.c,
+    // clusterAcceptHandler).
     if (this.#node?.isStarting === true) this.#backlog.set(link, [accept]);
     else {
       if (this.#sleeps) this.#inbox.open(link);
@@ -149,11 +155,14 @@ export class ProcessInputs implements LinkOwner {
     }
   }
 
-  /** @param onWake is its first input afterwards. @returns a function that ends the freeze early. */
+  /**
+   * Freezes the process for this long. `onWake` is its first input afterwards.
+   * @returns a function that ends the freeze early.
+   */
   freeze(durationMs: number, onWake = (): void => undefined): () => void {
     const { network } = this.#process;
     this.#frozenUntilMs = Math.max(this.#frozenUntilMs, network.clock.nowMs()) + durationMs;
-    // On waking, it first finishes its current work.
+    // On waking, the process first finishes its current work.
     this.#inbox.putFirst([{ run: onWake, kind: 'data', source: null, bytes: 0 }]);
     const wake = (): void => {
       this.#drainInbox();
@@ -201,7 +210,7 @@ export class ProcessInputs implements LinkOwner {
     }
   }
 
-  /** Such an input is handled at once. */
+  /** Whether an input of this kind is handled at once. */
   #isOpenTo(kind: Input['kind']): boolean {
     if (this.#sleeps || (!this.#inbox.isEmpty && !this.#draining)) return false;
     return kind !== 'timer' || this.#script === null;
@@ -209,7 +218,7 @@ export class ProcessInputs implements LinkOwner {
 
   #handle(node: Node, run: () => void, isHeartbeat = false): void {
     node.handle(run, isHeartbeat);
-    // After DEBUG SLEEP in that input, they leave when the node wakes.
+    // If the input has halted the node, as DEBUG SLEEP does, its bus messages wait until it wakes.
     if (!node.halted) this.#flushLinks();
     if (this.#backlog.size > 0 && !node.isStarting) this.#acceptWaiting();
   }
@@ -252,7 +261,8 @@ export class ProcessInputs implements LinkOwner {
   #stepLater(): void {
     const script = this.#script;
     this.#process.scripting?.later?.(() => {
-      // It was killed meanwhile, or is paused: then resume() brings it back.
+      // Skip the step if the script has ended meanwhile, or the process is paused. After a pause, resume() schedules
+      // it again.
       if (script === null || this.#script !== script || this.#isPaused) return;
       this.#step(script.step);
     });

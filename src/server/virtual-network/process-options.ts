@@ -23,22 +23,24 @@ export interface NodeProcessOptions {
   readonly modules?: readonly ModuleName[] | undefined;
   /** The directives for each start. A function re-reads them, including those of the file. */
   readonly config: Readonly<Record<string, ConfigValue | undefined>> | (() => readonly ConfigLine[]);
-  /** What CONFIG REWRITE writes; left out: a file in the storage, which the next start reads. */
+  /**
+   * The file that CONFIG REWRITE writes. By default it is a file in the storage, which the next start reads.
+   */
   readonly configFile?: ConfigFile | null;
-  /** The directives that `config` decides, whatever CONFIG REWRITE has saved, like those on a command line. */
+  /** The directives for which `config` overrides the rewritten file, as a command line does. */
   readonly assigned?: readonly string[];
   readonly storage: NodeStorage;
   /** The node is a Sentinel. */
   readonly sentinel?: SentinelMode | undefined;
-  /** Its first life begins as a member of a cluster that is formed. */
+  /** The state with which the node first starts, as a member of a preconfigured cluster. */
   readonly preconfigured?: PreconfiguredState | undefined;
-  /** Of the operating system, for a node that is a process of its own. */
+  /** The operating system's pid, for a node that runs as a real process. */
   readonly processId?: number;
-  /** Absent: nodes run no scripts. */
+  /** The script engine. Without it, the node runs no scripts. */
   readonly scripting?: ScriptingHost;
   /** Loads the code that a client's request needs. */
   warmUp?(request: Uint8Array, node: Node): void;
-  /** Starts a process that stands for a child which saves. */
+  /** Starts a placeholder process for the child of a background save. */
   spawnChild?(onKilled: (signal: number) => void): ChildProcess | null;
   onUnknownCommand?(argv: readonly string[]): void;
   /** SHUTDOWN is about to end the process. */
@@ -58,7 +60,8 @@ export function readConfig(options: NodeProcessOptions): Config {
   if (typeof config === 'function') return new Config(config(), version, isSentinel, modules);
   const rewritten = configFileFor(options)?.read() ?? null;
   if (rewritten === null) return new Config(config, version, isSentinel, modules);
-  // The defaults of a Sentinel are not those that its file leaves out.
+  // A Sentinel's file never counts as complete, because its defaults differ from the values that the file
+  // omits.
   const isComplete = !isSentinel && isOwnRewrite(options.storage, rewritten);
   const entries = directiveEntries(version, modules);
   const given = linesOf(config).filter(({ name }) => {

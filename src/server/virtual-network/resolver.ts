@@ -3,18 +3,21 @@
 /** How long a lookup waits for a DNS server that does not answer. By default glibc tries twice, for five seconds each. */
 export const LOOKUP_TIMEOUT_MS = 10_000;
 
-/** Stands for every port of a host on which nothing listens. */
+/** The placeholder for any port on which nothing listens. */
 export const CLOSED_PORT = -1;
 
-/** It swallows packets, like the address that a node of another deployment has left. Nothing really listens there. */
+/**
+ * An address that drops all packets, like one that a node of another deployment has left. Nothing really listens there.
+ */
 export const SILENT_ADDRESS = { host: '127.255.255.254', port: 1 } as const;
 
 export interface Resolver {
   /** Lookups of some name fail, hang or still give a former address. */
   readonly isUnsettled: boolean;
   /**
-   * @param counts it is a node's lookup, and so a hit of the fault that makes it fail.
-   * @param from the name of the asking node. As with glibc, its own address is preferred to the other addresses of a name.
+   * @param counts whether the lookup counts as a hit of a fault that makes it fail.
+   * @param from the name of the asking node. As with glibc, its own address is preferred to the other addresses of a
+   * name.
    * @returns undefined for a name that is left to the real resolver.
    */
   lookUp(
@@ -26,7 +29,7 @@ export interface Resolver {
   isClientPort(ip: string, port: number): boolean;
   /**
    * The real address of the node that has a made-up one; undefined for any other address.
-   * @param dialedPort if it does not lead to the node's client port or bus port, that one is CLOSED_PORT.
+   * @param dialedPort if given, the result's `port` and `busPort` are each CLOSED_PORT unless this port leads to them.
    */
   route(
     ip: string,

@@ -11,11 +11,15 @@ import type { Network } from './network.js';
 interface Silence {
   /** How long MIGRATE waits for the target. */
   readonly limitMs: number;
-  /** Calls `onOver` from a timer once the target answers. @returns what stops watching. */
+  /** Calls `onOver` from a timer once the target answers. @returns a function that stops watching. */
   watch(onOver: () => void): () => void;
 }
 
-/** @param ip where the target's host leads. @returns null if the target answers now, never will, or is not in this network. */
+/**
+ * Checks whether MIGRATE must wait for its target.
+ * @param ip the target's resolved address.
+ * @returns null if the target answers now, never will, or is not in this network.
+ */
 export function silenceOf(
   network: Network,
   from: HostId,
@@ -35,7 +39,7 @@ export function silenceOf(
     watch(onOver) {
       let isConnected = !(losesSyn && network.hasOwnHosts);
       const check = (): void => {
-        // A fault that is just ending still has its rule in the network.
+        // Check from a timer, because a fault that is just ending still has its rule in the network.
         network.clock.schedule(network.clock.nowMs(), () => {
           if (isConnected && network.lossWatchers.has(check) && !isSilent()) onOver();
         });
@@ -61,7 +65,7 @@ export function silenceOf(
 
 /**
  * Freezes a node until its target answers or the limit has passed.
- * @returns what ends the wait as if the target had answered. The node stays frozen.
+ * @returns a function that ends the wait as if the target had answered. The node stays frozen.
  */
 export function waitOut(
   silence: Silence,

@@ -1,9 +1,9 @@
 /**
- * One end of a TCP connection, with the timers of Linux. It knows no fault by name: segments are lost, a program does not read, or
- * it closes its socket. Half-open connections, late resets and partial pipelines follow from that.
+ * One end of a TCP connection, with the timers of Linux. It models only three causes: segments are lost, a program does
+ * not read, or a program closes its socket. Half-open connections, late resets and partial pipelines follow from that.
  *
- * A segment that is not lost arrives within the call that sends it, so there are no sequence numbers. Attempts whose result is
- * known get no timer, and catchUp() counts them later, because each timer would end a skip of idle time.
+ * A segment that is not lost arrives within the call that sends it, so there are no sequence numbers. Attempts whose
+ * result is known get no timer, and catchUp() counts them later, because each timer would end a skip of idle time.
  */
 import type { ByteString } from '../resp/byte-string.js';
 import { Deque } from '../structures/deque.js';
@@ -14,7 +14,7 @@ const SEGMENT_BYTES = 1448;
 export const NEVER = Number.POSITIVE_INFINITY;
 const ALL = Number.POSITIVE_INFINITY;
 
-/** Null is the FIN. */
+/** The data of a TCP segment, or null for a FIN. */
 export type Segment = ByteString | Uint8Array | null;
 
 export type TcpError = 'ETIMEDOUT' | 'ECONNRESET';
@@ -25,32 +25,35 @@ export interface TcpProgram {
   room(): number;
   onSegment(segment: Segment): void;
   onError(error: TcpError): void;
-  /** A segment of its own was lost. */
+  /** Called when a segment from this end was lost. */
   onLost(segment: Segment): void;
 }
 
-/** Times are on the steady clock. Call catchUp() on both ends before anything changes, and onTimer() at `dueAtMs`. */
+/**
+ * One end of a connection. Times are on the steady clock. Call catchUp() on both ends before anything changes, and
+ * onTimer() at `dueAtMs`.
+ */
 export class TcpEnd {
   /** An orphan has been closed by its program, and its kernel still sends what is left. */
   state: 'open' | 'orphan' | 'closed' = 'open';
-  /** What this end sends is lost. */
+  /** Whether the segments that this end sends are lost. */
   isCut = false;
-  /** False: it retransmits for ever. */
+  /** Whether this end gives up after its last retry. If not, it retransmits forever. */
   givesUp = true;
   peer: TcpEnd = this;
-  /** Of the segments that have not reached the peer. */
+  /** The bytes that have not reached the peer. */
   queuedBytes = 0;
-  /** These include the bytes whose acknowledgement was lost. */
+  /** The unacknowledged bytes, including delivered ones whose acknowledgement was lost. */
   unacknowledgedBytes = 0;
   readonly #clock: Clock;
   readonly #program: TcpProgram;
   #queue = new Deque<Segment>();
-  /** The peer's program is reading these. What it causes this end to send has to follow them. */
+  /** The segments being delivered to the peer's program. Any that this end sends meanwhile must follow them. */
   readonly #arriving = new Deque<Segment>();
-  /** Null while everything has been acknowledged. */
+  /** Since when this end has waited for an acknowledgement; null if it is not waiting. */
   #waitingSinceMs: number | null = null;
   #retries = 0;
-  /** Probes of a full window back off like retransmissions, but those with an answer do not count towards the limit. */
+  /** The answered probes of a full window. They back off like retransmissions, but do not count towards the limit. */
   #answeredRetries = 0;
   #isWindowFull = false;
   #keepAlive: KeepAlive | null = null;
@@ -73,13 +76,13 @@ export class TcpEnd {
     return this.isWaiting && !this.#isWindowFull;
   }
 
-  /** Nothing is left of any fault. */
+  /** Whether no effect of a fault remains. */
   get isHealthy(): boolean {
     const isBusy = this.isWaiting || this.#arriving.length > 0;
     return this.state === 'open' && !this.isCut && !isBusy && this.#lostProbes === 0;
   }
 
-  /** It sends no more data. After its last retransmission, Linux only waits. */
+  /** Whether this end is closed or has sent its last retransmission, after which Linux only waits. */
   get hasGivenUp(): boolean {
     return this.state === 'closed' || this.#retries >= this.#lastRetry;
   }
@@ -100,32 +103,35 @@ export class TcpEnd {
     if (this.#queue.length === 1) this.#transmit(ALL);
   }
 
-  /** The program closes its socket. Its FIN is for the caller to send, because it may have been sent before. */
+  /** Records that the program has closed its socket. The caller sends the FIN, unless it has already done so. */
   orphan(): void {
     if (this.state === 'open') this.state = 'orphan';
   }
 
-  /** A reset is sent only once. */
+  /** Closes this end and sends a reset, which is not repeated if it is lost. */
   reset(): void {
     this.discard();
     if (!this.isCut) this.peer.#fail('ECONNRESET');
   }
 
-  /** Forgets the connection, and tells nobody. */
+  /** Closes this end without notifying the peer or the program. */
   discard(): void {
     this.state = 'closed';
     this.#waitingSinceMs = null;
     if (this.#queue.length > 0) this.#take(ALL);
   }
 
-  /** Keeps only so many bytes of the queue. */
+  /** Truncates the send queue to this many bytes. */
   truncate(bytes: number): void {
     if (this.queuedBytes <= bytes) return;
     this.#queue = new Deque(this.#take(bytes));
     this.queuedBytes = bytes;
   }
 
-  /** Linux goes on counting the lost probes, and probes at once if the silence is longer than the new delay. */
+  /**
+   * Changes the keep-alive settings. Linux goes on counting the lost probes, and probes at once if the silence is
+   * longer than the new delay.
+   */
   setKeepAlive(keepAlive: KeepAlive | null): void {
     const settings = ['idleMs', 'intervalMs', 'count'] as const;
     if (settings.every((name) => keepAlive?.[name] === this.#keepAlive?.[name])) return;
@@ -140,7 +146,7 @@ export class TcpEnd {
     this.#probeAfterMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** The peer's program may have read something. */
+  /** Resumes sending if the peer's program has made room in its full receive window. */
   onWindowUpdate(): void {
     if (this.#isWindowFull && !this.peer.isCut && this.peer.#program.room() > 0) this.retransmitNow();
   }
@@ -149,7 +155,7 @@ export class TcpEnd {
     if (this.isWaiting && !this.hasGivenUp) this.#transmit(ALL);
   }
 
-  /** Counts the retransmissions and probes that have had no timer. */
+  /** Counts the retransmissions and probes that were due, but ran without a timer. */
   catchUp(): void {
     const nowMs = this.#clock.steadyMs();
     const isAnswered = this.#isAnswered;
@@ -163,7 +169,7 @@ export class TcpEnd {
       this.#heardAtMs = nowMs - ((nowMs - this.#probeAtMs) % this.#keepAlive.idleMs);
   }
 
-  /** Linux sends no keep-alive probes while it has data. */
+  /** Retransmits, probes or gives up. Linux sends no keep-alive probes while data is unacknowledged. */
   onTimer(): void {
     if (!this.isWaiting) this.#probe();
     else if (this.hasGivenUp) this.#fail('ETIMEDOUT');
@@ -174,7 +180,7 @@ export class TcpEnd {
     }
   }
 
-  /** Its next probe, of keep-alive or of a full window, would get an answer that changes nothing. */
+  /** Whether the next keep-alive or window probe would get an answer that changes nothing. */
   get #isAnswered(): boolean {
     if (this.isCut || this.peer.isCut || this.peer.state === 'closed') return false;
     return this.isWaiting ? this.#isWindowFull : this.#lostProbes === 0;
@@ -194,7 +200,7 @@ export class TcpEnd {
     return Math.max(this.#heardAtMs + (this.#keepAlive?.idleMs ?? NEVER), this.#probeAfterMs);
   }
 
-  /** @returns false if none is left. */
+  /** Counts a keep-alive probe as lost. @returns false if no probe is left. */
   #countProbe(): boolean {
     if (this.#keepAlive === null || this.#lostProbes >= this.#keepAlive.count) return false;
     this.#lostProbes++;
@@ -210,7 +216,7 @@ export class TcpEnd {
     }
   }
 
-  /** @returns whether the peer has acknowledged it. */
+  /** Sends up to `limit` queued bytes. @returns whether the peer's acknowledgement arrived. */
   #transmit(limit: number): boolean {
     const { peer } = this;
     if (this.isCut) {
@@ -219,7 +225,8 @@ export class TcpEnd {
     }
     const isUnwanted = this.queuedBytes > 0 || (this.isWaiting && peer.hasGivenUp);
     if (peer.state === 'closed' || (peer.state === 'orphan' && isUnwanted)) {
-      // Linux would discard the orphan's data even if its reset is lost. Released seeds rely on their arrival.
+      // Linux would discard the closed peer's unsent data even if its reset is lost. It is kept here, because released
+      // seeds rely on that.
       if (!peer.isCut) peer.reset();
       return false;
     }

@@ -1,8 +1,8 @@
 /** The default timers of TCP on Linux. */
 
-/** tcp_retries2 */
+/** The retransmissions before Linux gives up a connection (tcp_retries2). */
 export const RETRIES = 15;
-/** What tcp_orphan_retries gives a socket that its program has closed. */
+/** The retransmissions for a socket that its program has closed (tcp_orphan_retries). */
 export const ORPHAN_RETRIES = 8;
 
 /** The time from the first transmission to a retransmission. The interval begins at 200 ms, and doubles up to 120 s. */
@@ -23,7 +23,7 @@ export function nextRetransmissionMs(ageMs: number): number {
   return retransmissionAtMs(number) - ageMs;
 }
 
-/** The connection ends one interval after the last probe without an answer. */
+/** TCP keep-alive settings. The connection ends one interval after the last unanswered probe. */
 export interface KeepAlive {
   /** The silence before the first probe. */
   readonly idleMs: number;
@@ -35,12 +35,15 @@ const SYSTEM_KEEP_ALIVE: KeepAlive = { idleMs: 7_200_000, count: 9, intervalMs: 
 const LONGEST_KEEP_ALIVE_MS = 32_767_000;
 const PROBES_OF_NODE_JS = { count: 10, intervalMs: 1000 };
 
-/** What the calls of setKeepAlive() on one socket amount to. */
+/** The keep-alive settings that result from the setKeepAlive() calls on one socket. */
 export class KeepAliveSetting {
   value: KeepAlive | null = null;
   #idleMs = 0;
 
-  /** @param delayMs null: no keep-alive. Linux rejects 0 and too long a delay, and keeps the delay that the socket had. */
+  /**
+   * Sets the delay, or turns keep-alive off if it is null. Linux rejects 0 and too long a delay, and keeps the previous
+   * one.
+   */
   set(delayMs: number | null, probes = PROBES_OF_NODE_JS): void {
     if (delayMs && delayMs <= LONGEST_KEEP_ALIVE_MS) this.#idleMs = delayMs;
     if (delayMs === null) this.value = null;
