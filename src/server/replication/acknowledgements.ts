@@ -26,14 +26,16 @@ export class Acknowledgements {
     this.#primary = primary;
   }
 
-  /** Replicas that have the write, and 1 when our own AOF has it. */
+  /**
+   * Counts the replicas that have reached the offset. For WAITAOF, `local` is 1 if the local AOF has reached it too.
+   */
   count(kind: AckWaiter['kind'], offset: number): { readonly replicas: number; readonly local: 0 | 1 } {
     if (kind === 'memory') return { replicas: this.#primary.countAcks(offset), local: 0 };
     const fsynced = this.#host.fsyncedOffset?.() ?? -1;
     return { replicas: this.#primary.countAofAcks(offset), local: fsynced >= offset ? 1 : 0 };
   }
 
-  /** Also schedules a REPLCONF GETACK. */
+  /** Registers a waiting client, and schedules a REPLCONF GETACK. */
   wait(waiter: AckWaiter): void {
     this.#waiters.add(waiter);
     this.#getAckWanted = true;

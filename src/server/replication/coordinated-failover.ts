@@ -9,11 +9,11 @@ import type { PlannedFailover } from './replica-side.js';
 export type FailoverState = 'no-failover' | 'waiting-for-sync' | 'failover-in-progress';
 
 export interface FailoverRequest {
-  /** Null: whichever replica catches up first. */
+  /** The replica to promote; null for the first one that catches up. */
   readonly target: MasterAddress | null;
   /** At the timeout, fail over even if the target has not caught up. */
   readonly force: boolean;
-  /** 0 = none. */
+  /** How long to wait for the replica to catch up; 0 for no limit. */
   readonly timeoutMs: number;
 }
 
@@ -23,8 +23,8 @@ export interface RoleChanges {
 }
 
 /**
- * While it waits, a master pings as often as its replicas acknowledge. If the two always cross, no acknowledgement is up to date.
- * Real crons drift apart, so one in this many ticks is left out.
+ * During FAILOVER, a master pings as often as its replicas acknowledge. If the two always cross, no acknowledgement is
+ * up to date. Real crons drift apart, so one in this many ticks is skipped.
  */
 const TICKS_PER_DRIFT = 50;
 
@@ -36,7 +36,7 @@ export class CoordinatedFailover implements PlannedFailover {
   #state: FailoverState = 'no-failover';
   #target: MasterAddress | null = null;
   #force = false;
-  /** Unix ms; 0 = no limit. */
+  /** When the failover times out, in Unix ms; 0 if it has no timeout. */
   #endAtMs = 0;
   #ticks = 0;
 
@@ -55,7 +55,7 @@ export class CoordinatedFailover implements PlannedFailover {
     return this.#state === 'failover-in-progress';
   }
 
-  /** A failover with a timeout is in progress, so the replication offset must not move. */
+  /** Whether a failover with a timeout is running. The master then sends no pings, which would move the offset. */
   get hasTimeLimit(): boolean {
     return this.#endAtMs !== 0;
   }
@@ -97,7 +97,7 @@ export class CoordinatedFailover implements PlannedFailover {
     this.abort('Failover target rejected psync request');
   }
 
-  /** Hands over as soon as a replica has everything. */
+  /** Hands over the master role once a replica has caught up, and handles the timeout. */
   check(): void {
     if (this.#state !== 'waiting-for-sync') return;
     if (this.#endAtMs !== 0 && this.#endAtMs <= this.#host.clock.nowMs()) {

@@ -41,7 +41,7 @@ const STATE_NAMES: Readonly<Record<ReplicaState, string>> = {
   'snapshot-only': 'rdb_transmitted',
 };
 
-/** The lines of the section, without its header. */
+/** The fields of INFO replication, without the header. */
 export function describeReplication(replication: DescribedReplication): Lines {
   const { history, host, link } = replication;
   const lines: Lines = [['role', link.master === null ? 'master' : 'slave']];

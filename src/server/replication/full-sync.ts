@@ -34,7 +34,7 @@ export class FullSync {
   #way: Way = 'disk';
   #isLoading = false;
   #loadsSinceMs = 0;
-  /** The bytes received when clients were last served. */
+  /** How much of the snapshot had been received when clients were last served. */
   #servedAtBytes = 0;
   #isComplete = false;
   readonly #later: Uint8Array[] = [];

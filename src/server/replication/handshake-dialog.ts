@@ -14,7 +14,7 @@ import type { ReplicationHost } from './ports.js';
 
 const MAX_LINE = 255;
 const REFUSALS = ['-NOPERM', '-NOAUTH'];
-/** A line that began has to end within this (repl_syncio_timeout). */
+/** A reply line must be complete within this many seconds (repl_syncio_timeout). */
 const MAX_LINE_SECONDS = 5;
 
 /** The position in a replication stream from which PSYNC can continue. */
@@ -24,12 +24,11 @@ export interface StreamPosition {
 }
 
 export interface HandshakeHandlers {
-  /** A whole line came. */
+  /** Called for each complete reply line. */
   onLine(): void;
   write(bytes: ByteString): void;
   /** The master rejected our credentials or permissions, so retrying will not help. */
   onRefused(answer: ByteString): void;
-  /** The handshake failed. */
   onFailure(why: string): void;
   /** The handshake is complete. */
   onPsyncAnswer(answer: PsyncAnswer): void;
@@ -42,7 +41,7 @@ export class HandshakeDialog {
   readonly #host: ReplicationHost;
   readonly #handlers: HandshakeHandlers;
   readonly #lines = new LineBuffer(MAX_LINE);
-  /** The steps that await a reply. Null while waiting for PING's, empty while waiting for PSYNC's. */
+  /** The steps that await a reply. It is null until the reply to PING, and empty after PSYNC was sent. */
   #expected: HandshakeStep[] | null = null;
   #isOver = false;
   /** Unix ms at which the current line began. */
@@ -83,7 +82,7 @@ export class HandshakeDialog {
     }
   }
 
-  /** What came after the answer to PSYNC. */
+  /** The bytes received after the reply to PSYNC. */
   takeRest(): Uint8Array {
     return this.#lines.takeRest();
   }

@@ -9,7 +9,7 @@ import type { ReplicationHost } from './ports.js';
 const reportsVersion = since({ valkey: '8.0.0' });
 const reportsNodeId = since({ valkey: '9.0.0' });
 
-/** Anything but these answers to PING ends the attempt: a master that wants AUTH first is fine. */
+/** The replies to PING that let the handshake continue. They include those of a master that wants AUTH first. */
 const ACCEPTED_PING_ANSWERS = ['+', '-NOAUTH', '-NOPERM', '-ERR operation not permitted'];
 
 export const PING = encodeRequest(['PING']);

@@ -11,10 +11,10 @@ export class ReplicationHistory {
   readonly #host: ReplicationHost;
   /** master_replid */
   replicationId: string;
-  /** master_replid2: the history before the last promotion or change of master, valid up to secondOffset - 1. */
+  /** master_replid2: the replication id before the last promotion or change of master, valid up to secondOffset - 1. */
   secondId = NO_ID;
   secondOffset = NO_OFFSET;
-  /** master_repl_offset: of the last byte of the stream. */
+  /** master_repl_offset: the offset of the stream's last byte. */
   offset = 0;
   /** A replica at this offset has every write. Only PING, REPLCONF GETACK and Sentinels' hellos follow it in the stream. */
   lastWriteOffset = 0;
@@ -39,7 +39,7 @@ export class ReplicationHistory {
    */
   branch(): void {
     this.secondId = this.replicationId;
-    // A replica asks for the first byte it does not have, hence one more.
+    // Add 1, because PSYNC names the first byte that the replica does not have.
     this.secondOffset = this.offset + 1;
     this.replicationId = this.#host.random.hex(ID_LENGTH);
     this.#host.log(
@@ -55,7 +55,7 @@ export class ReplicationHistory {
     this.replicationId = newId;
   }
 
-  /** A full resynchronization brought the master's history. */
+  /** Adopts the master's replication id and offset, after a full sync or from a loaded RDB file. */
   adopt(replicationId: string, offset: number): void {
     this.replicationId = replicationId;
     this.offset = offset;

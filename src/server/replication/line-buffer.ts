@@ -1,4 +1,4 @@
-/** Cuts lines out of chunks, as Redis's syncReadLine does: CR LF or LF ends a line, and a line that is too long is cut. */
+/** Splits chunks into lines, as Redis's syncReadLine does. CR LF or LF ends a line, and an overlong line is split. */
 import { type ByteString, bytesToByteString } from '../resp/byte-string.js';
 
 const LINE_FEED = 10;
@@ -8,7 +8,7 @@ export class LineBuffer {
   readonly #maxLength: number;
   #pending: Uint8Array = new Uint8Array(0);
 
-  /** @param maxLength bytes of a line; what is longer counts as several lines. */
+  /** @param maxLength the maximum bytes of a line. A longer one is returned as several lines. */
   constructor(maxLength: number) {
     this.#maxLength = maxLength;
   }
@@ -32,7 +32,7 @@ export class LineBuffer {
     return this.#pending.length > this.#maxLength ? this.#take(this.#maxLength, this.#maxLength) : null;
   }
 
-  /** The bytes after the lines taken so far; the buffer is empty then. */
+  /** Removes and returns the bytes after the last line that was read. */
   takeRest(): Uint8Array {
     const rest = this.#pending;
     this.#pending = new Uint8Array(0);

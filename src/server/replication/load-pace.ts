@@ -3,7 +3,7 @@ import type { Timer } from '../time/clock.js';
 import type { ReplicationHost } from './ports.js';
 import type { SnapshotReceiver } from './snapshot-receiver.js';
 
-/** Polled, because the directive can change during the load. */
+/** How often the pace is checked again, because key-load-delay can change during the load. */
 const CHECK_EVERY_MS = 100;
 
 export class LoadPace {
@@ -47,7 +47,10 @@ export class LoadPace {
     this.#setBusy(false);
   }
 
-  /** Counted whenever the bytes have doubled, estimated in between: all counts together read the snapshot twice. */
+  /**
+   * Estimates the keys received. They are counted only when the bytes have doubled, so all counts together read the
+   * snapshot at most twice.
+   */
   #keys(): number {
     const { receivedBytes } = this.#receiver;
     if (receivedBytes > 2 * this.#countedBytes) {

@@ -9,7 +9,7 @@ export interface MasterStreamHandlers {
   apply(argv: readonly ByteString[]): void;
   /** True if the command must wait. The stream then pauses until resume(). */
   isHeldBack(argv: readonly ByteString[]): boolean;
-  /** Bytes whose commands have been executed; the offset has moved by as many. */
+  /** Called with the bytes of executed commands, after the offset has moved past them. */
   onApplied(bytes: Uint8Array): void;
   /** The stream is malformed. */
   onProtocolError(text: string): void;
@@ -60,7 +60,7 @@ export class MasterStream {
     if (this.#heldBack === null) this.#execute(this.#decoder.next());
   }
 
-  /** What was held back may be executed. */
+  /** Executes the command that was held back, and those after it. */
   resume(): void {
     const argv = this.#heldBack;
     if (argv === null || this.#isClosed) return;
@@ -85,7 +85,7 @@ export class MasterStream {
     if (protocolError !== null) this.#handlers.onProtocolError(protocolError.text);
   }
 
-  /** Nothing is executed any more. */
+  /** Stops executing the stream. */
   close(): void {
     this.#isClosed = true;
   }

@@ -1,11 +1,13 @@
-/** What replication needs of the node around it. It owns no socket, timer, dataset or randomness: all come through here. */
+/**
+ * The interfaces through which replication uses its node. It has no socket, timer, dataset or randomness of its own.
+ */
 import type { RedisVersion } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { Clock } from '../time/clock.js';
 import type { Random } from '../time/random.js';
 import type { ReplicationEvent } from './events.js';
 
-/** The directives replication reads, by their redis.conf names, always the current value. Seconds and bytes, as in redis.conf. */
+/** The current values of the directives that replication reads, with the names and units of redis.conf. */
 export interface ReplicationConfig {
   readonly 'repl-backlog-size': number;
   readonly 'repl-backlog-ttl': number;
@@ -17,7 +19,7 @@ export interface ReplicationConfig {
   readonly 'repl-diskless-load': 'disabled' | 'on-empty-db' | 'swapdb' | 'flush-before-load' | 'flushdb';
   readonly 'min-replicas-to-write': number;
   readonly 'min-replicas-max-lag': number;
-  /** Empty = none. */
+  /** The password for the master; '' if there is none. */
   readonly masterauth: string;
   readonly masteruser: string;
   readonly 'replica-announce-ip': string;
@@ -35,11 +37,11 @@ export interface ReplicationStats {
   syncPartialError: number;
 }
 
-/** The connection to the master, once it was asked for. */
+/** A connection to another node's client port, which may still be connecting. */
 export interface ByteStream {
   /** The IP address of this end, once it is known. */
   readonly localIp?: string | undefined;
-  /** That of the other end, if the connection is a socket. */
+  /** The peer's IP address, if the connection is a real socket. */
   readonly remoteIp?: string | undefined;
   /** Bytes written that the peer has not read yet. */
   readonly pendingBytes?: number;
@@ -51,7 +53,10 @@ export interface ByteStream {
 }
 
 export interface ByteStreamHandlers {
-  /** In memory it connects without time passing, so that a command can wait for it while the clock stands still. */
+  /**
+   * Makes an in-memory connection open without time passing, so that a command can wait for it while the clock stands
+   * still.
+   */
   readonly connectsAtOnce?: boolean;
   /** The connection carries a module's queries or an atomic slot migration, and no replication stream. */
   readonly isBetweenShards?: boolean;
@@ -70,16 +75,18 @@ export interface ReplicaSession {
   isReplica: boolean;
   /** MONITOR was sent. */
   readonly isMonitor?: boolean;
-  /** Bytes of replies that the client has not taken yet. */
+  /** Bytes of replies that the client has not read yet. */
   readonly pendingBytes: number;
   /** As `pendingBytes`, including bytes that do not count against the output buffer limits. */
   readonly untakenBytes?: number;
   closeAfterReply: boolean;
   /** Stream bytes that the backlog holds for this replica during its sync. They count as pending output. */
   heldBytes: number;
-  /** @param isBuffered false: a part of a snapshot, which is not subject to the limits of output buffers. */
+  /**
+   * Sends bytes. `isBuffered` is false for parts of a snapshot, which do not count against the output buffer limits.
+   */
   sendRaw(bytes: ByteString | Uint8Array, isBuffered?: boolean): void;
-  /** Hands what was sent to the connection now. */
+  /** Writes the buffered output to the connection now. */
   flush?(): void;
   close(reason: string): void;
 }
@@ -94,21 +101,21 @@ export interface SnapshotRequest {
   readonly excludeData: boolean;
   /** REPLCONF rdb-filter-only left the functions out. */
   readonly excludeFunctions: boolean;
-  /** The replica is of a release that cannot read RDB files of this one. */
+  /** The replica runs an older release, which cannot read this release's RDB format. */
   readonly isForOlder: boolean;
 }
 
 export type SnapshotTarget = 'disk' | 'sockets';
 
 export interface SnapshotOutcome {
-  /** The signal that ended the child; 0 = none. */
+  /** The signal that ended the child; 0 if none did. */
   readonly signal: number;
   readonly failed: boolean;
 }
 
 /** Observes the child process that creates a snapshot. */
 export interface SnapshotWatcher {
-  /** @param part progress from 0 to 1. */
+  /** Reports the child's progress, from 0 to 1. */
   onProgress(part: number): void;
   /** True while replicas have not read what the child has written. */
   isHeldUp(): boolean;
@@ -119,7 +126,10 @@ export interface SnapshotWatcher {
 export interface SnapshotSaver {
   /** What the running child writes: an RDB file, a snapshot to sockets, or something else. Null if none runs. */
   readonly running: SnapshotTarget | 'other' | null;
-  /** The child ends immediately unless a delay is configured. @param target `disk` writes the node's RDB file. */
+  /**
+   * Starts a child, which ends immediately unless a delay is configured.
+   * @param target `disk` writes the node's RDB file.
+   */
   start(rdb: Uint8Array, target: SnapshotTarget, watcher: SnapshotWatcher): void;
   /** No replica is waiting any more. Kills the child, unless it is also saving the node's RDB file. */
   abandon(): void;
@@ -133,9 +143,9 @@ export interface LoadedSnapshot {
 
 /** The LOADING state, in which the node serves no data, or its old data. */
 export interface LoadingState {
-  /** Virtual time that it takes for each key. */
+  /** The virtual time that loading one key takes. */
   readonly keyDelayMs: number;
-  /** @param isAsync the old data are served meanwhile. @param totalBytes 0 = not known. */
+  /** Enters the loading state. With `isAsync`, the old data is served meanwhile. `totalBytes` is 0 if unknown. */
   begin(isAsync: boolean, totalBytes: number): void;
   end(): void;
   /** loading-process-events-interval-bytes */
@@ -145,36 +155,39 @@ export interface LoadingState {
   readClients(when: ClientReading): void;
 }
 
-/** `once` serves only what clients have sent so far. */
+/** Whether clients are served during a load. `once` serves only what they have sent so far. */
 export type ClientReading = 'not' | 'once' | 'always';
 
 export interface ReplicationHost {
   /** The release the node behaves as; 7.2 by default. */
   readonly version?: RedisVersion;
-  /** Id of this node in its cluster; null or absent: it is in none. */
+  /** This node's cluster id; null or absent outside cluster mode. */
   clusterNodeId?(): string | null;
   readonly clock: Clock;
   readonly random: Random;
   readonly config: ReplicationConfig;
   readonly stats: ReplicationStats;
-  /** Opens a connection to a master's client port; the handlers are called later, never before this returns. Null = failed on the spot. */
+  /**
+   * Opens a connection to a master's client port; the handlers are called later, never before this returns.
+   * @returns null if it fails immediately.
+   */
   connect(host: string, port: number, handlers: ByteStreamHandlers): ByteStream | null;
-  /** An RDB file of the dataset as it is now. Null = a snapshot cannot be made. */
+  /** Creates an RDB file of the current dataset; null if that fails. */
   createSnapshot(request: SnapshotRequest): Uint8Array | null;
-  /** Without it, snapshots take no time. */
+  /** Runs the child processes for snapshots. Without it, they take no time. */
   readonly saver?: SnapshotSaver;
   isDatasetEmpty(): boolean;
-  /** The dataset is about to be replaced: nothing may save the old one any more. */
+  /** Called before the dataset is replaced, to stop any save of the old one. */
   beforeLoad?(): void;
-  /** Absent: loading takes no time. */
+  /** The node's loading state. Without it, loading takes no time. */
   readonly loading?: LoadingState;
-  /** Keys that a snapshot holds. Throws RdbFormatError when it is malformed. */
+  /** Counts the keys in a snapshot. Throws RdbFormatError if it is malformed. */
   countKeys(rdb: Uint8Array): number;
   /** Replaces the whole dataset. Throws RdbFormatError when the file is malformed; the dataset is then empty. */
   loadSnapshot(rdb: Uint8Array): LoadedSnapshot;
   /** The snapshot is loaded and the link is up: AOF and RDB restart from it. */
   onInSync?(rdb: Uint8Array): void;
-  /** The node is no replica any more. */
+  /** Called when the node has stopped being a replica. */
   onPromoted?(): void;
   /**
    * Resets the master link's session, discarding an open MULTI.

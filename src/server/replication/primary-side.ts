@@ -22,7 +22,7 @@ export const HELLO_CHANNEL = '__sentinel__:hello';
 
 export interface SkippedPings {
   readonly count: number;
-  /** How long ago the last one would have been sent. */
+  /** How long ago the last ping would have been sent. */
   readonly lastAgoMs: number;
 }
 
@@ -31,7 +31,7 @@ export class PrimarySide {
   readonly #history: ReplicationHistory;
   /** Every session that sent REPLCONF or PSYNC. */
   readonly #known = new Map<ReplicaSession, Replica>();
-  /** Those that sent PSYNC or SYNC, in that order. */
+  /** The replicas that have sent PSYNC or SYNC, oldest first. */
   readonly #attached: Replica[] = [];
   /** Database that the stream has selected (slaveseldb). */
   #selectedDb = NOTHING_SELECTED;
@@ -40,9 +40,9 @@ export class PrimarySide {
   #cronRuns = 0;
   /** The offset after which the stream has only pings and Sentinels' hellos; null if it does not end in a hello. */
   #hellosFrom: number | null = null;
-  /** Skipped time that has not added up to a run of the cron yet. */
+  /** The skipped idle time that is left over after the last whole second. */
   #skippedPartMs = 0;
-  /** On the steady clock; null before the first run. */
+  /** When the cron last ran, on the steady clock; null before its first run. */
   #lastCronMs: number | null = null;
 
   constructor(host: ReplicationHost, history: ReplicationHistory) {
@@ -60,7 +60,7 @@ export class PrimarySide {
     return this.#goodReplicas;
   }
 
-  /** For the AUX field repl-stream-db. */
+  /** The database that the stream has selected, for the RDB field repl-stream-db. */
   get selectedDb(): number {
     return Math.max(0, this.#selectedDb);
   }
@@ -75,7 +75,7 @@ export class PrimarySide {
     return replica;
   }
 
-  /** The replica that is attached by this session, if any. */
+  /** The session's replica, if it has sent PSYNC or SYNC. */
   attachedBy(session: ReplicaSession): Replica | undefined {
     const replica = this.#known.get(session);
     return replica === undefined || replica.state === null ? undefined : replica;
@@ -100,13 +100,13 @@ export class PrimarySide {
   /** The replica gets the stream from now on. */
   putOnline(replica: Replica, resync: 'full' | 'partial'): void {
     replica.state = 'online';
-    // Otherwise it might count as timed out at once.
+    // Reset the time of the last ACK, or the replica might time out at once.
     replica.ackAtMs = this.#host.clock.nowMs();
     this.refreshGoodReplicas();
     this.#host.emit({ kind: 'replica-online', replica: replica.name, resync, offset: this.#history.offset });
   }
 
-  /** The session ended. */
+  /** Forgets the replica of a session that has ended. */
   remove(session: ReplicaSession): void {
     const replica = this.#known.get(session);
     if (replica === undefined) return;
@@ -126,10 +126,10 @@ export class PrimarySide {
     for (const replica of [...this.#attached]) this.disconnect(replica, reason);
   }
 
-  /** Adds a command to the stream. @param dbIndex -1 = it concerns no database. */
+  /** Adds a command to the stream. `dbIndex` is -1 if the command needs no database. */
   propagate(dbIndex: number, argv: readonly ByteString[]): void {
     if (this.#history.backlog === null) {
-      // Without an AOF nothing is propagated then.
+      // Without a backlog, a command is propagated only for the AOF, so only then is it counted.
       if (this.#host.config.appendonly) this.#countWithoutReplicas();
       return;
     }
@@ -147,7 +147,7 @@ export class PrimarySide {
     this.#selectedDb = dbIndex;
   }
 
-  /** See Replication.skipWrites(). @returns their size in bytes. */
+  /** Adds writes to the stream without sending them; see Replication.skipWrites(). @returns their size in bytes. */
   skipWrites(lengths: readonly number[], commands: () => ByteString[][]): number {
     this.#hellosFrom = null;
     return this.#history.reserve(lengths, () =>
@@ -174,7 +174,7 @@ export class PrimarySide {
     this.#hellosFrom = null;
   }
 
-  /** The replica is ready for the stream that was held back. */
+  /** Sends a replica the part of the stream that was held back during its full sync. */
   startStream(replica: Replica): void {
     if (replica.heldFrom === null) return;
     replica.startStream(this.#history.backlog?.readFrom(replica.heldFrom) ?? []);
@@ -187,12 +187,12 @@ export class PrimarySide {
     if (replica.heldFrom !== null && replica.state === 'online') this.startStream(replica);
   }
 
-  /** Online replicas that acknowledged the stream up to that offset. */
+  /** Counts the online replicas that have acknowledged the stream up to that offset. */
   countAcks(offset: number): number {
     return this.#countOnline((replica) => replica.ackOffset >= offset);
   }
 
-  /** Online replicas that have fsynced the stream up to that offset. */
+  /** Counts the online replicas that have fsynced the stream up to that offset. */
   countAofAcks(offset: number): number {
     return this.#countOnline((replica) => replica.aofAckOffset >= offset);
   }
@@ -208,10 +208,10 @@ export class PrimarySide {
     );
   }
 
-  /** See Replication.idleUntil(). */
+  /** Until when only heartbeats go to the replicas, or null if they are busy; see Replication.idleUntil(). */
   idleUntil(isMaster: boolean): number | null {
     const { offset, backlog } = this.#history;
-    // Hellos can follow each other too closely for all of them ever to be acknowledged.
+    // Sentinels' hellos need no acknowledgement here, because they can arrive faster than replicas acknowledge them.
     const neededOffset = (isMaster ? this.#hellosFrom : null) ?? offset;
     const isIdle = ({ state, ackOffset, heldFrom }: Replica): boolean =>
       state === 'online' && ackOffset >= neededOffset && ackOffset <= offset && heldFrom === null;
@@ -245,7 +245,11 @@ export class PrimarySide {
     for (const replica of this.#attached) replica.ackAtMs = shifted(replica.ackAtMs, byMs);
   }
 
-  /** @param pings the number of pings, ours or our master's, in the skipped time. @returns their size in bytes. */
+  /**
+   * Accounts for skipped idle time.
+   * @param pings the number of pings in it, ours or our master's.
+   * @returns their size in bytes.
+   */
   skipHeartbeats(durationMs: number, pings: number): number {
     const skippedMs = this.#skippedPartMs + durationMs;
     this.#cronRuns += Math.floor(skippedMs / 1000);
@@ -263,7 +267,7 @@ export class PrimarySide {
     return bytes;
   }
 
-  /** The backlog's time to live without replicas counts from here. */
+  /** Restarts the countdown of repl-backlog-ttl. */
   restartIdleTime(): void {
     this.#noReplicasSinceMs = this.#host.clock.nowMs();
   }

@@ -22,7 +22,7 @@ export interface ReplconfActions {
 const knowsVersions = since({ valkey: '8.0.0' });
 const knowsNodeIds = since({ valkey: '9.0.0' });
 
-/** @param argv the whole command. @param release the master's release. */
+/** Handles REPLCONF. `argv` is the whole command, and `release` is this node's. */
 export function applyReplconf(
   replica: Replica,
   argv: readonly ByteString[],
@@ -46,7 +46,7 @@ export function applyReplconf(
   return OK;
 }
 
-/** @param words ACK offset [FACK offset] */
+/** Handles `ACK offset [FACK offset]`. */
 function acknowledge(replica: Replica, words: readonly ByteString[], actions: ReplconfActions): void {
   if (replica.state === null) return;
   const offset = parseSafeInteger(words[1]!);

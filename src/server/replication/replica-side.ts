@@ -16,9 +16,15 @@ import type { PrimarySide } from './primary-side.js';
 /** The link states that ROLE reports. */
 export type LinkState = 'none' | 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
 
-/** A replica retries forever. After this long only an attempt that succeeds is an event, so that the others can be skipped. */
+/**
+ * A replica retries forever. After this long, only a successful attempt emits an event, so that failed ones can be
+ * skipped as idle time.
+ */
 const REPORTED_RETRIES_MS = 30_000;
-/** Only the cron notices that the thread has failed. Other releases reconnect at once, over and over if the master refuses them. */
+/**
+ * These releases download the RDB in a thread, and retry a failed download only in the cron. Others reconnect at once,
+ * over and over if the master refuses them.
+ */
 const downloadsInThread = since({ valkey: '9.0' });
 const HEARTBEAT = /^(?:ping|replconf)$/i;
 
@@ -53,10 +59,10 @@ export class ReplicaSide {
   #announced: StreamPosition = { replicationId: '', offset: -1 };
   #live: LiveMaster | null = null;
   #cached: StreamPosition | null = null;
-  /** While connecting, in handshake or in sync. */
+  /** When the connect, the handshake or the sync last made progress, for repl-timeout. */
   #lastTransferMs = 0;
   #downSinceMs = 0;
-  /** Connections to this master that were begun, for INFO. */
+  /** The number of connection attempts to this master, for INFO. */
   #attempts = 0;
   /** On the steady clock: when the link was lost or the master was set. */
   #tryingSinceMs = 0;
@@ -64,7 +70,7 @@ export class ReplicaSide {
   #upSinceMs = 0;
   #downSeconds = 0;
   #refusal: ByteString | null = null;
-  /** The master is only known from the configuration so far. */
+  /** The node is still starting, and knows its master only from the configuration. */
   #isStarting = false;
 
   constructor(
@@ -92,7 +98,7 @@ export class ReplicaSide {
     return this.#refusal;
   }
 
-  /** Unix ms since when the link is down; 0 = it is up, or never was. */
+  /** When the link went down, in Unix ms; 0 if it is up or never was. */
   get downSinceMs(): number {
     return this.#downSinceMs;
   }
@@ -110,7 +116,7 @@ export class ReplicaSide {
     return this.#downSeconds;
   }
 
-  /** Unix ms of the last byte from the master; null = the link is not up. */
+  /** When the master last sent data, in Unix ms; null while the link is down. */
   get lastInteractionMs(): number | null {
     return this.#live?.lastInteractionMs ?? null;
   }
@@ -121,7 +127,7 @@ export class ReplicaSide {
     return this.#live.stream.offset === this.#live.stream.receivedOffset;
   }
 
-  /** @param bytes the size of the master's skipped pings. */
+  /** Updates the link as if the master's skipped pings had arrived. `bytes` is their size. */
   skipHeartbeats(lastAgoMs: number, bytes: number): void {
     if (this.#live === null) return;
     this.#live.lastInteractionMs = Math.max(
@@ -164,7 +170,7 @@ export class ReplicaSide {
     return { totalBytes, readBytes: receivedBytes, lastIoMs: this.#lastTransferMs };
   }
 
-  /** A configured replica reports its master while it loads its data at the start. It connects with follow(). */
+  /** Sets the master without connecting, so that INFO shows it while the node loads its data. follow() connects. */
   nameMaster(master: MasterAddress): void {
     this.#master = master;
     this.#state = 'connect';
@@ -192,7 +198,7 @@ export class ReplicaSide {
     this.#connect();
   }
 
-  /** Promotes this node to master. The applied stream becomes its second replication id. */
+  /** Promotes this node to master. Its current replication id becomes the second id. */
   stop(): void {
     if (this.#master === null) return;
     this.#master = null;
@@ -224,7 +230,7 @@ export class ReplicaSide {
     if (this.#live?.knowsNoPsync === false) this.sendAck();
   }
 
-  /** Once a second. */
+  /** Runs once a second: checks the timeouts, reconnects, and sends REPLCONF ACK. */
   cron(): void {
     if (this.#master === null) return;
     const nowMs = this.#host.clock.nowMs();
@@ -348,7 +354,7 @@ export class ReplicaSide {
     }
   }
 
-  // PSYNC
+  // The reply to PSYNC
 
   #onPsyncAnswer(answer: PsyncAnswer): void {
     const accepted = answer.kind === 'full' || answer.kind === 'continue';
@@ -388,7 +394,7 @@ export class ReplicaSide {
   #continueStream(newId: string | null): void {
     const position = this.#cached;
     if (position === null) {
-      // PSYNC ? -1 cannot be continued.
+      // Without a cached master the request was `PSYNC ? -1`, to which +CONTINUE is no valid reply.
       this.#failHandshake('Unexpected reply to PSYNC from master: +CONTINUE');
       return;
     }
@@ -408,7 +414,7 @@ export class ReplicaSide {
     this.#onRest(handshake?.takeRest());
   }
 
-  // Snapshot
+  // The full sync
 
   #startTransfer(): void {
     this.#state = 'sync';
@@ -462,7 +468,7 @@ export class ReplicaSide {
     if (rest !== undefined && rest.length > 0) this.#onData(rest);
   }
 
-  // Stream
+  // The command stream
 
   #goLive({ replicationId, offset }: StreamPosition): void {
     let lastCommand = '';
@@ -509,7 +515,7 @@ export class ReplicaSide {
     this.#loseMaster('keep position');
   }
 
-  /** Reconnects immediately, before the master's backlog moves past our offset. */
+  /** Drops the link and reconnects immediately, before the master's backlog moves past our offset. */
   #loseMaster(position: 'keep position' | 'forget position'): void {
     const live = this.#live;
     if (live === null) return;
@@ -550,7 +556,7 @@ export class ReplicaSide {
     this.#cached = null;
   }
 
-  /** @returns false when nothing was under way. */
+  /** Aborts a connect, handshake or full sync. @returns false if none was running. */
   #cancelHandshake(): boolean {
     if (this.#state !== 'connecting' && this.#state !== 'handshake' && this.#state !== 'sync') return false;
     this.#closeConnection();
@@ -569,7 +575,7 @@ export class ReplicaSide {
     this.#connect();
   }
 
-  /** The cron makes the next attempt. */
+  /** Logs the failure and closes the connection. The cron makes the next attempt. */
   #failHandshake(why: string): void {
     this.#host.log('warning', why);
     this.#closeConnection();

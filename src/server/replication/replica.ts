@@ -12,7 +12,7 @@ export class Replica {
   listeningPort = 0;
   /** REPLCONF ip-address */
   announcedIp: ByteString | null = null;
-  /** REPLCONF capa eof: takes a snapshot whose length is not known in advance. */
+  /** REPLCONF capa eof: the replica accepts a snapshot whose length is not known in advance. */
   understandsEof = false;
   /** REPLCONF capa psync2: understands +CONTINUE with a new id. */
   understandsPsync2 = false;
@@ -20,7 +20,7 @@ export class Replica {
   version = 0;
   /** REPLCONF set-cluster-node-id (Valkey 9) */
   nodeId: ByteString | null = null;
-  /** It sent SYNC: no FULLRESYNC line, and no acknowledgements are expected. */
+  /** The replica sent SYNC, so it gets no FULLRESYNC line and sends no acknowledgements. */
   usesSync = false;
   /** REPLCONF rdb-only: gets the snapshot and no stream. */
   snapshotOnly = false;
@@ -28,16 +28,16 @@ export class Replica {
   excludeData = false;
   excludeFunctions = false;
   ackOffset = 0;
-  /** What the replica has fsynced to its AOF. */
+  /** The offset up to which the replica has fsynced its AOF. */
   aofAckOffset = 0;
   ackAtMs = 0;
-  /** It gets a diskless snapshot. */
+  /** The replica gets a diskless snapshot. */
   isStreamedTo = false;
   /** The session ended. */
   isGone = false;
   /**
-   * The stream offset after its snapshot. The backlog holds data from here on until the transfer ends and, with an EOF mark,
-   * the replica acknowledges. Null once it gets the stream directly.
+   * The first stream offset after the replica's snapshot. The backlog holds data from here on until the transfer ends
+   * and, with an EOF mark, the replica acknowledges. Null once it gets the stream directly.
    */
   heldFrom: number | null = null;
 
@@ -50,14 +50,14 @@ export class Replica {
     return this.announcedIp ?? ipOf(this.session.address);
   }
 
-  /** For log lines. */
+  /** The replica's `ip:port`, for log lines. */
   get name(): string {
     const { ip } = this;
     if (this.listeningPort === 0) return `${ip}:<unknown-replica-port>`;
     return ip.includes(':') ? `[${ip}]:${this.listeningPort}` : `${ip}:${this.listeningPort}`;
   }
 
-  /** It waits for its snapshot, and meanwhile gets newlines as keep-alives. */
+  /** Whether the replica's snapshot has yet to be sent. Meanwhile it gets newlines as keep-alives. */
   get awaitsSnapshotFile(): boolean {
     if (this.state === 'snapshot-under-way') return !this.isStreamedTo;
     return this.state === 'waiting-for-snapshot';
@@ -67,12 +67,12 @@ export class Replica {
     return this.excludeData || this.excludeFunctions;
   }
 
-  /** Both can be served by one snapshot. */
+  /** Whether both replicas have the same RDB filters, and so can share a snapshot. */
   hasRequirementsOf(other: Replica): boolean {
     return this.excludeData === other.excludeData && this.excludeFunctions === other.excludeFunctions;
   }
 
-  /** It understands all that the other one does. */
+  /** Whether this replica has all the capabilities of the other. */
   hasCapabilitiesOf(other: Replica): boolean {
     if (other.understandsEof && !this.understandsEof) return false;
     return this.understandsPsync2 || !other.understandsPsync2;

@@ -1,4 +1,12 @@
-/** A node's replication: the master side, the replica side and their shared state (replication.c). */
+/**
+ * A node's replication: the master side, the replica side and their shared state (replication.c).
+ *
+ * A replica connects to its master, introduces itself with REPLCONF, and sends PSYNC with its replication id and
+ * offset. If the master knows that id and its backlog still covers the offset, it sends only the missing bytes.
+ * Otherwise it sends an RDB snapshot, and then the writes since the snapshot began; see "Full synchronization" in
+ * src/DESIGN.md. From then on it streams each write without waiting for the replica, so a failover can lose writes. The
+ * replica acknowledges its offset every second, which WAIT and repl-timeout rely on.
+ */
 
 import type { ReplicationPoint } from '../rdb/rdb-file.js';
 import { DEFAULT_VERSION } from '../releases/releases.js';
@@ -18,7 +26,10 @@ import { applyReplconf } from './replica-options.js';
 import { type LinkState, ReplicaSide } from './replica-side.js';
 import { Resynchronization } from './resynchronization.js';
 
-/** Offers the node's cluster state machine its ReplicationPort (cluster/ports.ts), and the node everything else. */
+/**
+ * Implements ReplicationPort (cluster/ports.ts) for the cluster state machine, and the rest of replication for the
+ * node.
+ */
 export class Replication {
   readonly #host: ReplicationHost;
   readonly #history: ReplicationHistory;
@@ -71,7 +82,7 @@ export class Replication {
     return this.#link.lastInteractionMs ?? 0;
   }
 
-  /** Unix ms since when the link is down; 0 = it is up or was never up. */
+  /** When the link to the master went down, in Unix ms; 0 if it is up or never was. */
   masterLinkDownSinceMs(): number {
     return this.#link.downSinceMs;
   }
@@ -104,8 +115,8 @@ export class Replication {
   // Skipping idle time
 
   /**
-   * @returns until when only heartbeats happen (Unix ms, possibly infinite), or null if replication is busy. Idle means that
-   * all replicas have acknowledged everything, and that a replica is up to date or cannot reach its master.
+   * Until when only heartbeats happen (Unix ms, possibly infinite), or null if replication is busy. Idle means that all
+   * replicas have acknowledged everything, and that a replica is up to date or cannot reach its master.
    */
   idleUntil(): number | null {
     if (this.failover.state !== 'no-failover' || (this.isReplica && !this.#link.isIdle)) return null;
@@ -142,20 +153,22 @@ export class Replication {
     this.#link.acknowledge();
   }
 
-  /** As if both ends of every link had just heard from each other. The next cron run sends a ping. */
+  /**
+   * Resets the timestamps as if both ends of every link had just heard from each other. The next cron run sends a ping.
+   */
   restartTiming(): void {
     this.#primary.restartTiming();
     this.#link.skipHeartbeats(0, 0);
   }
 
-  /** The clock was shifted: moves every timestamp along. */
+  /** Moves all timestamps after a shift of the clock. */
   shiftTime(byMs: number): void {
     this.#primary.shiftTime(byMs);
     this.#link.shiftTime(byMs);
     this.failover.shiftTime(byMs);
   }
 
-  // State
+  // Replication state
 
   /** True while this node has a master. */
   get isReplica(): boolean {
@@ -194,22 +207,25 @@ export class Replication {
     return this.#primary.replicas;
   }
 
-  /** The replica with that announced address (or the one it comes from) and announced port. */
+  /** Finds a replica by its announced port, and its announced IP or else that of its connection. */
   findReplica(host: string, port: number): Replica | undefined {
     return this.#primary.find(host, port);
   }
 
-  /** Replicas whose last acknowledgement is within min-replicas-max-lag. */
+  /** The number of replicas whose last acknowledgement is within min-replicas-max-lag. */
   get goodReplicas(): number {
     return this.#primary.goodReplicas;
   }
 
-  /** min-replicas-to-write or min-replicas-max-lag changed. */
+  /** Recounts the good replicas, after min-replicas-to-write or min-replicas-max-lag has changed. */
   refreshGoodReplicas(): void {
     this.#primary.refreshGoodReplicas();
   }
 
-  /** Enough good replicas for min-replicas-to-write; always true on a replica and when a directive switches it off. */
+  /**
+   * Whether there are enough good replicas for min-replicas-to-write; always true on a replica and when a directive
+   * switches it off.
+   */
   hasEnoughGoodReplicas(): boolean {
     const needed = this.#host.config['min-replicas-to-write'];
     if (this.isReplica || needed === 0 || this.#host.config['min-replicas-max-lag'] === 0) return true;
@@ -252,13 +268,13 @@ export class Replication {
     if (!this.#host.isStreamPaused()) this.#primary.requestAcks();
   }
 
-  /** To be called every second. */
+  /** Runs the replication cron. Call it every second. */
   cron(): void {
-    // Redis runs it ten times as often while a FAILOVER is under way.
+    // During a FAILOVER, fastCron() runs the cron instead, ten times as often, as in Redis.
     if (this.failover.state === 'no-failover') this.#cron();
   }
 
-  /** To be called every 100 ms. */
+  /** Runs the replication cron during a FAILOVER. Call it every 100 ms. */
   fastCron(): void {
     if (this.failover.takesTick()) this.#cron();
   }
@@ -273,7 +289,7 @@ export class Replication {
     this.#resynchronization.startWaiting();
   }
 
-  /** To be called when the node has handled an input, before what it wrote is flushed. */
+  /** Call this after each input, before the node's output is flushed. */
   beforeSleep(): void {
     this.acknowledgements.beforeSleep();
     this.failover.check();
@@ -312,19 +328,22 @@ export class Replication {
     return this.#history.backlog?.length ?? 0;
   }
 
-  /** For reset(): the backlog counts towards maxmemory. A replica that is in sync can still continue from its offset. */
+  /**
+   * Empties the backlog for reset(), because it counts towards maxmemory. A replica that is in sync can still continue
+   * from its offset.
+   */
   emptyBacklog(): void {
     if (this.#history.backlog === null) return;
     this.#history.dropBacklog();
     this.#history.createBacklog();
   }
 
-  /** repl-backlog-size changed. */
+  /** Applies a new repl-backlog-size. */
   resizeBacklog(): void {
     this.#history.backlog?.trim();
   }
 
-  /** The session ended. Any session may be given; those that have nothing to do with replication are ignored. */
+  /** Forgets a session that has ended. Sessions that are not replicas are ignored. */
   removeSession(session: ReplicaSession): void {
     this.#primary.remove(session);
   }
@@ -390,7 +409,7 @@ export class Replication {
     return null;
   }
 
-  /** In the order of replicationCron. */
+  /** Runs the periodic steps, in the order of Redis's replicationCron. */
   #cron(): void {
     this.failover.check();
     this.#link.cron();

@@ -76,7 +76,7 @@ export class Resynchronization {
     replica.state = 'waiting-for-snapshot';
     this.#primary.attach(replica);
     if (this.#primary.replicas.length === 1 && this.#history.backlog === null) {
-      // Earlier writes were not recorded under this id, so it needs a new one.
+      // Earlier writes were not recorded under this id, so the stream needs a new id.
       this.#history.restart();
       this.#history.createBacklog();
       this.#log(

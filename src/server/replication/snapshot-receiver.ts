@@ -22,7 +22,7 @@ export class SnapshotReceiver {
   #rest: Uint8Array = new Uint8Array(0);
   /** The EOF mark, if the header has no length. */
   #mark: Buffer | null = null;
-  /** Bytes of the snapshot; -1 = the header has not come yet; 0 with a mark. */
+  /** The snapshot's size; -1 before the header, and 0 if it ends with an EOF mark. */
   totalBytes = -1;
   receivedBytes = 0;
 
@@ -53,7 +53,7 @@ export class SnapshotReceiver {
     return { kind: 'complete' };
   }
 
-  /** What has come so far. */
+  /** The bytes of the snapshot received so far. */
   beginning(): Uint8Array {
     return Buffer.concat(this.#chunks);
   }
@@ -65,7 +65,7 @@ export class SnapshotReceiver {
     return snapshot;
   }
 
-  /** What came after the snapshot. */
+  /** The bytes received after the snapshot. */
   takeRest(): Uint8Array {
     return this.#rest;
   }
@@ -98,7 +98,10 @@ export class SnapshotReceiver {
     this.receivedBytes += chunk.length;
   }
 
-  /** Where the mark begins, or -1. Only what is new since the last call is searched, and as much before it as a mark may reach back. */
+  /**
+   * The position of the EOF mark, or -1. It searches only the last chunk, and the bytes before it in which a mark could
+   * begin.
+   */
   #findMark(mark: Buffer): number {
     const last = this.#chunks.at(-1);
     if (last === undefined) return -1;
@@ -107,7 +110,7 @@ export class SnapshotReceiver {
     return index < 0 ? -1 : this.receivedBytes - tail.length + index;
   }
 
-  /** The last `count` bytes, or all. */
+  /** The last `count` bytes received, or all if there are fewer. */
   #joinTail(count: number): Buffer {
     const pieces: Uint8Array[] = [];
     let length = 0;

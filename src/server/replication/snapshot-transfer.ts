@@ -61,7 +61,7 @@ export class SnapshotTransfer {
     return true;
   }
 
-  /** @param part the child's progress, from 0 to 1. */
+  /** Sends the next part of a diskless snapshot, or abandons the child if no replica waits. `part` is from 0 to 1. */
   onProgress(part: number): void {
     if (this.#isAbandoned) return;
     if (this.#waiting.length === 0) {
