@@ -13,8 +13,8 @@ interface Resolving {
 }
 
 /**
- * What a connection to the host is opened to; null if it does not resolve. The state machine cannot wait for real DNS, so a name
- * outside the deployment's table stands for itself, and each connection resolves it.
+ * Resolves a host to the address to dial; null if that fails. The state machine cannot wait for real DNS, so a name
+ * outside the deployment's table is returned as it is, and each connection resolves it.
  * @param blocks false for a comparison that must have no effect, even if the lookup hangs.
  */
 export function resolveHost({ settings, host }: Resolving, given: string, blocks = true): string | null {
@@ -39,7 +39,7 @@ export class Address {
     this.resolve();
   }
 
-  /** If the name does not resolve, it keeps the IP address that it had. */
+  /** Resolves the hostname again. If that fails, the previous target stays. */
   resolve(): void {
     const target = resolveHost(this.#sentinel, this.hostname);
     if (target === null) this.#sentinel.node.log('warning', `Failed to resolve hostname '${this.hostname}'`);
@@ -50,17 +50,17 @@ export class Address {
     return this.#ipOf(this.target);
   }
 
-  /** Its name is left to real DNS, so its IP address is known only after a connection. */
+  /** Whether the name is left to real DNS, so that its IP address is known only after a connection. */
   get resolvesLate(): boolean {
     return this.target !== '' && !IP_ADDRESS.test(this.target);
   }
 
-  /** A connection to the target has reached that IP address. */
+  /** Records the IP address that a connection to the target has reached. */
   onResolved(ip: string): void {
     if (this.resolvesLate) this.#sentinel.settings.resolved.set(this.target, ip);
   }
 
-  /** The host as clients and other instances are told it. */
+  /** The host that is announced to clients and other instances. */
   get host(): string {
     return this.#sentinel.settings.announceHostnames ? this.hostname : this.ip;
   }
@@ -70,14 +70,14 @@ export class Address {
     return joinAddress(this);
   }
 
-  /** Why no instance can have this address, or null. */
+  /** The error that makes this address invalid, or null. */
   get problem(): string | null {
     if (this.port < 0 || this.port > 65_535) return 'Invalid port number.';
     const mayResolveLater = this.#sentinel.settings.resolveHostnames;
     return this.target === '' && !mayResolveLater ? "Can't resolve instance hostname." : null;
   }
 
-  /** Whether the host now resolves to this IP address. The names are compared only if it does not resolve. */
+  /** Whether `host` and `port` lead to this address. It compares IPs, or hostnames if `host` does not resolve. */
   is(host: string, port: number): boolean {
     if (!this.#hasPort(port)) return false;
     const target = resolveHost(this.#sentinel, host, false);

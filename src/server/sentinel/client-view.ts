@@ -11,7 +11,10 @@ export function addressText(view: AddressView, address: Address): string {
   return `${host} ${port}`;
 }
 
-/** A replica is named after the address that it had when it was discovered. */
+/**
+ * The name that clients see for an instance. A replica is named after the address that it had when it was
+ * discovered.
+ */
 export function nameOf(view: AddressView, { kind, name, address }: Instance): string {
   const shown = view(address);
   return kind === 'slave' && shown !== address ? joinAddress(shown) : name;

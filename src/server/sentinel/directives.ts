@@ -10,7 +10,7 @@ import type { SentinelState } from './state.js';
 const UNRECOGNIZED = 'Unrecognized sentinel configuration statement.';
 const NOT_POSITIVE = 'negative or zero time parameter.';
 
-/** The functions below return why a line is refused, or null. */
+/** Why a line is refused, or null if it is accepted. */
 type Refusal = string | null;
 
 /** The number of arguments of the directives that begin with the name of a primary. */
@@ -42,7 +42,7 @@ function load(state: SentinelState, name: string, args: readonly ByteString[]): 
     const primary = state.monitor(first, address, leadingInteger(rest[2]));
     return typeof primary === 'string' ? primary : null;
   }
-  // Old files have such lines without an ID.
+  // Old files have known-sentinel lines without an ID, which are ignored.
   if (name === 'known-sentinel' && args.length === 3) return null;
   if (name.startsWith('primary-') && !inValkey(state.node.version)) return UNRECOGNIZED;
   if (PRIMARY_DIRECTIVES.get(name) !== args.length)
@@ -70,7 +70,7 @@ const SWITCHES = {
   'deny-scripts-reconfig': 'denyScriptsReconfig',
 } as const;
 
-/** Also for SENTINEL CONFIG SET. */
+/** Applies a global setting, from the file or from SENTINEL CONFIG SET. */
 export function setGlobal({ settings }: SentinelState, name: string, value: ByteString): Refusal {
   if (Object.hasOwn(SWITCHES, name)) {
     const isOn = parseYesNo(value);

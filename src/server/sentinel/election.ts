@@ -5,7 +5,7 @@ import type { ReplyItem } from '../resp/reply-decoder.js';
 import type { Peer, Primary } from './instances.js';
 import type { SentinelState } from './state.js';
 
-/** A random delay of up to this keeps Sentinels from retrying at the same moment. */
+/** The maximum random delay, which keeps Sentinels from retrying a failover at the same moment. */
 const MAX_DESYNC_MS = 1000;
 
 /** These releases forget old answers only while the primary is down, so the answers also count at the start of its next failure. */

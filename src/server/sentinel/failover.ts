@@ -1,4 +1,4 @@
-/** The failover as its leader runs it, one state per tick. */
+/** Runs a failover on the Sentinel that leads it, one state per tick. */
 import { lifecycleLogLevel } from '../releases/lifecycle-log-level.js';
 import { formatCtime } from './ctime.js';
 import { askOtherSentinels, isElected, postponeNextFailover } from './election.js';
@@ -6,7 +6,7 @@ import type { Failover, Primary, Replica } from './instances.js';
 import { finishHandover, sendHandover, sendReplicaOf } from './reconfiguration.js';
 import type { SentinelState } from './state.js';
 
-/** A coordinated failover is not begun with less time left. */
+/** A coordinated failover is aborted if less time than this is left for the handover. */
 const MIN_HANDOVER_MS = 1000;
 
 export function startFailover(state: SentinelState, primary: Primary, mode: Failover['mode']): void {
@@ -143,13 +143,14 @@ export function onPromoted(state: SentinelState, replica: Replica, failover: Fai
   }
   if (failover.mode === 'coordinated') for (const node of [primary, replica]) finishHandover(node);
   state.report('warning', '+failover-state-reconf-slaves', primary);
-  // The next tick sends the new configuration to everybody.
+  // The next tick sends the new configuration to all instances, in hellos.
   for (const instance of primary.instances) instance.helloSentAtMs -= state.periods['publish-period'] + 1;
 }
 
 /**
- * Redis takes the order of a hash table, which differs in each process. That matters only beside a silent replica, which holds
- * up those behind it. The Sentinel's id then decides, so that the seed does.
+ * The order in which replicas are reconfigured. Redis uses that of a hash table, which differs in each process. It
+ * matters only if a silent replica holds up those after it. The order then depends on the Sentinel's id, and so on
+ * the seed.
  */
 function inOrderOfReconfiguration({ myId, nowMs, periods }: SentinelState, promoted: Replica): Replica[] {
   const replicas = [...promoted.primary.replicas.values()].filter((replica) => replica !== promoted);

@@ -15,7 +15,7 @@ export function sendHello(state: SentinelState, instance: Instance): void {
   });
 }
 
-/** Null while the Sentinel does not know its own IP address. */
+/** The hello message to send to an instance; null while the Sentinel does not know its own IP address. */
 export function helloFor(state: SentinelState, instance: Instance): ByteString | null {
   const { settings, node } = state;
   const { values } = node.config;
@@ -26,7 +26,7 @@ export function helloFor(state: SentinelState, instance: Instance): ByteString |
   return `${ip},${port},${state.myId},${state.currentEpoch},${name},${currentAddress.host},${currentAddress.port},${configEpoch}`;
 }
 
-/** Malformed messages, and those about other primaries, are ignored. */
+/** Processes a hello. Malformed ones, and those about primaries that are not monitored, are ignored. */
 export function receiveHello(state: SentinelState, hello: ByteString): void {
   const fields = hello.split(',', 9);
   const [host = '', port, id = '', epoch, name = '', primaryHost = '', primaryPort, configEpoch] = fields;
@@ -34,7 +34,8 @@ export function receiveHello(state: SentinelState, hello: ByteString): void {
   if (fields.length !== 8 || primary === undefined) return;
   const known = primary.sentinels.get(id);
   const sender = state.addressOf(host, leadingInteger(port));
-  // Two ports of a made-up address can count as equal, but a peer is dialled at the one that it announces.
+  // The port must match exactly: two ports of a made-up IP can count as equal, but a peer is dialed at the one
+  // it announces.
   const isKnown =
     sender.problem === null && known?.address.port === sender.port && known.address.equals(sender);
   const peer = isKnown ? known : discover(state, primary, id, sender);
@@ -49,7 +50,10 @@ export function receiveHello(state: SentinelState, hello: ByteString): void {
   switchPrimary(state, primary, address);
 }
 
-/** A known Sentinel is forgotten even if its new address is unusable, such as a hostname without resolve-hostnames. */
+/**
+ * Adds a new or moved Sentinel. A moved one loses its old entry even if its new address is unusable, such as a
+ * hostname without resolve-hostnames.
+ */
 function discover(state: SentinelState, primary: Primary, id: string, address: Address): Peer | null {
   const hasMoved = primary.removeSentinel(id);
   if (hasMoved)
@@ -80,7 +84,7 @@ function discover(state: SentinelState, primary: Primary, id: string, address: A
   return peer;
 }
 
-/** A Sentinel with a new ID has taken over the address. */
+/** Removes the Sentinel known at this address, because one with a new ID has taken it over. */
 function forgetSentinelAt(state: SentinelState, primary: Primary, address: Address): void {
   const replaced = [...primary.sentinels.values()].find((peer) => peer.address.equals(address));
   if (replaced === undefined) return;

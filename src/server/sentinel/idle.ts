@@ -20,7 +20,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 /**
  * @param unchangedMs the time since the last change to any node or link.
- * @returns the next time at which the Sentinel has more to do than heartbeats; null when it has now.
+ * @returns when the Sentinel next has more to do than heartbeats; null if it is busy now.
  */
 export function sentinelIdleUntilMs(state: SentinelState, unchangedMs: number): number | null {
   const { nowMs, periods } = state;
@@ -62,14 +62,15 @@ function deadlineMs(state: SentinelState, instance: Instance, changedAtMs: numbe
 }
 
 /**
- * INFO brings offsets and other figures that change all the time, so the last one to each node before `endMs` has to be sent.
- * @returns the time of the first of them that is still to come, or `endMs`.
+ * INFO brings offsets and other figures that change all the time, so the last one to each node before `endMs` has to be
+ * sent.
+ * @returns when the earliest of those last INFOs is sent, or `endMs`.
  */
 export function lastInfoRoundMs(state: SentinelState, endMs: number): number {
   let firstMs = endMs;
   for (const instance of state.instances) {
     if (instance.kind === 'sentinel' || !isAnswering(instance)) continue;
-    // Its offset cannot change.
+    // The offset of a replica whose link is down cannot change.
     if (instance.kind === 'slave' && instance.masterLinkDownMs !== 0) continue;
     const sent = state.ticks.repeat(instance.infoAtMs, infoPeriodOf(state, instance), state.nowMs, endMs - 1);
     if (sent.count > 0) firstMs = Math.min(firstMs, sent.lastMs);
@@ -86,7 +87,7 @@ export function skipHeartbeats(state: SentinelState, durationMs: number): void {
   for (const instance of state.instances) {
     const { link } = instance;
     if (!isAnswering(instance)) {
-      // An attempt takes a millisecond to be refused.
+      // A refusal takes a millisecond, so an attempt from the very start of the skip also counts as refused.
       const isRefused = link.isDisconnected || link.reconnectedAtMs === nowMs - durationMs;
       if (isRefused) link.reconnectedAtMs = last(link.reconnectedAtMs, periods['ping-period']);
       continue;

@@ -82,7 +82,7 @@ function readReplication(replica: Replica, fields: Fields, nowMs: number): void 
 
 function onReportsPrimary(state: SentinelState, replica: Replica): void {
   if (!replica.isPromoted) {
-    // Another Sentinel may have promoted it, so its hello gets time to arrive.
+    // Another Sentinel may have promoted this replica, so wait for its hello before undoing that.
     correct(
       state,
       replica,
@@ -117,7 +117,7 @@ function onReportsReplica(state: SentinelState, replica: Replica): void {
   }
 }
 
-/** A later INFO with the same contents may make the Sentinel reconfigure the node. */
+/** Whether a later INFO with the same contents may make the Sentinel reconfigure the node. */
 export function mayNeedCorrection(node: DataNode): boolean {
   if (node.kind === 'master' || node.primary.isSdown) return false;
   return (
@@ -125,7 +125,10 @@ export function mayNeedCorrection(node: DataNode): boolean {
   );
 }
 
-/** Points a node at the primary, if the primary looks healthy and the node has been up and wrong for `waitMs`. */
+/**
+ * Points a node at the primary, if the primary looks healthy and the node has been up and misconfigured for
+ * `waitMs`.
+ */
 function correct(
   state: SentinelState,
   replica: Replica,
@@ -137,7 +140,7 @@ function correct(
   const { nowMs, periods } = state;
   if (primary.reportedRole !== 'master' || primary.isSdown || primary.isOdown) return;
   if (nowMs - primary.infoAtMs >= 2 * periods['info-period']) return;
-  // Real replies to INFO are a little more than their period apart, so a wait of whole periods has passed by then.
+  // Real INFO replies are slightly more than one period apart, so a wait of exactly whole periods counts as over.
   const wrongMs = nowMs - Math.max(wrongSinceMs, replica.sdownAtMs);
   if (wrongMs < waitMs || (wrongMs === waitMs && waitMs % periods['info-period'] !== 0)) return;
   if (sendReplicaOf(replica, primary.address)) state.report('notice', event, replica);

@@ -32,7 +32,7 @@ abstract class Monitored {
     return [this.primary.renamedCommands.get(name.toLowerCase())?.[1] ?? name, ...args];
   }
 
-  /** @returns false if there is no connection. */
+  /** Sends commands, with any renames applied. @returns false if there is no connection. */
   send(commands: readonly (readonly ByteString[])[], onReply?: ReplyHandler): boolean {
     const connection = this.link.commands;
     if (connection?.isOpen !== true) return false;
@@ -45,7 +45,7 @@ abstract class Monitored {
     return true;
   }
 
-  /** The Sentinel has forgotten this instance. */
+  /** Stops handling this instance's replies, and closes its link unless another entry shares it. */
   release(): void {
     this.#isReleased = true;
     if (--this.link.users === 0) this.link.close();
@@ -58,7 +58,7 @@ abstract class MonitoredDataNode extends Monitored {
   infoAtMs = 0;
   reportedRole: 'master' | 'slave' | null;
   reportedRoleAtMs: number;
-  /** Whether the node's own FAILOVER command is in progress; null if it has not said. */
+  /** Whether the node's own FAILOVER command is in progress; null if its INFO has not reported that. */
   isInOwnFailover: boolean | null = null;
   ownFailoverChangedAtMs: number;
 
@@ -74,7 +74,7 @@ export interface Failover {
   /** `forced` needs no votes. `coordinated` lets the old primary hand over with its FAILOVER command. */
   readonly mode: 'automatic' | 'forced' | 'coordinated';
   readonly epoch: number;
-  /** By the names in SENTINEL MASTER. */
+  /** The failover state, as SENTINEL MASTER names it. */
   state:
     | 'wait_start'
     | 'select_slave'
@@ -89,11 +89,11 @@ export interface Failover {
 export class Primary extends MonitoredDataNode {
   readonly kind = 'master';
   readonly primary: Primary = this;
-  /** By `host:port`. */
+  /** The replicas, by `host:port`. */
   readonly replicas = new Map<string, Replica>();
   /** The other Sentinels, by ID. */
   readonly sentinels = new Map<string, Peer>();
-  /** By the lower-case original name. */
+  /** The `sentinel rename-command` entries, by their lower-case original name. */
   readonly renamedCommands = new Map<string, readonly [from: ByteString, to: ByteString]>();
   quorum: number;
   downAfterMs: number;
@@ -106,13 +106,13 @@ export class Primary extends MonitoredDataNode {
   /** Objectively down: a quorum agrees. */
   isOdown = false;
   odownAtMs = 0;
-  /** When a restart was noticed, until the primary answers PONG. */
+  /** When a restart of the primary was noticed; 0 once it answers PONG. */
   rebootAtMs = 0;
-  /** This Sentinel's last vote. */
+  /** The ID of the Sentinel that this one last voted for. */
   leader: string | null = null;
   leaderEpoch = 0;
   failover: Failover | null = null;
-  /** The last attempt of this Sentinel, or its last vote for another one. */
+  /** When this Sentinel last tried a failover or voted for another Sentinel, plus a random delay. */
   failoverStartMs = 0;
   hasLoggedDelay = false;
 
@@ -134,12 +134,16 @@ export class Primary extends MonitoredDataNode {
     return [this, ...this.replicas.values(), ...this.sentinels.values()];
   }
 
-  /** As in Redis, a replica that is known under another name is listed twice. @returns null if it is known already. */
+  /**
+   * Adds a replica. As in Redis, one that is known under another name is listed twice.
+   * @returns null if it is known already.
+   */
   addReplica(address: Address, nowMs: number): Replica | null {
     if (this.replicas.has(address.name)) return null;
     const isAtOtherPort = ({ host, port }: Address): boolean =>
       host === address.host && port !== address.port;
-    // The name of a replica can change to its IP address after the first connection, and two ports can be one.
+    // Also compare addresses: a name can change to an IP after the first connection, and two ports can lead to one
+    // node.
     for (const { address: known } of this.replicas.values())
       if ((known.resolvesLate || address.resolvesLate || isAtOtherPort(known)) && known.equals(address))
         return null;
@@ -148,7 +152,7 @@ export class Primary extends MonitoredDataNode {
     return replica;
   }
 
-  /** @returns false if it was not known. */
+  /** Forgets another Sentinel. @returns false if it was not known. */
   removeSentinel(id: string): boolean {
     this.sentinels.get(id)?.release();
     return this.sentinels.delete(id);
@@ -175,7 +179,7 @@ export class Primary extends MonitoredDataNode {
 export class Replica extends MonitoredDataNode {
   readonly kind = 'slave';
   readonly primary: Primary;
-  /** Whom it replicates, according to its INFO. */
+  /** The replica's master, according to its INFO. */
   masterHost: string | null = null;
   masterPort = 0;
   masterChangedAtMs: number;
@@ -184,7 +188,7 @@ export class Replica extends MonitoredDataNode {
   priority = 100;
   offset = 0;
   isAnnounced = true;
-  /** How far it has got in following the promoted replica. */
+  /** The replica's progress in switching to the promoted replica. */
   reconfiguration: 'sent' | 'inprog' | 'done' | null = null;
   reconfigurationSentAtMs = 0;
 
@@ -208,7 +212,7 @@ export class Peer extends Monitored {
   readonly kind = 'sentinel';
   readonly primary: Primary;
   helloAtMs: number;
-  /** Its last answer to IS-MASTER-DOWN-BY-ADDR. */
+  /** When this peer last answered IS-MASTER-DOWN-BY-ADDR. */
   answeredAtMs: number;
   saysPrimaryIsDown = false;
   leader: string | null = null;

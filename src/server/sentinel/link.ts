@@ -77,21 +77,23 @@ export class Connection {
   }
 }
 
-/** Timestamps are 0 for "never". */
+/** The connections to one instance, and the times of its pings. A timestamp of 0 means never. */
 export class Link {
   commands: Connection | null = null;
-  /** Subscribed to the hello channel. Only data nodes have one. */
+  /** The connection that is subscribed to the hello channel. Only data nodes have one. */
   hellos: Connection | null = null;
   /** The `refusal` of the last hello connection that got a reply. It outlasts that connection. */
   refusal: string | null = null;
-  /** The link to another Sentinel is shared by all primaries that both monitor. */
+  /**
+   * How many entries share this link. The link to another Sentinel serves all primaries that both monitor.
+   */
   users = 1;
   reconnectedAtMs = 0;
   helloActivityAtMs = 0;
   /** When the oldest PING without a valid reply was sent; 0 if there is none. */
   unansweredPingAtMs = 0;
   pingAtMs = 0;
-  /** The last reply to PING, and the last valid one. */
+  /** When the last reply to PING arrived, and when the last valid one did. */
   pongAtMs = 0;
   availableAtMs = 0;
   readonly needsHellos: boolean;
@@ -114,7 +116,10 @@ export class Link {
     this.hellos?.close();
   }
 
-  /** An instance that never answers counts as down from this moment plus its timeout. */
+  /**
+   * Closes the connections and restarts the timers, so an instance that never answers is down after
+   * down-after-milliseconds.
+   */
   reset(nowMs: number): void {
     this.close();
     this.unansweredPingAtMs = nowMs;

@@ -10,7 +10,7 @@ import { Connection } from './link.js';
 import type { SentinelState } from './state.js';
 
 const MAX_PENDING_COMMANDS = 100;
-/** For replicas whose state is about to change. */
+/** The INFO period for replicas whose state is about to change. */
 const FAST_INFO_PERIOD_MS = 1000;
 const VALID_PING_REPLY = /^(?:PONG|LOADING|MASTERDOWN)/;
 
@@ -88,7 +88,10 @@ export function isAnswering({ link }: Instance): boolean {
   return !link.isDisconnected && link.unansweredPingAtMs === 0;
 }
 
-/** Writes to such a node are paused, so a PUBLISH would block the connection. */
+/**
+ * Whether a node is handing over its role with FAILOVER. Its writes are paused, so a PUBLISH would block the
+ * connection.
+ */
 function isHandingOver(instance: Instance): boolean {
   if (instance.kind === 'sentinel') return false;
   if (instance.isInOwnFailover === true) return true;
@@ -129,7 +132,7 @@ export function checkSubjectivelyDown(state: SentinelState, instance: Instance, 
   state.report('warning', isDown ? '+sdown' : '-sdown', instance);
 }
 
-/** From when on the instance is subjectively down, unless its replies change; infinite for a healthy one. */
+/** When the instance becomes subjectively down, unless its replies change; infinite for a healthy one. */
 export function downAtMs({ periods }: SentinelState, instance: Instance): number {
   const { link, primary } = instance;
   const silentSinceMs =
@@ -145,7 +148,10 @@ export function downAtMs({ periods }: SentinelState, instance: Instance): number
   return upUntilMs + 1;
 }
 
-/** The connection may be at fault rather than the instance, so a new one is tried. */
+/**
+ * Closes silent connections so that new ones are tried, because the fault may be theirs and not the
+ * instance's.
+ */
 function closeSilentConnections(
   { periods }: SentinelState,
   { link, primary }: Instance,

@@ -4,19 +4,19 @@ import { addressText } from './client-view.js';
 import type { DataNode, Primary } from './instances.js';
 import type { SentinelState } from './state.js';
 
-/** Disconnected clients ask a Sentinel for the primary again. */
+/** Persists a node's new role and disconnects its clients, so that they ask a Sentinel for the primary again. */
 const SAVE_AND_DISCONNECT = [
   ['CONFIG', 'REWRITE'],
   ['CLIENT', 'KILL', 'TYPE', 'normal'],
   ['CLIENT', 'KILL', 'TYPE', 'pubsub'],
 ];
 
-/** Replies are ignored: the next INFO shows whether it worked. */
+/** Sends commands in MULTI and EXEC. The replies are ignored, because the next INFO shows the result. */
 function sendTransaction(node: DataNode, commands: readonly (readonly string[])[]): boolean {
   return node.send([['MULTI'], ...commands, ['EXEC']]);
 }
 
-/** @param primary null promotes the node. @returns false if there is no connection. */
+/** Makes a node a replica of `primary`, or promotes it if that is null. @returns false if there is no connection. */
 export function sendReplicaOf(node: DataNode, primary: Address | null): boolean {
   return sendTransaction(node, [
     ...(node.isInOwnFailover === true ? [['FAILOVER', 'ABORT']] : []),
@@ -45,7 +45,7 @@ export function switchPrimary(state: SentinelState, primary: Primary, to: Addres
     (view) => `${primary.name} ${addressText(view, primary.address)} ${addressText(view, to)}`,
   );
   const address = state.addressOf(to.hostname, to.port);
-  // Redis has published the event by now, and stays with the old primary.
+  // If the new name does not resolve, Redis keeps the old primary, although it has published the event.
   if (address.target === '') return;
   const others = [...primary.replicas.values(), primary]
     .map((node) => node.address)

@@ -1,4 +1,12 @@
-/** A Sentinel inside a node: its start, its timer and TILT mode. https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/ */
+/**
+ * A Sentinel inside a node: its start, its timer and TILT mode.
+ * https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
+ *
+ * Each Sentinel pings the data nodes, and considers a silent one subjectively down. A primary is objectively down once
+ * a quorum of Sentinels agrees. They then elect a leader for a new epoch, which needs a majority, so a minority
+ * partition cannot fail over. The leader promotes the best replica and points the others at it. Its hellos spread the
+ * new address, and the greater epoch wins. "Sentinel" in src/DESIGN.md names the files.
+ */
 import { ConfigError } from '../config/config-error.js';
 import type { Node } from '../node/node.js';
 import type { NodeHost, SentinelPart } from '../node/ports.js';
@@ -17,7 +25,7 @@ import { restartHeartbeats, shiftTime } from './timestamps.js';
 export class Sentinel extends SentinelState implements SentinelPart<Node> {
   #timer: Timer | null = null;
 
-  /** @throws ConfigError */
+  /** @throws ConfigError if the configuration is invalid for a Sentinel. */
   constructor(node: Node, host: NodeHost) {
     super(node, host);
     const { values, fileOnly } = node.config;
@@ -113,7 +121,10 @@ export class Sentinel extends SentinelState implements SentinelPart<Node> {
     if (!this.isTilted) checkSubjectivelyDown(this, instance, nowMs);
   }
 
-  /** After a stall or a clock jump its timestamps cannot be trusted, so it only observes for a while. */
+  /**
+   * Enters or leaves TILT mode. After a stall or a clock jump, timestamps are unreliable, so the Sentinel only observes
+   * for a while.
+   */
   #checkTilt(nowMs: number): void {
     const hasLostTime = this.#hasLostTime(nowMs);
     this.tickAtMs = nowMs;

@@ -15,7 +15,7 @@ export class Settings {
   readonly resolved = new Map<string, string>();
 }
 
-/** Milliseconds, by the names and in the order of SENTINEL DEBUG. */
+/** The default periods in milliseconds, with the names and order of SENTINEL DEBUG. */
 export const DEFAULT_PERIODS = {
   'info-period': 10_000,
   'ping-period': 1000,
@@ -34,7 +34,7 @@ export const DEFAULT_PERIODS = {
 
 export type Periods = typeof DEFAULT_PERIODS;
 
-/** Null unless the word is `yes` or `no`. */
+/** Parses `yes` or `no`; null for any other word. */
 export function parseYesNo(word: string): boolean | null {
   const lower = keywordOf(word);
   return lower === 'yes' || lower === 'no' ? lower === 'yes' : null;

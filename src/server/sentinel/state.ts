@@ -50,12 +50,12 @@ export class SentinelState {
     return this.tiltAtMs !== 0;
   }
 
-  /** Of all primaries. */
+  /** All monitored primaries, with their replicas and other Sentinels. */
   get instances(): Instance[] {
     return [...this.primaries.values()].flatMap(({ instances }) => instances);
   }
 
-  /** What its connections call themselves. */
+  /** The CLIENT SETNAME of this Sentinel's connections. */
   clientName(purpose: 'cmd' | 'pubsub'): string {
     return `sentinel-${this.myId.slice(0, 8)}-${purpose}`;
   }
@@ -67,7 +67,7 @@ export class SentinelState {
   readonly clientView: AddressView = (address) =>
     this.host.advertisedAddresses?.(`${address.host}:${address.port}`) ?? address;
 
-  /** @returns the new primary, or why it cannot be monitored. */
+  /** Starts monitoring a primary. @returns it, or the error that prevents this. */
   monitor(name: ByteString, address: Address, quorum: number): Primary | string {
     if (quorum <= 0) return 'Quorum must be 1 or greater.';
     if (address.problem !== null) return address.problem;
@@ -88,7 +88,7 @@ export class SentinelState {
     return peer;
   }
 
-  /** One Sentinel, as each primary knows it. */
+  /** The entries for another Sentinel, one for each primary that lists it. */
   peersWithId(id: string): Peer[] {
     return [...this.primaries.values()].flatMap(({ sentinels }) => sentinels.get(id) ?? []);
   }

@@ -8,15 +8,15 @@ import type { Clock } from '../time/clock.js';
 import type { Random } from '../time/random.js';
 
 const CYCLE_MS = 1000;
-/** The frequency is between this and twice this. */
+/** The lowest tick frequency. Each tick's frequency is drawn between this and twice this. */
 const MIN_HZ = 10;
 export const LONGEST_GAP_MS = CYCLE_MS / MIN_HZ;
 
 export class Ticks {
   readonly #clock: Clock;
-  /** On the steady clock: the start of some cycle. */
+  /** The start of one of the one-second cycles, on the steady clock. */
   #originMs = 0;
-  /** From the start of a cycle, in ascending order. */
+  /** The times of the ticks from the start of a cycle, in ascending order. */
   #offsetsMs = [0];
 
   constructor(clock: Clock) {
@@ -45,7 +45,9 @@ export class Ticks {
     return lastMs + (periodMs < CYCLE_MS ? Math.min(periodMs, CYCLE_MS - this.#phaseOf(lastMs)) : periodMs);
   }
 
-  /** How often such a command is sent after `fromMs` and until `toMs`, and when for the last time (`lastMs` if never). */
+  /**
+   * How often a periodic command is sent after `fromMs` and until `toMs`, and when it is last sent (`lastMs` if never).
+   */
   repeat(lastMs: number, periodMs: number, fromMs: number, toMs: number): { count: number; lastMs: number } {
     const repeatsAfterMs = Math.ceil(periodMs / CYCLE_MS) * CYCLE_MS;
     const sent = { count: 0, lastMs };
@@ -57,7 +59,8 @@ export class Ticks {
         sent.lastMs = nextMs;
       }
     };
-    // The first round settles the phase, and the second shows what each further one sends.
+    // Simulate two rounds and extrapolate: the first settles the phase, and the second shows what each further one
+    // sends.
     const rounds = Math.floor((toMs - fromMs) / repeatsAfterMs);
     if (rounds > 2) {
       sendUntil(fromMs + repeatsAfterMs);

@@ -30,7 +30,10 @@ export function shiftTime(state: SentinelState, byMs: number): void {
   }
 }
 
-/** As if the Sentinel had just heard from every healthy instance, and had known it since `startedAtMs`. */
+/**
+ * Resets the timestamps as if the Sentinel had just heard from every healthy instance, and had known it since
+ * `startedAtMs`.
+ */
 export function restartHeartbeats(state: SentinelState, startedAtMs: number): void {
   const { nowMs } = state;
   state.tickAtMs = nowMs;

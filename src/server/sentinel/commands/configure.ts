@@ -35,7 +35,10 @@ export function saveAndReply(state: SentinelState): Reply {
   return state.save() ? OK : error('Failed to save config file. Check server logs.');
 }
 
-/** @param first the index of `args[0]` in the whole command. */
+/**
+ * Rejects control characters in the arguments, as Valkey 9.1 does. `first` is the index of `args[0]` in the
+ * command.
+ */
 function checkCharacters(
   { node }: SentinelState,
   command: string,

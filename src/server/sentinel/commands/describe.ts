@@ -4,7 +4,7 @@ import { nameOf } from '../client-view.js';
 import type { Instance } from '../instances.js';
 import type { SentinelState } from '../state.js';
 
-/** Undefined leaves a field out. */
+/** The fields of a reply. Those that are undefined are omitted. */
 type Fields = Record<string, string | number | undefined>;
 
 export function describeInstance(state: SentinelState, instance: Instance): MapReply {

@@ -12,7 +12,9 @@ import type { SentinelState } from '../state.js';
 const SHARED_SECTIONS = ['server', 'clients', 'stats', 'cpu'];
 const countsTilts = since({ redis: '8.2', valkey: '9.0' });
 
-/** @param dataNodeInfo the INFO handler of data nodes. */
+/**
+ * Answers INFO. The sections that a Sentinel shares with data nodes come from their handler, `dataNodeInfo`.
+ */
 export function sentinelInfo(
   context: CommandContext,
   argv: readonly ByteString[],

@@ -20,14 +20,14 @@ import { config, debug, monitor, saveAndReply, setOptions, simulateFailure } fro
 import { describeInstance } from './describe.js';
 
 type Args = readonly ByteString[];
-/** `args` begin after the subcommand's name. */
+/** A subcommand's handler. `args` begin after the subcommand's name. */
 type Handler = (state: SentinelState, args: Args) => Reply;
 type Subcommand = Command & { readonly usage: string };
 
 const FLAGS = ['admin', 'sentinel', 'only_sentinel'] as const;
 const NO_SUCH_PRIMARY = new ErrorReply('ERR No such master with that name');
 
-/** For COMMAND DOCS. Other subcommands are O(1). */
+/** The complexities that COMMAND DOCS shows. Other subcommands are O(1). */
 const COMPLEXITIES: Readonly<Record<string, string | undefined>> = {
   ckquorum: undefined,
   failover: undefined,
@@ -43,7 +43,7 @@ const COMPLEXITIES: Readonly<Record<string, string | undefined>> = {
   sentinels: 'O(N) in the number of Sentinels',
 };
 
-/** @param usage the name and the arguments, as HELP shows them. */
+/** Declares a subcommand. `usage` is its name and arguments, as HELP shows them. */
 function subcommand(
   usage: string,
   arity: number,
@@ -66,7 +66,7 @@ function subcommand(
   };
 }
 
-/** For subcommands whose first argument names a primary. */
+/** Wraps the handler of a subcommand whose first argument names a primary. */
 function onPrimary(handler: (state: SentinelState, primary: Primary, args: Args) => Reply): Handler {
   return (state, [name = '', ...args]) => {
     const primary = state.primaries.get(name);
@@ -95,7 +95,7 @@ function describeAll(state: SentinelState, instances: ReadonlyMap<string, Instan
 
 const listReplicas = onPrimary((state, { replicas }) => describeAll(state, replicas));
 
-/** Valkey also has these with PRIMARY in their names. */
+/** The subcommands that Valkey also offers with PRIMARY instead of MASTER in their names. */
 const WITH_MASTER = [
   subcommand(
     'GET-MASTER-ADDR-BY-NAME <name>',
@@ -286,7 +286,7 @@ function failOver(state: SentinelState, [name = '', option, ...extra]: Args): Re
     return new ErrorReply('NOGOODSLAVE No suitable replica to promote');
   state.node.log(lifecycleLogLevel(version), `Executing user requested FAILOVER of '${name}'`);
   if (coordinatesFailovers(version)) {
-    // Votes are only requested for a primary that is down. The next tick publishes -sdown.
+    // Flag the primary as down, because only then are votes requested. The next tick publishes -sdown.
     primary.isSdown = true;
     primary.sdownAtMs = state.nowMs;
   }
