@@ -1,4 +1,7 @@
-/** The clock port: the only source of time for everything below io/. Values are Unix times, milliseconds unless a name says otherwise. */
+/**
+ * The Clock interface, the only source of time for all layers below io/. Values are Unix times, in milliseconds unless
+ * a name says otherwise.
+ */
 
 /** A callback that is waiting for its due time. */
 export interface Timer {
@@ -14,7 +17,10 @@ export interface Clock {
   readonly cronsSleep: boolean;
   /** True while a test moves time: keys expire at their deadline, not on the next cron tick. */
   readonly expiresOnTime: boolean;
-  /** True if this millisecond came while clients were sending commands, and not at the end of a sleep or an advance. */
+  /**
+   * True if the clock reached this millisecond while clients were sending commands, rather than by a sleep or an
+   * advance.
+   */
   readonly isRunning: boolean;
   /** Current time in whole milliseconds since the Unix epoch. */
   nowMs(): number;

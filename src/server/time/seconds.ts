@@ -9,12 +9,12 @@ export function wholeSeconds(timeMs: number, phaseMs: number): number {
   return timeMs <= phaseMs ? 0 : Math.floor((timeMs - phaseMs) / 1000);
 }
 
-/** When that second begins; 0 for "never". */
+/** The time in ms at which a second from wholeSeconds() begins; 0 for "never". */
 export function startOfSecond(second: number, phaseMs: number): number {
   return second === 0 ? 0 : second * 1000 + phaseMs;
 }
 
-/** How many seconds ago that was, as Redis counts them. */
+/** The whole seconds since `thenMs`, counted as Redis does: by the second boundaries that have passed. */
 export function secondsSince(thenMs: number, clock: Clock, nowMs = clock.nowMs()): number {
   const phaseMs = clock.secondPhaseMs;
   return Math.floor((nowMs - phaseMs) / 1000) - Math.floor((thenMs - phaseMs) / 1000);

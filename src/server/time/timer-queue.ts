@@ -5,7 +5,7 @@ export class QueuedTimer implements Timer {
   dueAtMs: number;
   readonly sequence: number;
   readonly isHeartbeat: boolean;
-  /** Null once it ran or was cancelled. */
+  /** The callback; null once the timer is cancelled. */
   run: (() => void) | null;
 
   constructor(dueAtMs: number, sequence: number, isHeartbeat: boolean, run: () => void) {
@@ -23,7 +23,7 @@ export class QueuedTimer implements Timer {
 /** How many finished timers may stay in the due list before it is compacted. */
 const MAX_DONE = 1024;
 
-/** Below all sequence numbers. */
+/** The sequence number of rank 0. Ranked timers sort before all others of their millisecond. */
 const FIRST_RANK = -(2 ** 30);
 
 const DONE = new QueuedTimer(0, -1, false, () => undefined);
@@ -80,7 +80,7 @@ export class TimerQueue {
     // Release the callback now: garbage collection is slower when messages outlive their delivery.
     this.#due[this.#firstDue++] = DONE;
     if (this.#firstDue < this.#due.length && this.#firstDue < MAX_DONE) return;
-    // The list is used again, unless it has become long.
+    // Reuse the array if it is finished and short. Otherwise copy its remaining timers.
     if (this.#firstDue === this.#due.length && this.#due.length < MAX_DONE) this.#due.length = 0;
     else this.#due = this.#due.slice(this.#firstDue);
     this.#firstDue = 0;

@@ -2,7 +2,7 @@
 import type { Clock, Timer } from './clock.js';
 import { TimerQueue } from './timer-queue.js';
 
-/** Leaves at least as many distinct readings for the next millisecond. */
+/** The most microseconds that carry over into the next millisecond, which leaves it 500 distinct readings. */
 const MAX_CARRIED_US = 499;
 
 export class VirtualClock implements Clock {
@@ -26,7 +26,7 @@ export class VirtualClock implements Clock {
     this.#steadyOriginMs = this.#nowMs;
   }
 
-  /** Whole seconds and `runMs` count from now. */
+  /** Starts the seeded run: whole seconds and `runMs` count from now. */
   beginRun(): void {
     this.#setRunStart(this.#nowMs);
   }
@@ -54,7 +54,7 @@ export class VirtualClock implements Clock {
     return this.#nowMs;
   }
 
-  /** Grows by at least one with each call within a millisecond, up to its end. */
+  /** The time in microseconds. It grows with each call within a millisecond, until it reaches the last microsecond. */
   nowUs(): number {
     if (this.#microseconds < 999) this.#microseconds++;
     return this.#nowMs * 1000 + this.#microseconds;
@@ -112,17 +112,17 @@ export class VirtualClock implements Clock {
     return true;
   }
 
-  /** Runs what is due now, including what that makes due now. */
+  /** Runs the timers that are due now, including those that they schedule for now. */
   runDue(): void {
     while (this.runNext(this.#nowMs)) {
-      // runNext does the work
+      // Each call of runNext() runs one timer.
     }
   }
 
   /** Runs every timer up to `targetMs` in order and leaves the clock there. A target in the past only runs what is due. */
   advanceTo(targetMs: number): void {
     while (this.runNext(targetMs)) {
-      // runNext does the work
+      // Each call of runNext() runs one timer.
     }
     this.moveTo(targetMs);
   }
@@ -131,7 +131,7 @@ export class VirtualClock implements Clock {
   moveTo(timeMs: number): void {
     if (timeMs <= this.#nowMs) return;
     this.#nowMs = Math.floor(timeMs);
-    // Starting from 0 each time would make a sleep look a few microseconds too short in TIME.
+    // Restarting the microseconds at 0 each time would make a sleep look a few microseconds too short in TIME.
     if (this.#microseconds > MAX_CARRIED_US) this.#microseconds = 0;
   }
 
