@@ -1,4 +1,4 @@
-/** Which characters a text may have that is written into a field of nodes.conf (isValidAuxChar of cluster.c). */
+/** The characters that each release allows in an auxiliary field of nodes.conf (isValidAuxChar of cluster.c). */
 import type { RedisVersion } from './releases.js';
 import { inValkey, perRelease, since } from './since.js';
 

@@ -1,14 +1,14 @@
-/** Log lines as Redis 7.0 writes them: nodes have no names in brackets, and many notices are warnings. */
+/** Log lines as Redis 7.0 writes them: nodes have no names in parentheses, and many notices are warnings. */
 
 export interface LoggedLine {
   readonly level: 'debug' | 'verbose' | 'notice' | 'warning';
   readonly text: string;
 }
 
-/** A node's id with the name behind it. */
+/** Matches a node id followed by its name in parentheses. */
 const NAMED_NODE = /\b([0-9a-f]{40}) \([^()]*\)/g;
 
-/** Beginnings of lines that became notices with 7.2. */
+/** The beginnings of lines that are warnings in 7.0 and notices since 7.2. */
 const WARNINGS: readonly string[] = [
   'AOF was enabled',
   'AOF write error looks solved',
@@ -49,7 +49,7 @@ const WARNINGS: readonly string[] = [
 /** Lines that 7.0 does not have. */
 const LATER: readonly string[] = ['Needed quorum'];
 
-/** @returns null for a line that 7.0 does not log. */
+/** Converts a log line to its form in 7.0; null if 7.0 does not log it. */
 export function asLoggedBefore72({ level, text }: LoggedLine): LoggedLine | null {
   const begins = (beginning: string): boolean => text.startsWith(beginning);
   if (LATER.some(begins)) return null;

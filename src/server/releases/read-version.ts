@@ -5,17 +5,17 @@ import { isSince } from './since.js';
 /** A release by its name, or spelled another usual way: `'7.2.4'`, `'Redis-7.2'`, `'valkey:9.1.2'`, `7.2`; or an image tag: `'redis:7-alpine'`, `'latest'`. */
 export type VersionInput = RedisVersion | (string & {}) | number;
 
-/** `docker.io/library/redis:`, `valkey-`, or just `redis` */
+/** Matches the product name before a version: `docker.io/library/redis:`, `valkey-`, or just `redis`. */
 const NAME = /^(?:[\w.:-]+\/)*(redis|valkey)(?:-cluster)?(?:[-_:@ ](?=.))?/;
-/** The base system of an image, and the digest after a tag. */
+/** Matches the end of an image tag: the base system and the digest. */
 const BUILD =
   /(?:(?:^|-)(?:alpine[\d.]*|buster|bullseye|bookworm|trixie|debian-\d+(?:-r\d+)?))?(?:(?<=.)@sha256:[\da-f]{64})?$/;
 const NUMBER = /^(?:latest|v?(\d{1,3})(?:\.x|\.(\d{1,3})(?:\.(?:\d{1,3}|x))?)?)?$/;
-/** The tags of Redis Stack end with its own build number. */
+/** Matches the Redis Stack images, whose tags end with their own build number. */
 const STACK =
   /^(?:[\w.:-]+\/)*redis-stack(?:-server)?(?::(?:latest|(7\.[24])[\w.-]*))?(?:@sha256:[\da-f]{64})?$/;
 export const LAST_STACK = '7.4';
-/** The name of the official image, or a tag that cannot be taken for the number of a release. */
+/** Matches the name of the official image, or a tag that cannot be taken for the number of a release. */
 const OFFICIAL_IMAGE =
   /^(?!.*bitnami)(?:(?:.*\/)?redis(?::|$)|latest|(?:[\d.]+-)?(?:alpine|bookworm|trixie))/;
 const LONGEST_INPUT = 400;
@@ -95,7 +95,7 @@ export function nearestVersion(family: ReleaseFamily, major: number, minor: numb
 
 function parse(input: unknown): Spelled | undefined {
   if (typeof input !== 'string' && typeof input !== 'number') return undefined;
-  // The number 7.0 prints as 7.
+  // The number 7.0 would print as 7, so an integer gets `.0`.
   const text = (Number.isInteger(input) ? `${input}.0` : String(input)).trim().toLowerCase();
   if (text === '' || text.length > LONGEST_INPUT) return undefined;
   const stack = STACK.exec(text);

@@ -7,12 +7,12 @@ export interface Release {
   readonly family: ReleaseFamily;
   /** The exact version that a node reports. Replies are compared with that server, except for 8.2, 8.4 and Valkey 7.2. */
   readonly number: string;
-  /** Version of the RDB files and DUMP payloads it writes. */
+  /** Version of the RDB files and DUMP payloads that the release writes. */
   readonly rdbVersion: number;
 }
 
 export const RELEASES = {
-  // A real 6.2 writes version 9. Files, replication and the cluster bus are those of 7.0 here.
+  // A real Redis 6.2 writes RDB version 9. Here, its files, replication and cluster bus are those of 7.0.
   '6.2': { family: 'redis', number: '6.2.6', rdbVersion: 10 },
   '7.0': { family: 'redis', number: '7.0.15', rdbVersion: 10 },
   '7.2': { family: 'redis', number: '7.2.4', rdbVersion: 11 },
@@ -37,7 +37,10 @@ export const REDIS_VERSIONS = Object.keys(RELEASES) as readonly RedisVersion[];
 
 export const DEFAULT_VERSION: RedisVersion = '7.2';
 
-/** The releases that served these image tags up to 0.4.0 of this package, and so wrote the files in their volumes. */
+/**
+ * Up to version 0.4.0 of this package, these image tags were served by another release, which wrote the files in their
+ * volumes.
+ */
 const FORMER_RELEASES: Partial<Record<RedisVersion, RedisVersion>> = {
   '6.2': '7.0',
   '8.0': '8.6',
@@ -76,7 +79,7 @@ export function wordsOf(version: RedisVersion): FamilyWords {
   return WORDS[RELEASES[version].family];
 }
 
-/** Such as "Valkey 9.1". */
+/** The display name of a release, such as "Valkey 9.1". */
 export function titleOf(version: RedisVersion): string {
   return `${wordsOf(version).title} ${releaseOf(version).number.replace(/\.\d+$/, '')}`;
 }

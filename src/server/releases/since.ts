@@ -1,9 +1,9 @@
 /**
- * How a declaration says in which releases something holds:
+ * Declares which releases have a command or a behaviour:
  *
  * - `since: '6.2.0'`: from Redis 6.2 on, and in Valkey, which has all that Redis had until 7.2
  * - `since: { redis: '8.4.0', valkey: '9.1.0' }`: from these on; a family that is not named does not have it
- * - `const countsTwice = until('7.2')`: a trait, asked of a release: `if (countsTwice(node.version))`
+ * - `const countsTwice = until('7.2')`: a predicate on releases, as in `if (countsTwice(node.version))`
  * - `const WORD = perRelease('master', [inValkey, 'primary'])`: a value that differs, `WORD(node.version)`
  */
 import { RELEASES, type RedisVersion, type ReleaseFamily } from './releases.js';
@@ -11,13 +11,13 @@ import { RELEASES, type RedisVersion, type ReleaseFamily } from './releases.js';
 /** The first release that has something. */
 export type Since = string | Readonly<Partial<Record<ReleaseFamily, string>>>;
 
-/** What some releases do and others do not. */
+/** Tests whether a release has a behaviour. */
 export type ReleaseTrait = (version: RedisVersion) => boolean;
 
 /** The last version that Redis and Valkey share. */
 const SHARED = '7.2.999';
 
-/** The results of numberOf(). A start compares hundreds of releases, and so does INFO. */
+/** Caches numberOf(), because starting a node and INFO each compare hundreds of versions. */
 const numbers = new Map<string, number>();
 
 /** The first version of the release's family that has the feature; null if the family lacks it. */
@@ -34,25 +34,25 @@ function refuseUnclear(first: Since): void {
     );
 }
 
-/** True when the release has what came with `first`. */
+/** Whether the release has a feature that was added in `first`. */
 export function isSince(version: RedisVersion, first: Since): boolean {
   const number = firstNumberFor(version, first);
   return number !== null && numberOf(RELEASES[version].number) >= numberOf(number);
 }
 
-/** True from that release on. */
+/** A trait that is true from that release on. */
 export function since(first: Since): ReleaseTrait {
   refuseUnclear(first);
   return decidedOnce((version) => isSince(version, first));
 }
 
-/** True before that release, and in a family that `first` does not name. */
+/** A trait that is true before that release, and in a family that `first` does not name. */
 export function until(first: Since): ReleaseTrait {
   refuseUnclear(first);
   return decidedOnce((version) => !isSince(version, first));
 }
 
-/** True where all traits are. */
+/** A trait that is true where all the given ones are. */
 export function allOf(...traits: readonly ReleaseTrait[]): ReleaseTrait {
   return decidedOnce((version) => traits.every((trait) => trait(version)));
 }
@@ -87,7 +87,7 @@ function decidedOnce<T>(decide: (version: RedisVersion) => T): (version: RedisVe
   };
 }
 
-/** One number that orders releases. Patches count too: HOTKEYS HELP came with 8.6.1. */
+/** Converts a version to a number for comparisons. The patch level counts too: HOTKEYS HELP came with 8.6.1. */
 function numberOf(release: string): number {
   let number = numbers.get(release);
   if (number === undefined) {
