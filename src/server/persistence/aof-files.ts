@@ -1,4 +1,4 @@
-/** The files of the AOF on the disk: its directory, its manifest, what is moved and removed (the file side of aof.c). */
+/** Manages the AOF's directory, manifest and files on the disk (aof.c). */
 import { byteStringToBytes, bytesToByteString } from '../resp/byte-string.js';
 import { AofManifest, AofManifestError } from './aof-manifest.js';
 import type { PersistenceHost } from './ports.js';
@@ -68,7 +68,7 @@ export class AofFiles {
     return true;
   }
 
-  /** @returns false when that fails, which was logged. */
+  /** Creates the AOF directory. @returns false on failure, which is logged. */
   makeDirectory(): boolean {
     const { storage, config, log } = this.#host;
     try {
@@ -80,7 +80,7 @@ export class AofFiles {
     }
   }
 
-  /** Begins an empty file. @returns false when that fails, which was logged. */
+  /** Creates an empty file. @returns false on failure, which is logged. */
   createFile(name: string): boolean {
     try {
       this.#host.storage.write(this.pathOf(name), new Uint8Array(0), false);
@@ -91,7 +91,7 @@ export class AofFiles {
     }
   }
 
-  /** Files that the last rewrite made superfluous. */
+  /** Deletes the files that a rewrite has made obsolete, unless aof-disable-auto-gc is set. */
   removeHistory(): void {
     const { storage, config, log } = this.#host;
     if (config['aof-disable-auto-gc'] || this.#manifest.history.length === 0) return;
@@ -102,7 +102,7 @@ export class AofFiles {
     this.commit(this.#manifest.withoutHistory());
   }
 
-  /** An AOF of a release before 7.0 lies in the working directory: it becomes the base. @throws StartError */
+  /** Moves a single-file AOF from before Redis 7.0 into the AOF directory, as the base. @throws StartError */
   upgradeOldFile(): void {
     const { storage, config, log } = this.#host;
     const { appendfilename: name, appenddirname: directory } = config;

@@ -17,7 +17,7 @@ const knowsCorruptTails = since({ redis: '8.4.0' });
 export class AofLoader {
   readonly #host: PersistenceHost;
   readonly #files: AofFiles;
-  /** Bytes of all files, and of the base. */
+  /** The size of all AOF files, and that of the base file. */
   totalBytes = 0;
   baseBytes = 0;
 
@@ -26,7 +26,7 @@ export class AofLoader {
     this.#files = files;
   }
 
-  /** Adds what the manifest lists to the dataset. What goes wrong is logged. */
+  /** Loads the manifest's files into the dataset, and logs any error. */
   load(): AofLoadResult {
     this.#files.upgradeOldFile();
     const { base, increments, isEmpty } = this.#files.manifest;
@@ -51,7 +51,7 @@ export class AofLoader {
     return result;
   }
 
-  /** @returns false when a file is not there: then the AOF is not whole. */
+  /** Adds up the sizes of the files. @returns false if one is missing. */
   #measure(files: readonly AofFile[], base: AofFile | null): boolean {
     this.totalBytes = 0;
     for (const file of files) {
@@ -88,7 +88,7 @@ export class AofLoader {
     return this.#replay(content, start, name);
   }
 
-  /** @returns where the commands begin; null when the RDB part is malformed. */
+  /** Loads the RDB part of a file. @returns the offset at which its commands begin; null if it is malformed. */
   #loadPreamble(content: Uint8Array, name: ByteString, isOldStyle: boolean): number | null {
     const { log } = this.#host;
     const part = isOldStyle ? 'preamble of the AOF file' : 'base file';
@@ -171,7 +171,7 @@ export class AofLoader {
     return 'failed';
   }
 
-  /** @returns false when the disk refuses. */
+  /** Truncates a file. @returns false on failure, which is logged. */
   #cut(name: ByteString, size: number): boolean {
     try {
       this.#host.storage.truncate(this.#files.pathOf(name), size);

@@ -12,13 +12,13 @@ export interface AofFile {
   readonly type: AofFileType;
 }
 
-/** A line may not be longer, its end included. */
+/** The maximum length of a manifest line, including its line ending. */
 const MAX_LINE_LENGTH = 1024;
-/** sdsneedsrepr of sds.c: what splitArguments would not give back as it is. */
+/** Matches file names that must be quoted for splitArguments() to read them back (sdsneedsrepr in sds.c). */
 const NEEDS_QUOTES = /[^!#-&(-[\]-~]/;
 
 export class AofManifestError extends Error {
-  /** The line that is wrong, and its number from 1; null where no line is. */
+  /** The invalid line, or null if the error names none. `lineNumber` counts from 1. */
   readonly line: ByteString | null;
   readonly lineNumber: number;
 
@@ -53,7 +53,7 @@ export class AofManifest {
     this.#incrementSequence = incrementSequence;
   }
 
-  /** @throws AofManifestError with the words of Redis. */
+  /** Parses a manifest. @throws AofManifestError with Redis's message. */
   static parse(text: ByteString): AofManifest {
     let base: AofFile | null = null;
     const increments: AofFile[] = [];
@@ -81,7 +81,7 @@ export class AofManifest {
     return new AofManifest(base, increments, history, base?.sequence ?? 0, lastSequence);
   }
 
-  /** No file at all has data. */
+  /** Whether the manifest lists neither a base nor an increment. */
   get isEmpty(): boolean {
     return this.base === null && this.increments.length === 0;
   }
@@ -128,13 +128,13 @@ export class AofManifest {
     return new AofManifest(this.base, this.increments, [], this.#baseSequence, this.#incrementSequence);
   }
 
-  /** An AOF of a release before 7.0, which was one file, becomes the base. */
+  /** The manifest for a single-file AOF from before Redis 7.0, which becomes the base. */
   static upgraded(fileName: ByteString): AofManifest {
     return new AofManifest({ name: fileName, sequence: 1, type: 'b' }, [], [], 1, 0);
   }
 }
 
-/** As fgets cuts them: with their line breaks, and none longer than the limit. */
+/** Splits the text as fgets() does: lines keep their line endings, and are cut at MAX_LINE_LENGTH. */
 function linesOf(text: ByteString): ByteString[] {
   if (text === '') throw new AofManifestError('Found an empty AOF manifest', null, 0);
   const lines: ByteString[] = [];

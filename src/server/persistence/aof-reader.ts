@@ -1,9 +1,9 @@
-/** Reads the commands of an AOF, one after the other, as leniently and as strictly as Redis does (loadSingleAppendOnlyFile of aof.c). */
+/** Reads the commands of an AOF, and accepts the same input as Redis (loadSingleAppendOnlyFile of aof.c). */
 import { asBuffer, type ByteString, type SliceableBuffer } from '../resp/byte-string.js';
 import { argvOf, type Bulk, bytesToBulk } from '../resp/long-bytes.js';
 import { LONGEST_STRING } from '../resp/longest-string.js';
 
-/** What fgets has room for: of a longer line the rest counts as the next line. */
+/** The longest line that Redis's fgets() reads. The rest of a longer one counts as the next line. */
 const LINE_LIMIT = 1023;
 const LINE_FEED = 10;
 
@@ -11,7 +11,7 @@ export type AofStep =
   | { readonly kind: 'command'; readonly argv: readonly ByteString[] }
   /** The file ends where a command might begin. */
   | { readonly kind: 'end' }
-  /** It ends in the middle of one. */
+  /** The file ends in the middle of a command. */
   | { readonly kind: 'truncated' }
   | { readonly kind: 'malformed' };
 
@@ -28,18 +28,18 @@ export class AofReader {
     this.#position = start;
   }
 
-  /** Behind the last command that was read. */
+  /** The offset after the last command that was read. */
   get position(): number {
     return this.#position;
   }
 
   next(): AofStep {
     let line = this.#line();
-    // Annotations, such as those of aof-timestamp-enabled.
+    // Skip annotations, such as those of aof-timestamp-enabled.
     while (line?.startsWith('#') === true) line = this.#line();
     if (line === null) return END;
     if (!line.startsWith('*')) return MALFORMED;
-    // Where a line ends after its first char, the file ended.
+    // A `*` without even a line ending means that the file ends there.
     if (line.length === 1) return TRUNCATED;
     const count = leadingInteger(line);
     if (count < 1) return MALFORMED;
@@ -64,11 +64,11 @@ export class AofReader {
     return { kind: 'command', argv: argvOf(bulks) };
   }
 
-  /** Null at the end of the file. */
+  /** Reads the next line, with its line ending; null at the end of the file. */
   #line(): ByteString | null {
     const start = this.#position;
     if (start >= this.#buffer.length) return null;
-    // Not by indexOf, whose answer overflows behind 2 GB.
+    // Avoid indexOf(), whose result overflows beyond 2 GB.
     const stop = Math.min(this.#buffer.length, start + LINE_LIMIT);
     let end = start + 1;
     while (end < stop && this.#buffer[end - 1] !== LINE_FEED) end++;
@@ -77,7 +77,7 @@ export class AofReader {
   }
 }
 
-/** As C reads the number behind the first char of a line. */
+/** Parses the number after a line's first character, leniently like atoi(). */
 function leadingInteger(line: ByteString): number {
   return Number.parseInt(line.slice(1), 10) || 0;
 }

@@ -13,7 +13,7 @@ import { type BackgroundChild, type ChildOutcome, SIGUSR1 } from './child.js';
 import type { PersistenceHost } from './ports.js';
 import { rewriteCommands } from './rewrite-commands.js';
 
-/** After so many failures in a row, rewrites wait. */
+/** After this many consecutive failures, automatic and scheduled rewrites back off. */
 const FAILURES_BEFORE_LIMIT = 3;
 const LONGEST_LIMIT_MINUTES = 60;
 
@@ -23,11 +23,11 @@ export class AofRewriter {
   readonly #aof: AppendOnlyFile;
   readonly #child: BackgroundChild;
   isScheduled = false;
-  /** aof_rewrites */
+  /** The INFO field aof_rewrites. */
   rewrites = 0;
   lastStatusOk = true;
   consecutiveFailures = 0;
-  /** Seconds; -1 = there was none. */
+  /** How many seconds the last rewrite took; -1 if there has been none. */
   lastDurationS = -1;
   #limitMinutes = 0;
   #limitedUntilS = 0;
@@ -51,7 +51,7 @@ export class AofRewriter {
     return new SimpleString('Background append only file rewriting started');
   }
 
-  /** @returns false on failure, which is logged. */
+  /** Starts a background rewrite. @returns false if a child is running, or on a failure, which is logged. */
   start(): boolean {
     if (this.#child.running !== null) return false;
     this.#aof.forgetSelectedDb();
@@ -74,7 +74,7 @@ export class AofRewriter {
     return true;
   }
 
-  /** The dataset as a file. @returns false when it could not be written, which was logged. */
+  /** Writes the dataset as a base file. @returns false on failure, which is logged. */
   writeBase(file: string): boolean {
     try {
       this.#host.storage.write(file, this.#baseContent(), true);
@@ -88,7 +88,10 @@ export class AofRewriter {
     }
   }
 
-  /** Makes the dataset the whole AOF at once, for a process that ends before its first rewrite is complete. */
+  /**
+   * Replaces the AOF with a base file of the dataset immediately, for a process that ends before its first
+   * rewrite is complete.
+   */
   writeForNextStart(): void {
     const { config } = this.#host;
     const manifest = this.#files.manifest.withNewBase(config.appendfilename, config['aof-use-rdb-preamble']);
@@ -96,7 +99,7 @@ export class AofRewriter {
       this.#files.commit(manifest.withIncrementsAsHistory(false));
   }
 
-  /** The child is no longer needed. */
+  /** Kills the child of a running rewrite, and removes its temporary file. */
   kill(): void {
     const { running } = this.#child;
     if (running?.kind !== 'aof') return;
@@ -134,7 +137,10 @@ export class AofRewriter {
     return piecesToBytes(parts);
   }
 
-  /** Until the rewrite is done, the first increment of an AOF has a temporary name. */
+  /**
+   * Opens a new increment for later writes. If the AOF was just switched on, it has a temporary name until the
+   * rewrite ends.
+   */
   #openIncrement(): boolean {
     const { config, log } = this.#host;
     if (this.#aof.state === 'off') return true;
@@ -177,7 +183,7 @@ export class AofRewriter {
     this.lastDurationS = Math.floor(clock.nowMs() / 1000) - Math.floor(startedAtMs / 1000);
   }
 
-  /** Puts the new base in its place. @returns false when that fails, which was logged. */
+  /** Renames the new base file and commits the manifest. @returns false on failure, which is logged. */
   #install(file: string): boolean {
     const { config, log, storage } = this.#host;
     let manifest = this.#files.manifest.withNewBase(config.appendfilename, config['aof-use-rdb-preamble']);

@@ -11,13 +11,13 @@ import { type AofFiles, wordsOf } from './aof-files.js';
 import type { BackgroundChild } from './child.js';
 import type { PersistenceHost } from './ports.js';
 
-/** `wait-rewrite`: it was switched on, and its first base is being written. */
+/** `wait-rewrite`: the AOF was switched on, and its first base is being written. */
 export type AofState = 'off' | 'on' | 'wait-rewrite';
 
 const NOTHING_SELECTED = -1;
-/** Seconds between errors of writing in the log. */
+/** The minimum seconds between two logged write errors. */
 const ERROR_LOG_PERIOD_S = 30;
-/** Writes wait so long for a slow fsync. */
+/** The most seconds that a write is postponed for a slow fsync. */
 const LONGEST_POSTPONE_S = 2;
 
 export class AppendOnlyFile {
@@ -25,25 +25,25 @@ export class AppendOnlyFile {
   readonly #files: AofFiles;
   readonly #child: BackgroundChild;
   state: AofState = 'off';
-  /** Null: the last write went well. */
+  /** The error of the last write; null if it succeeded. */
   writeFailure: string | null = null;
-  /** The last fsync in the background failed. */
+  /** The error of the last background fsync; null if it succeeded. */
   syncFailure: string | null = null;
-  /** Bytes of base and increments, and of the increment that is being written. */
+  /** The size of the whole AOF, and that of the increment being written. */
   currentSize = 0;
   incrementSize = 0;
   /** currentSize after the last rewrite. */
   baseSize = 0;
-  /** aof_delayed_fsync */
+  /** The INFO field aof_delayed_fsync. */
   delayedSyncs = 0;
-  /** The file that is written to, by its name in the directory. */
+  /** The name of the increment being written, within the AOF directory. */
   #file: string | null = null;
   #buffer: ByteString[] = [];
   #selectedDb = NOTHING_SELECTED;
   #syncedSize = 0;
   #lastSyncS: number;
   #syncsPending = 0;
-  /** Unix seconds since when writes wait for a slow fsync; 0 = they do not. */
+  /** Since when writes have waited for a slow fsync, in seconds; 0 if they are not waiting. */
   #postponedSinceS = 0;
   #lastErrorLogS = 0;
   #lastTimestampS = 0;
@@ -71,7 +71,7 @@ export class AppendOnlyFile {
     return this.state === 'off' ? null : this.#announcedOffset;
   }
 
-  /** Takes a command that was executed. @param dbIndex -1 = it concerns no database. */
+  /** Buffers an executed command. `dbIndex` is -1 if it needs no database. */
   feed(dbIndex: number, argv: readonly ByteString[]): void {
     if (this.state === 'off') return;
     let bytes = '';
@@ -84,13 +84,16 @@ export class AppendOnlyFile {
       bytes += encodeRequest(['SELECT', String(dbIndex)]);
       this.#selectedDb = dbIndex;
     }
-    // Before the first rewrite begins there is no file yet that could need it.
+    // A command from before the first rewrite is not needed, because the base file will have its effect.
     if (this.state !== 'on' && !this.#child.isRunning('aof')) return;
     addPiece(this.#buffer, bytes);
     requestPieces(argv, this.#buffer);
   }
 
-  /** Writes what was fed; to be called before replies leave. @param force also while an fsync is under way. */
+  /**
+   * Writes the buffer to the file. Call it before replies are sent. With `force`, it does not wait for a running
+   * fsync.
+   */
   flush(force = false): void {
     if (this.state === 'off' || this.#file === null) return;
     const policy = this.#host.config.appendfsync;
@@ -105,7 +108,7 @@ export class AppendOnlyFile {
     this.#sync(this.#file, policy);
   }
 
-  /** Once a second: tries again after a failure. To be called before beforeSleep. */
+  /** Retries a failed write. Call it once a second, before beforeSleep(). */
   retry(): void {
     if (this.writeFailure !== null) this.flush();
   }
@@ -115,7 +118,7 @@ export class AppendOnlyFile {
     if (this.state === 'on' && this.#announcedOffset !== -1) this.#announcedOffset = this.#syncedOffset;
   }
 
-  /** The server starts with this file. */
+  /** Opens the increment to append to, when the server starts. */
   open(file: string): void {
     this.state = 'on';
     this.#file = file;
@@ -132,7 +135,7 @@ export class AppendOnlyFile {
     this.#syncedSize = 0;
   }
 
-  /** The file has another name now. */
+  /** Records that the open increment was renamed. */
   renamed(file: string): void {
     this.#file = file;
   }
@@ -142,24 +145,27 @@ export class AppendOnlyFile {
     this.#selectedDb = NOTHING_SELECTED;
   }
 
-  /** The first rewrite starts. The fsynced offset is reported only when it has finished. */
+  /**
+   * Called when the first rewrite starts, after the AOF was switched on. The fsynced offset is reported only
+   * when it has finished.
+   */
   beginWaiting(): void {
     this.#syncedOffset = this.#host.streamOffset;
     this.#announcedOffset = 0;
   }
 
-  /** The first rewrite is done. */
+  /** Turns the AOF on, once its first rewrite is done. */
   finishWaiting(): void {
     this.state = 'on';
     this.#announcedOffset = this.#syncedOffset;
   }
 
-  /** The first rewrite failed: what came meanwhile will be in the next one. */
+  /** Discards the buffer after the first rewrite has failed. The next rewrite includes those writes. */
   dropBuffer(): void {
     this.#buffer = [];
   }
 
-  /** Everything is durable on return, if it can be. */
+  /** Writes the buffer and fsyncs the file. A failure is logged. */
   flushAndSync(): void {
     this.flush(true);
     if (this.#file === null) return;
@@ -200,12 +206,12 @@ export class AppendOnlyFile {
     return wholeSeconds(clock.nowMs(), clock.secondPhaseMs);
   }
 
-  /** Seconds are counted differently from now on: the next fsync must not wait for a second of the old count. */
+  /** Lets the next fsync run at once. Call it when the clock's whole seconds begin at a new phase. */
   allowSync(): void {
     this.#lastSyncS = this.#nowS - 1;
   }
 
-  /** A disk that is busy with an fsync would hold up the write, and with it the node. */
+  /** Whether to postpone the write, because a running fsync would block it and with it the node. */
   #postpones(): boolean {
     if (this.#syncsPending === 0) return false;
     if (this.#postponedSinceS === 0) {

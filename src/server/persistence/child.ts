@@ -9,13 +9,13 @@ export type ChildKind = 'rdb' | 'aof';
 /** The copy-on-write cost of one change after the fork. */
 const PAGE_BYTES = 4096;
 
-/** Sent to a child that is not needed any more; its end is no failure. */
+/** The signal that cancels a child. Such an end does not count as a failure. */
 export const SIGUSR1 = 10;
 
 export interface ChildOutcome {
-  /** The signal that ended it; 0 = none. */
+  /** The signal that ended the child; 0 if none did. */
   readonly signal: number;
-  /** It could not write its file. */
+  /** The child could not write its file. */
   readonly failed: boolean;
 }
 
@@ -23,18 +23,18 @@ export interface Child {
   readonly kind: ChildKind;
   readonly pid: number;
   readonly startedAtMs: number;
-  /** Keys it has to save. */
+  /** The number of keys that the child saves. */
   readonly keys: number;
 }
 
 interface RunningChild extends Child {
-  /** Only a long-running child has a placeholder process. */
+  /** A real process that stands in for the child; null unless the child takes time and the host can spawn one. */
   process: ChildProcess | null;
   readonly failed: boolean;
-  /** On the steady clock. */
+  /** When the child started, on the steady clock. */
   readonly begunMs: number;
   readonly durationMs: number;
-  /** Changes of the dataset when it was forked. */
+  /** The dataset's change counter at the fork. */
   readonly dirty: number;
   signal: number;
   readonly onEnd: (outcome: ChildOutcome) => void;
@@ -42,7 +42,7 @@ interface RunningChild extends Child {
   readonly isHeldUp: (() => boolean) | null;
 }
 
-/** What fork() takes on a common machine: about 10 ms for each GB, whose page tables are copied. */
+/** The base time of fork(). A common machine also needs about 10 ms per GB, to copy the page tables. */
 const FORK_US = 150;
 const FORK_US_OF_A_KEY = 0.001;
 
@@ -51,7 +51,7 @@ export class BackgroundChild {
   #running: RunningChild | null = null;
   #forks = 0;
   readonly #lastCopiedBytes: Record<ChildKind, number> = { rdb: 0, aof: 0 };
-  /** Forks before CONFIG RESETSTAT. */
+  /** The number of forks before the last CONFIG RESETSTAT. */
   #forgottenForks = 0;
   #latestForkUs = 0;
 
@@ -84,10 +84,11 @@ export class BackgroundChild {
   }
 
   /**
-   * @param work writes the file. @returns false when it could not: the child ends with an error.
-   * @param onEnd called by check() when the child is over.
-   * @param onProgress called by check() before that: the part of the work that is done, from 0 to 1.
-   * @param isHeldUp asked by check() when all is done: what the child wrote is not taken yet, so it cannot end.
+   * Starts a child. check() calls the last three callbacks.
+   * @param work writes the file. If it returns false, the child ends with an error.
+   * @param onEnd called when the child has ended.
+   * @param onProgress called until then with its progress, from 0 to 1.
+   * @param isHeldUp whether the finished child must wait for its output to be read.
    */
   fork(
     kind: ChildKind,
@@ -97,7 +98,7 @@ export class BackgroundChild {
     isHeldUp: (() => boolean) | null = null,
   ): Child {
     const { clock, keyspace } = this.#host;
-    // Other processes start in between, so the numbers are not in a row.
+    // A made-up pid, for a child that has no real process.
     const modelledPid = this.#host.processId + 1 + this.#forks++;
     const keys = keyspace.totalKeys;
     this.#latestForkUs = FORK_US + Math.round(keys * FORK_US_OF_A_KEY);
@@ -123,7 +124,7 @@ export class BackgroundChild {
     return this.#running;
   }
 
-  /** Its end is noticed at the next check. */
+  /** Sends the child a signal. The next check() notices its end. */
   kill(signal: number): void {
     if (this.#running !== null) this.#running.signal = signal;
   }
@@ -134,7 +135,7 @@ export class BackgroundChild {
     this.#running = null;
   }
 
-  /** To be called by the cron: notices that the child ended. */
+  /** Reports the child's progress, or its end. The cron calls it. */
   check(): void {
     const child = this.#running;
     if (child === null) return;
@@ -145,7 +146,7 @@ export class BackgroundChild {
     }
     if (child.signal === 0 && child.isHeldUp !== null) {
       child.onProgress(1);
-      // Its replicas may have disconnected meanwhile.
+      // Check the signal again, because onProgress() may kill a child whose replicas have disconnected.
       if (child.signal === 0 && child.isHeldUp()) {
         child.process ??= this.#spawn();
         return;
@@ -163,7 +164,7 @@ export class BackgroundChild {
     return child === null ? 0 : Math.max(0, this.#host.keyspace.dirty - child.dirty) * PAGE_BYTES;
   }
 
-  /** The same of the last child of that kind, when it ended. */
+  /** The copy-on-write memory of the last child of this kind, when it ended. */
   lastCopiedBytes(kind: ChildKind): number {
     return this.#lastCopiedBytes[kind];
   }
@@ -180,14 +181,17 @@ export class BackgroundChild {
     return this.#host.spawnChild?.((signal) => this.kill(signal)) ?? null;
   }
 
-  /** The directive is in microseconds per key. A negative value means one microsecond per that many keys. */
+  /**
+   * How long a save takes. rdb-key-save-delay is in microseconds per key; a negative value means one microsecond per
+   * that many keys.
+   */
   #durationMs(keys: number): number {
     const delayUs = this.#host.config['rdb-key-save-delay'];
     return keys * keyDelayMs(delayUs);
   }
 }
 
-/** Of rdb-key-save-delay and key-load-delay, for one key. */
+/** Converts rdb-key-save-delay or key-load-delay to milliseconds per key. */
 export function keyDelayMs(delayUs: number): number {
   if (delayUs === 0) return 0;
   return (delayUs > 0 ? delayUs : 1 / -delayUs) / 1000;

@@ -14,10 +14,10 @@ import { failReload, loadRdbFile, logRdbSummary } from './rdb-loader.js';
 import { RdbSaver, type SaveWatcher } from './rdb-saver.js';
 import { StartError } from './start-error.js';
 
-/** What the last load brought, for INFO. */
+/** The statistics of the last load, for INFO. */
 export interface LastLoad {
   readonly startedAtMs: number;
-  /** The same moment on the steady clock, which a skew of the date does not move. */
+  /** When the load began, on the steady clock, which a clock skew does not move. */
   readonly sinceMs: number;
   readonly bytes: number;
   readonly keys: number;
@@ -54,7 +54,7 @@ export class Persistence {
     return this.#host.config.save.length === 0 || rdb.changes === 0;
   }
 
-  /** Fills the dataset with what the disk has. @throws StartError when a node cannot start with that. */
+  /** Loads the dataset from the AOF or the RDB file. @throws StartError if that fails. */
   load(): void {
     this.#files.loadManifest();
     const { config, log, keyspace } = this.#host;
@@ -72,7 +72,7 @@ export class Persistence {
         log('notice', 'DB loaded from disk: 0.000 seconds');
         this.#host.adoptReplicationPoint(loaded);
       }
-      // What an AOF replayed is in no RDB file: it counts as changed.
+      // Only an RDB load clears the changes. Commands replayed from an AOF are in no RDB file, so they still count.
       keyspace.dirty = 0;
       this.rdb.forgetChanges();
     }
@@ -123,13 +123,13 @@ export class Persistence {
     this.#files.removeHistory();
   }
 
-  /** The RDB file. @returns null when there is none. */
+  /** Loads the RDB file. @returns null if there is none. */
   #loadRdb(options: LoadRdbOptions, fails?: typeof failReload): LoadedRdb | 'failed' | null {
     const { storage, config } = this.#host;
     const file = storage.read(config.dbfilename);
     if (file === null) {
       if (storage.size(config.dbfilename) === null) return null;
-      // Starting without the data would overwrite it at the next save.
+      // The file exists but is unreadable. Starting without its data would overwrite it at the next save.
       this.#host.log('warning', `Fatal error: can't open the RDB file ${config.dbfilename} for reading`);
       return 'failed';
     }
@@ -143,19 +143,19 @@ export class Persistence {
     return loaded ?? 'failed';
   }
 
-  /** Takes a command that was executed. */
+  /** Passes an executed command to the AOF. */
   feed(dbIndex: number, argv: readonly ByteString[]): void {
     this.aof.feed(dbIndex, argv);
   }
 
-  /** To be called when the node has handled an input, before replies leave. */
+  /** Flushes the AOF. Call it after each input, before replies are sent. */
   beforeSleep(): void {
     if (this.aof.state === 'off') return;
     this.aof.flush();
     this.aof.publishOffset();
   }
 
-  /** Ten times a second: children, save points, growth of the AOF (serverCron of server.c). */
+  /** Checks the child, the save points and the AOF's growth, ten times a second (serverCron in server.c). */
   cron(isFullSecond: boolean): void {
     this.rewriter.startScheduled();
     if (this.child.running !== null) {
@@ -172,7 +172,7 @@ export class Persistence {
     this.rdb.startScheduled();
   }
 
-  /** Why clients may not write; null: they may. */
+  /** The MISCONF error with which writes are refused; null if they are allowed. */
   get writeRefusal(): ErrorReply | null {
     if (this.rdb.refusesWrites) return errors.MISCONF_RDB;
     if (this.aof.state === 'off') return null;
@@ -193,7 +193,7 @@ export class Persistence {
     return this.#startAof();
   }
 
-  /** The dataset is about to be replaced by that of a master. */
+  /** Stops the AOF and any background save, before a master's snapshot replaces the dataset. */
   beforeSync(): void {
     if (this.aof.state !== 'off') {
       this.aof.close();
@@ -207,7 +207,7 @@ export class Persistence {
     return this.#host.keyspace.totalKeys === 0;
   }
 
-  /** A master's snapshot begins to be loaded. @param bytes 0 = not known. */
+  /** Records that loading a master's snapshot has begun. `bytes` is 0 if its size is unknown. */
   startLoad(bytes: number): void {
     this.lastLoad = { ...this.#now, bytes, keys: 0, expired: 0 };
   }
@@ -236,7 +236,7 @@ export class Persistence {
     }
   }
 
-  /** Saves a snapshot for replicas. @param overDisk false: it goes straight to them. */
+  /** Saves a snapshot for replicas. Without `overDisk`, it is sent diskless. */
   saveForReplicas(rdb: Uint8Array, overDisk: boolean, watcher: SaveWatcher): void {
     if (overDisk) {
       this.rdb.startForReplicas(rdb, this.#keepsSyncFiles, watcher);
@@ -254,7 +254,7 @@ export class Persistence {
     this.child.check();
   }
 
-  /** No replica waits for the snapshot any more. */
+  /** Kills the child when no replica needs its snapshot any more, unless it saves to disk and save points are set. */
   abandonSnapshot(): void {
     if (this.runningSnapshot === 'disk' && this.#host.config.save.length > 0) return;
     this.child.kill(SIGUSR1);
@@ -274,7 +274,7 @@ export class Persistence {
     return config.save.length > 0 || config.appendonly || !config['rdb-del-sync-files'];
   }
 
-  /** aof-disable-auto-gc changed. */
+  /** Deletes obsolete AOF files, after aof-disable-auto-gc has changed. */
   removeHistory(): void {
     this.#files.removeHistory();
   }
@@ -299,7 +299,7 @@ export class Persistence {
     this.#files.loadManifest();
     this.#files.removeHistory();
     const result = this.#loadAof();
-    // Otherwise the command itself would go into the AOF, as one that changed something.
+    // Restore the change counter, or DEBUG LOADAOF itself would be written to the AOF.
     keyspace.dirty = dirty;
     this.rdb.forgetChanges();
     if (result !== 'ok' && result !== 'empty') return errors.LOADAOF_FAILED;

@@ -1,4 +1,4 @@
-/** What persistence needs of the node around it. It owns no file, timer or dataset: all come through here. */
+/** The interfaces through which persistence uses its node. It has no file, timer or dataset of its own. */
 
 import type { SavePoint } from '../config/list-directives.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
@@ -8,7 +8,7 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { Clock } from '../time/clock.js';
 import type { Storage } from './storage.js';
 
-/** The directives persistence reads, by their redis.conf names, always the current value. */
+/** The current values of the directives that persistence reads, by their redis.conf names. */
 export interface PersistenceConfig {
   readonly save: readonly SavePoint[];
   readonly dbfilename: ByteString;
@@ -43,7 +43,7 @@ export interface ExpiredKey {
   readonly field?: ByteString;
 }
 
-/** What an RDB file held, and what of it was taken. */
+/** The result of loading an RDB file. */
 export interface LoadedRdb extends RdbInfo {
   readonly expiredFields?: readonly ExpiredKey[];
   /** Keys that had expired, which a master leaves out, and its replicas delete. */
@@ -53,7 +53,7 @@ export interface LoadedRdb extends RdbInfo {
 export interface LoadRdbOptions {
   /** The base of an AOF keeps expired keys, because the commands after it rely on them. */
   readonly isAofBase: boolean;
-  /** Keys that are there already are replaced, instead of being an error (DEBUG RELOAD NOFLUSH MERGE). */
+  /** Existing keys are replaced instead of causing an error (DEBUG RELOAD NOFLUSH MERGE). */
   readonly mayReplace?: boolean;
 }
 
@@ -69,12 +69,12 @@ export interface PersistenceHost {
   readonly config: PersistenceConfig;
   readonly storage: Storage;
   readonly keyspace: Keyspace;
-  /** Of this process. */
+  /** The node's own pid. */
   readonly processId: number;
   readonly isReplica: boolean;
   /** Inside EXEC, background saves are scheduled instead of started. */
   readonly isInTransaction: boolean;
-  /** master_repl_offset */
+  /** The INFO field master_repl_offset. */
   readonly streamOffset: number;
   writeRdb(what: RdbToWrite): Uint8Array;
   /** Adds what the file holds to the dataset. Throws RdbFormatError. */
@@ -91,7 +91,7 @@ export interface PersistenceHost {
   adoptReplicationPoint(info: LoadedRdb): void;
   /** For the `server` command: starts a child that others can see and kill. Null if there is none. */
   spawnChild?(onKilled: (signal: number) => void): ChildProcess | null;
-  /** Exits, because the AOF can no longer guarantee durability. */
+  /** Exits the process after a fatal persistence error. */
   exit(code: number): void;
   log(level: 'debug' | 'verbose' | 'notice' | 'warning', text: string): void;
 }

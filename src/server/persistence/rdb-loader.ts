@@ -6,8 +6,9 @@ import type { LoadedRdb, LoadRdbOptions, PersistenceHost } from './ports.js';
 const MB = 1024 * 1024;
 
 /**
- * @param fails says what is wrong with a malformed file; that of a start by default.
- * @returns null when it is malformed.
+ * Loads an RDB file and logs a summary.
+ * @param fails reports a malformed file; the default is logRdbFailure().
+ * @returns null if the file is malformed.
  */
 export function loadRdbFile(
   host: PersistenceHost,
@@ -44,11 +45,11 @@ export function logRdbSummary(host: PersistenceHost, loaded: LoadedRdb): void {
   log(`Done loading RDB, keys loaded: ${keys}, keys expired: ${expired.length}${skipped}.`);
 }
 
-/** What is wrong with the file, in the words that Redis has for it. */
+/** Logs why an RDB file cannot be loaded, in Redis's words. */
 export function logRdbFailure(host: PersistenceHost, error: RdbFormatError): void {
   const { message } = error;
   const log = (text: string): void => host.log('warning', text);
-  // The header is not what it should be: Redis does not call that an internal error.
+  // Redis does not report a bad header as an internal error.
   if (isHeaderFailure(error)) {
     log(message);
     return;
@@ -59,7 +60,7 @@ export function logRdbFailure(host: PersistenceHost, error: RdbFormatError): voi
   log('Terminating server after rdb file reading failure.');
 }
 
-/** As `logRdbFailure`, where a command asked for the file: the process lives on, unless a key is there twice. */
+/** Reports a failed DEBUG RELOAD. The process exits only if a key is duplicated. */
 export function failReload(host: PersistenceHost, error: RdbFormatError): void {
   if (error instanceof DuplicateKeyError) {
     logRdbFailure(host, error);
@@ -75,7 +76,7 @@ function isHeaderFailure({ message }: RdbFormatError): boolean {
   return message.startsWith('Wrong signature') || message.startsWith("Can't handle RDB");
 }
 
-/** Where in rdb.c of 7.2.4 it is reported. */
+/** The line of rdb.c in Redis 7.2.4 that the log message names. */
 function lineOf(message: string): number {
   return message.startsWith('Unexpected EOF') ? 3364 : 3340;
 }

@@ -6,7 +6,7 @@ import { secondsSince } from '../time/seconds.js';
 import { type BackgroundChild, type ChildOutcome, SIGUSR1 } from './child.js';
 import type { PersistenceHost } from './ports.js';
 
-/** After a save in the background that failed, the next one is not tried at once. */
+/** After a failed background save, save points and scheduled saves wait this many seconds. */
 const RETRY_DELAY_S = 5;
 
 /** Observes a background save. */
@@ -20,12 +20,12 @@ export interface SaveWatcher {
 export class RdbSaver {
   readonly #host: PersistenceHost;
   readonly #child: BackgroundChild;
-  /** Unix ms of the last save that succeeded; of the start before that. */
+  /** When the last successful save ended or, before any, when the node started (Unix ms). */
   lastSaveMs: number;
   lastStatusOk = true;
-  /** rdb_saves */
+  /** The INFO field rdb_saves. */
   saves = 0;
-  /** Seconds that the last save in the background took; -1 = there was none. */
+  /** How many seconds the last background save took; -1 if there has been none. */
   lastDurationS = -1;
   isScheduled = false;
   #lastTryMs = 0;
@@ -38,12 +38,12 @@ export class RdbSaver {
     this.lastSaveMs = host.clock.nowMs();
   }
 
-  /** rdb_changes_since_last_save */
+  /** The INFO field rdb_changes_since_last_save. */
   get changes(): number {
     return this.#host.keyspace.dirty - this.#savedDirty;
   }
 
-  /** The dataset is what the disk has: it was just loaded. */
+  /** Resets the count of unsaved changes, after a load. */
   forgetChanges(): void {
     this.#savedDirty = this.#host.keyspace.dirty;
   }
@@ -61,7 +61,7 @@ export class RdbSaver {
     return this.saveNow() ? OK : errors.UNKNOWN_FAILURE;
   }
 
-  /** BGSAVE. @param mayWait SCHEDULE: wait for a running AOF rewrite. */
+  /** BGSAVE. `mayWait` is the option SCHEDULE, which waits for a running AOF rewrite. */
   saveInBackground(mayWait: boolean): Reply {
     if (this.#child.isRunning('rdb')) return errors.BGSAVE_IN_PROGRESS;
     if (this.#child.running !== null || this.#host.isInTransaction) {
@@ -73,7 +73,7 @@ export class RdbSaver {
     return new SimpleString('Background saving started');
   }
 
-  /** @returns false when the file could not be written, which was logged. */
+  /** Saves the dataset in the foreground. @returns false on failure, which is logged. */
   saveNow(): boolean {
     const { storage, config, processId } = this.#host;
     const temporary = `temp-${processId}.rdb`;
@@ -87,7 +87,7 @@ export class RdbSaver {
     return true;
   }
 
-  /** The file has the dataset as it is now. */
+  /** Records that the RDB file now matches the dataset. */
   onSaved(): void {
     this.#savedDirty = this.#host.keyspace.dirty;
     this.lastSaveMs = this.#host.clock.nowMs();
@@ -113,7 +113,7 @@ export class RdbSaver {
     if (this.#host.config.save.length > 0) this.saveNow();
   }
 
-  /** Ten times a second, when no child runs. */
+  /** Starts a background save if a save point is reached. Runs ten times a second while no child does. */
   checkSavePoints(): void {
     const { config, clock } = this.#host;
     if (config.save.length === 0) return;
@@ -138,13 +138,13 @@ export class RdbSaver {
     return this.lastStatusOk || sinceTryS > RETRY_DELAY_S;
   }
 
-  /** A disk-based sync counts as a BGSAVE. @param isKept false if the file is deleted afterwards. */
+  /** A disk-based sync counts as a BGSAVE. @param isKept false if the sync must leave no RDB file. */
   startForReplicas(rdb: Uint8Array, isKept: boolean, watcher: SaveWatcher): void {
     this.#start(isKept ? () => rdb : null, watcher);
     this.#child.check();
   }
 
-  /** @param content null: nothing is written. */
+  /** Starts a background save. If `content` is null, no file is written. */
   #start(
     content: (() => Uint8Array) | null = () => this.#host.writeRdb({ isAofBase: false }),
     watcher?: SaveWatcher,

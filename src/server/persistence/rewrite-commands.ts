@@ -1,4 +1,7 @@
-/** The shortest list of commands that makes a dataset: the base of an AOF with aof-use-rdb-preamble no (rewriteAppendOnlyFileRio of aof.c). */
+/**
+ * Generates the commands that recreate a dataset, for the base of an AOF with `aof-use-rdb-preamble no`
+ * (rewriteAppendOnlyFileRio of aof.c).
+ */
 
 import { storedBytes } from '../keyspace/memory-size.js';
 import type { ArrayValue } from '../keyspace/values/array-value.js';
@@ -20,7 +23,7 @@ import { LONGEST_STRING } from '../resp/longest-string.js';
 import { formatDouble } from '../resp/number-format.js';
 import { formatStreamId, MAX_STREAM_ID, MIN_STREAM_ID } from '../structures/stream-id.js';
 
-/** Elements that one command adds at most. */
+/** The most elements that one command adds. */
 const ELEMENTS_PER_COMMAND = 64;
 const MAX_RESTORED_ELEMENTS = 512;
 
@@ -92,7 +95,7 @@ function payloadOf(value: StoredValue, version: RedisVersion): Bulk {
   return bytesToBulk(createDumpPayload(value, releaseOf(version).rdbVersion));
 }
 
-/** @param width arguments of one element. */
+/** Splits `parts` over several commands that begin with `head`. `width` is the number of arguments per element. */
 function* inBatches(
   head: readonly ByteString[],
   parts: Iterable<ByteString>,
@@ -126,7 +129,7 @@ function* flattened(pairs: Iterable<readonly [ByteString | bigint, ByteString]>)
   }
 }
 
-/** Fields that expire come with their time, each by a command of its own. */
+/** Recreates a hash with HMSET, and one HPEXPIREAT for each field that has a TTL. */
 function* hashCommands(key: ByteString, hash: HashValue): Generator<readonly ByteString[]> {
   yield* inBatches(['HMSET', key], flattened(hash.entries()), 2);
   if (hash.expiringCount === 0) return;
@@ -181,7 +184,9 @@ function* streamCommands(key: ByteString, stream: StreamValue): Generator<readon
   }
 }
 
-/** The idempotent id of a deleted entry cannot be restored, and is omitted. */
+/**
+ * Recreates a stream's idempotent producers. The idempotent id of a deleted entry cannot be restored, and is omitted.
+ */
 function* producerCommands(
   key: ByteString,
   { producers, entries }: StreamValue,

@@ -1,2 +1,2 @@
-/** A node cannot start with what its disk holds. The message is the last line of its log; exit code 1. */
+/** Thrown when a node cannot load or open its files. The cause is in its log, and the exit code is 1. */
 export class StartError extends Error {}

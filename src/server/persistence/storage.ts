@@ -1,47 +1,47 @@
-/** The disk of a node as the node sees it: files by name. In memory for the nodes of a test, a directory for a node that is a process of its own. */
+/** The interface to a node's disk. Test nodes keep it in memory, and a node that is a real process uses a directory. */
 import type { ByteString } from '../resp/byte-string.js';
 
 /** Bytes, or a function that produces them. */
 export type FileContent = Uint8Array | (() => Uint8Array);
 
 /**
- * Names are relative to `directory`, unless they are absolute. What cannot be done is thrown as an Error with the system's
- * words ("No space left on device").
+ * Names are relative to `directory`, unless they are absolute. A failure throws an Error with the system's message ("No
+ * space left on device").
  */
 export interface Storage {
-  /** Absolute: what CONFIG GET dir prints. */
+  /** The absolute working directory, which CONFIG GET dir prints. */
   readonly directory: ByteString;
   changeDirectory(path: string): void;
-  /** Null: there is no such file or, if it has a size, it cannot be read. */
+  /** The file's content; null if it is missing or unreadable. size() tells the two apart. */
   read(file: string): Uint8Array | null;
-  /** Bytes; null: there is no such file. */
+  /** The file's size in bytes; null if it is missing. */
   size(file: string): number | null;
   /**
    * Replaces the file atomically; durable on return when `fsync` is set.
-   * @param content a function, which always gives the same, where `takesLazyContent` says so.
+   * @param content may be a function if `takesLazyContent` is set. It must always return the same bytes.
    */
   write(file: string, content: FileContent, fsync: boolean): void;
   /**
-   * As write(), for a small text that changes often: in place, in one write. Where the process ends in the middle, line breaks may
-   * follow it.
+   * Like write(), but in place, for a small text that changes often. If the process dies meanwhile, newlines may follow
+   * the text.
    */
   overwrite?(file: string, text: Uint8Array, fsync: boolean): void;
   /** Whether content may be produced lazily, when it is read. Default: false. */
   readonly takesLazyContent?: boolean;
-  /** Adds to the end of a file, which is made when it is not there. Not durable before a sync. */
+  /** Appends to a file, and creates it if necessary. The bytes are not durable until a sync. */
   append(file: string, bytes: Uint8Array): void;
   truncate(file: string, length: number): void;
-  /** Durable on return. */
+  /** Makes the file durable before it returns (fsync). */
   sync(file: string): void;
-  /** Durable when `done` is called, with the reason when it failed. */
+  /** Fsyncs the file in the background, and calls `done` with the error, or null. */
   syncLater(file: string, done: (failure: string | null) => void): void;
-  /** Durable on return. A file of the new name is replaced. */
+  /** Renames a file durably, and replaces any file with the new name. */
   rename(from: string, to: string): void;
-  /** Does nothing when there is no such file. */
+  /** Deletes a file, if it exists. */
   remove(file: string): void;
-  /** Does nothing when it is there. */
+  /** Creates a directory, unless it exists. */
   makeDirectory(directory: string): void;
   isDirectory(directory: string): boolean;
-  /** Takes a file for this process alone, until the process ends. @returns false when another process has it. */
+  /** Locks a file until this process ends. @returns false if another process has the lock. */
   lock(file: string): boolean;
 }
