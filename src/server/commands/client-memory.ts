@@ -15,7 +15,7 @@ interface ClientRoom {
   readonly client: number;
 }
 
-/** The room that a client begins with, as the releases print it. */
+/** The initial sizes of a client's buffers and struct, in bytes. */
 export const roomOf = perRelease<ClientRoom>(
   { query: 16368, reply: 16392, smallestReply: 1032, client: 800 },
   [until('7.2'), { query: 20456, reply: 16384, smallestReply: 1024, client: 792 }],
@@ -24,7 +24,7 @@ export const roomOf = perRelease<ClientRoom>(
 /** The size of a reply block, including its allocation's slack. */
 const PIECE_BYTES = 20_464;
 const PIECE_OVERHEAD = 40;
-/** Pieces of the replication buffer. */
+/** The block size of the replication buffer. */
 const STREAM_PIECE_BYTES = 16_384;
 const STREAM_PIECE_OVERHEAD = 64;
 const POINTER_BYTES = 8;
@@ -39,7 +39,7 @@ export interface OutputBytes {
 
 const NO_OUTPUT: OutputBytes = { pieces: 0, bytes: 0 };
 
-/** Output that does not fit the buffer for small replies; of a replica all of it, for it lies in the replication buffer. */
+/** The output beyond the static reply buffer. For a replica all output counts, because it is in the replication buffer. */
 export function outputBytesOf(session: Session): OutputBytes {
   const pending = session.pendingBytes;
   if (session.isReplica && session.isMonitor !== true) {
@@ -52,7 +52,10 @@ export function outputBytesOf(session: Session): OutputBytes {
   return { pieces, bytes: pieces * (PIECE_BYTES + PIECE_OVERHEAD) };
 }
 
-/** The client's total memory, without the current command. @param output if already known. */
+/**
+ * The client's total memory, without the current command.
+ * @param output its output bytes, if the caller has them already.
+ */
 export function clientMemoryOf(
   session: Session,
   version: RedisVersion,
@@ -77,7 +80,7 @@ export function queryRoomFor(bytes: number, version: RedisVersion): number {
   return bytes <= query ? query : allocated(bytes);
 }
 
-/** What a command with its arguments takes while it runs or is queued. */
+/** The bytes that the arguments of a running or queued command use. */
 export function argumentBytes(argv: readonly string[]): number {
   let bytes = POINTER_BYTES * argv.length;
   for (const argument of bulksOf(argv)) bytes += argument.length;

@@ -54,7 +54,7 @@ export type AclCategory =
   | 'scripting'
   | ModuleCategory;
 
-/** A category that a module adds. It is no plain string, so that the compiler still finds misspelled categories. */
+/** An ACL category that a module adds. The type is branded, so that the compiler still finds misspelled categories. */
 export type ModuleCategory = string & { readonly isOfModule: true };
 
 /** Groups as COMMAND DOCS names them. */
@@ -92,14 +92,17 @@ export type KeySpecFlag =
   | 'incomplete'
   | 'variable_flags';
 
-/** Where a command's keys are (https://redis.io/docs/reference/key-specs/). Positions count from the command name = 0. */
+/** Where a command's keys are (https://redis.io/docs/reference/key-specs/). The command name is at position 0. */
 export interface KeySpec {
   readonly flags: readonly KeySpecFlag[];
   readonly beginSearch:
     | { readonly index: number }
     | { readonly keyword: string; readonly startFrom: number }
     | 'unknown';
-  /** lastKey is relative to the first key; negative counts from the end of the arguments. limit: see the key specs page. */
+  /**
+   * `lastKey` is relative to the first key, or to the end if negative. A `limit` of n searches only 1/n of the remaining
+   * arguments.
+   */
   readonly findKeys:
     | { readonly lastKey: number; readonly step: number; readonly limit: number }
     | { readonly keyNumIndex: number; readonly firstKey: number; readonly step: number }
@@ -109,19 +112,22 @@ export interface KeySpec {
 
 /** What is known of a command without running it. */
 export interface CommandFacts {
-  /** Lower case, but for commands of modules; of a subcommand only its own part (`meet`, not `cluster|meet`). */
+  /** In lower case, except for module commands. A subcommand has only its own name (`meet`, not `cluster|meet`). */
   readonly name: string;
-  /** One sentence in our own words. */
+  /** The summary for COMMAND DOCS: one sentence in our own words. */
   readonly summary: string;
-  /** First release that had it, e.g. `2.6.0`, or `{ redis: '8.4.0', valkey: '9.1.0' }`; a node without it does not know the command. */
+  /**
+   * The first release with the command, e.g. `2.6.0` or `{ redis: '8.4.0', valkey: '9.1.0' }`. A node of an earlier release, or
+   * of a family that is not named, does not know it.
+   */
   readonly since: Since;
-  /** The release that COMMAND DOCS names, if an earlier one has the command too. */
+  /** The `since` that COMMAND DOCS reports, if it is later than the real first release. */
   readonly documentedSince?: Since;
-  /** First release that no longer has it. */
+  /** The release that removed the command. */
   readonly until?: Since;
   readonly group: CommandGroup;
   readonly complexity?: string;
-  /** Exact number of arguments with the name, or minus the minimum. */
+  /** The number of arguments, including the name; -n means at least n. */
   readonly arity: number;
   readonly flags: readonly CommandFlag[];
   /** Categories that the flags do not imply (keyspace, hash, connection...). */
@@ -129,16 +135,16 @@ export interface CommandFacts {
   readonly keySpecs?: readonly KeySpec[];
   /** Hints for clients (https://redis.io/topics/command-tips). */
   readonly tips?: readonly string[];
-  /** Meant for the system and its developers (COMMAND DOCS: doc_flags syscmd). */
+  /** An internal command, which COMMAND DOCS flags as `syscmd`. */
   readonly isSystemCommand?: true;
-  /** COMMAND DOCS has only its group and its module. */
+  /** COMMAND DOCS shows only the command's group and module. */
   readonly isUndocumented?: true;
-  /** Undefined in a variant: not deprecated there. */
+  /** A variant sets this to undefined for releases that do not deprecate the command. */
   readonly deprecated?: { readonly since: Since; readonly replacedBy: string } | undefined;
-  /** [release, what changed], in our own words. */
+  /** The history for COMMAND DOCS: pairs of release and change, in our own words. */
   readonly history?: readonly (readonly [Since, string])[];
-  /** Positions of the keys where key specs cannot tell them (SORT ... STORE, MIGRATE ... KEYS). */
+  /** Finds the key positions if key specs cannot describe them (SORT ... STORE, MIGRATE ... KEYS). */
   readonly keyPositions?: (argv: readonly ByteString[]) => readonly number[];
-  /** The positions are channels, hashed like keys for routing (SSUBSCRIBE, SPUBLISH). */
+  /** Positions of shard channels, which are routed like keys (SSUBSCRIBE, SPUBLISH). */
   readonly channelPositions?: (argv: readonly ByteString[]) => readonly number[];
 }

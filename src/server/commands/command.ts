@@ -1,4 +1,7 @@
-/** What a command is: the one declaration from which arity checks, key extraction, COMMAND, COMMAND DOCS, ACL categories and the support table come. */
+/**
+ * The declaration of a command. Arity checks, key extraction, COMMAND, COMMAND DOCS, ACL categories and the support table derive
+ * from it.
+ */
 
 import type { ReleaseTrait, Since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
@@ -20,9 +23,9 @@ export type CommandVariant = readonly [
 
 export interface Command extends CommandFacts {
   readonly subcommands?: readonly Command[];
-  /** What differs in some releases, e.g. other flags or key specs: `[[until('7.2'), { arity: -4 }]]`; all that hold count. */
+  /** Overrides for some releases, e.g. `[[until('7.2'), { arity: -4 }]]`. All that match are applied. */
   readonly variants?: readonly CommandVariant[];
-  /** The command's traits for these arguments, where they differ from its flags; otherwise null. */
+  /** The command's traits for these arguments, such as a script's own flags; null if the declared flags apply. */
   readonly traitsOf?: (
     node: NodeContext,
     command: KnownCommand,
@@ -34,18 +37,18 @@ export interface Command extends CommandFacts {
     dbIndex: number,
     argv: readonly ByteString[],
   ) => MigrationTarget | null;
-  /** Where an argument may be longer than a JavaScript string; the handler reads it with `bulkAt`. */
+  /** Whether the argument at this position may exceed the length of a JavaScript string. The handler reads it with `bulkAt`. */
   readonly takesLongAt?: (position: number) => boolean;
-  /** Missing only in a container whose bare form is an arity error. */
+  /** The handler. Absent only for a container command that needs a subcommand. */
   readonly run?: CommandHandler;
 }
 
-/** A folder of commands/: everything one group brings. */
+/** The commands of one group, which is one folder of commands/. */
 export type CommandGroupTable = readonly Command[];
 
-/** Commands that are declared when one of them is asked for. */
+/** A command group that is loaded on first use. */
 export interface LazyCommands {
-  /** In lower case, separated by spaces. */
+  /** The command names, in lower case, separated by spaces. */
   readonly names: string;
   /** Older releases never load the group. */
   readonly since?: Since;

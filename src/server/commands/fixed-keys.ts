@@ -1,9 +1,12 @@
-/** The hash slot of a request at first sight, which is enough for most. */
+/** The fast path for finding a request's hash slot, which covers most commands. */
 import { hashSlotOfBytes } from '../../../fixtures/key-slot.js';
 import type { ByteString } from '../resp/byte-string.js';
 import type { KnownCommand } from './known-command.js';
 
-/** The slot of all keys, when they are at fixed places and in one slot; null: the general way has to look. */
+/**
+ * The keys' slot, if they are at fixed positions and share one; otherwise null, and the general routing
+ * decides.
+ */
 export function slotOfFixedKeys(
   { firstKey, lastKey, keyStep }: KnownCommand,
   argv: readonly ByteString[],

@@ -1,4 +1,4 @@
-/** What commands need of the part of a node that keeps function libraries. */
+/** The interface through which commands reach a node's function libraries. */
 import type { ByteString } from '../resp/byte-string.js';
 import type { ErrorReply, Reply } from '../resp/reply.js';
 import type { CommandTraits, KnownCommand } from './known-command.js';
@@ -17,15 +17,19 @@ export interface LibraryDescription {
 
 export type RestorePolicy = 'flush' | 'append' | 'replace';
 
-/** @typeParam Context what the command that calls a function was given. */
+/** @typeParam Context the context of the calling command. */
 export interface FunctionsPort<Context> {
   /** FCALL and FCALL_RO. */
   call(context: Context, argv: readonly ByteString[]): Reply;
-  /** The command with the flags of the function that it calls; null = there is no such function. */
+  /** The command's traits according to the called function's flags; null if there is no such function. */
   traitsOf(command: KnownCommand, argv: readonly ByteString[]): CommandTraits | null;
-  /** FUNCTION LOAD. @param isObeyed it comes from the master, and has no time limit. @returns the library's name. */
+  /**
+   * FUNCTION LOAD.
+   * @param isObeyed the command comes from the master, AOF or a slot migration, so it has no time limit.
+   * @returns the library's name.
+   */
   load(code: ByteString, replaces: boolean, isObeyed: boolean): ByteString | ErrorReply;
-  /** @returns false: there is no such library. */
+  /** @returns false if there is no such library. */
   delete(name: ByteString): boolean;
   flush(): void;
   /** The payload of FUNCTION DUMP. */

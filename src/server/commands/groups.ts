@@ -34,7 +34,7 @@ export const COMMAND_GROUPS: readonly LazyCommands[] = [
     load: loadConnectionCommands,
   },
   {
-    // Every replica sends PING as it starts.
+    // These commands are not loaded lazily, because every replica sends PING as it starts.
     names: 'ping echo select reset quit',
     load: () => basicCommands,
   },

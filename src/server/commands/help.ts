@@ -1,4 +1,7 @@
-/** The reply of a container's HELP subcommand: a headline, the lines, and HELP itself (addReplyHelp in networking.c). */
+/**
+ * Builds the reply of a HELP subcommand: a headline, the given lines, and an entry for HELP itself (addReplyHelp in
+ * networking.c).
+ */
 
 import { perRelease, until } from '../releases/since.js';
 import { asCString, type ByteString, toUpperAscii } from '../resp/byte-string.js';
@@ -7,7 +10,7 @@ import type { CommandContext } from './context.js';
 
 const lineOfHelp = perRelease('    Print this help.', [until('7.2'), '    Prints this help.']);
 
-/** @param lines what there is to say about the other subcommands. */
+/** @param lines the help text of the other subcommands. */
 export function helpReply(
   { node }: CommandContext,
   argv: readonly ByteString[],

@@ -10,7 +10,7 @@ import { wordAt } from './word-at.js';
 
 const NONE: readonly number[] = [];
 
-/** Positions of keys and of shard channels in argv. None at all when the arguments cannot be right. */
+/** Returns the positions of keys and shard channels in argv; none if the arguments are malformed. */
 export type KeyFinder = (argv: readonly ByteString[]) => readonly number[];
 
 export function keyFinderOf({ keyPositions, channelPositions, keySpecs = [] }: CommandFacts): KeyFinder {
@@ -41,7 +41,7 @@ export function countedKeyPositions(
   if (!(count >= 1) || count * step > argv.length - first) return NONE;
   const positions: number[] = [];
   for (let position = first; position < first + count * step; position += step) positions.push(position);
-  // The destination of ZUNIONSTORE and the like.
+  // Add the destination key of ZUNIONSTORE and the like.
   if (specs.length > 1) positions.push(1);
   return positions;
 }
@@ -59,7 +59,7 @@ export interface KeyRange {
   readonly first: number;
   readonly last: number;
   readonly step: number;
-  /** The range does not cover all keys. */
+  /** Whether the command may have keys outside the range (the flag `movablekeys`). */
   readonly isMovable: boolean;
 }
 
@@ -84,7 +84,7 @@ export function keyRangeOf(specs: readonly KeySpec[]): KeyRange {
     }
     if (spec.flags.includes('incomplete')) isMovable = true;
     first = first === 0 ? range.first : Math.min(first, range.first);
-    // Compared as unsigned: "from the end" is further than every position.
+    // Compared as unsigned, so a negative (from the end) position is the greater one.
     last = range.last >>> 0 > last >>> 0 ? range.last : last;
   }
   return first === 0 ? { ...NO_KEYS, isMovable } : { first, last, step: 1, isMovable };
@@ -97,18 +97,18 @@ function rangeOf({ beginSearch, findKeys }: KeySpec): { first: number; last: num
   return { first: beginSearch.index, last: lastKey < 0 ? lastKey : beginSearch.index + lastKey, step };
 }
 
-/** Positions of the keys that one spec finds; null when it does not fit the arguments. */
+/** Positions of the keys that one spec finds; null if the spec does not fit the arguments. */
 export function positionsOfSpec(spec: KeySpec, argv: readonly ByteString[]): readonly number[] | null {
   const positions: number[] = [];
   return addPositions(spec, argv, positions) ? positions : null;
 }
 
-/** Positions as the key specs alone tell them: Redis 8.6 routes by them where there is a function of their own, too. */
+/** Finds keys by the key specs alone. Redis 8.6 routes that way even if a command has its own getkeys function. */
 export function positionsOfSpecs(
   specs: readonly KeySpec[],
 ): (argv: readonly ByteString[]) => readonly number[] {
   return (argv) => {
-    // A keyword in the last position finds nothing. Any other spec that does not match invalidates all.
+    // A keyword that is the last argument finds no keys. If any other spec does not fit, the command has no keys at all.
     const found = specs.map((spec) => (isLastWord(spec, argv) ? NONE : positionsOfSpec(spec, argv)));
     return found.includes(null) ? NONE : found.flatMap((positions) => positions ?? NONE);
   };
@@ -122,7 +122,7 @@ function isLastWord(spec: KeySpec, argv: readonly ByteString[]): boolean {
   );
 }
 
-/** @returns false when the spec does not fit; a word that is not there only finds nothing. */
+/** @returns false if the spec does not fit the arguments. A missing keyword just finds no keys. */
 function addPositions(spec: KeySpec, argv: readonly ByteString[], positions: number[]): boolean {
   const first = firstPosition(spec, argv);
   if (first <= 0) return spec.beginSearch !== 'unknown';
@@ -135,7 +135,7 @@ function addPositions(spec: KeySpec, argv: readonly ByteString[], positions: num
     } else if (limit === 0) {
       last = argv.length + lastKey;
     } else {
-      // A limit of n means: the keys fill the first n-th part of what is left (XREAD ... STREAMS keys ids).
+      // With a limit of n, the keys are the first 1/n of the remaining arguments (XREAD ... STREAMS keys ids).
       last = first + (Math.floor((argv.length - first) / limit) + lastKey);
     }
     if (last >= argv.length || last < first) return false;

@@ -1,4 +1,7 @@
-/** The keys of a command with what it does to each (getKeysFromCommandWithSpecs of db.c): what ACL rules and COMMAND GETKEYSANDFLAGS look at. Routing has its own way, see key-positions.ts. */
+/**
+ * A command's keys with their access flags, for ACL rules and COMMAND GETKEYSANDFLAGS (getKeysFromCommandWithSpecs in db.c).
+ * Routing uses key-positions.ts instead.
+ */
 import { asCString, type ByteString, toLowerAscii } from '../resp/byte-string.js';
 import type { KeySpec, KeySpecFlag } from './command-facts.js';
 import { countedKeyPositions, positionsOfSpec } from './key-positions.js';
@@ -13,14 +16,14 @@ const READ: readonly KeySpecFlag[] = ['RO', 'access'];
 const OVERWRITE: readonly KeySpecFlag[] = ['OW', 'update'];
 const CHANGE: readonly KeySpecFlag[] = ['RW', 'access', 'update'];
 const TAKE_AWAY: readonly KeySpecFlag[] = ['RW', 'access', 'delete'];
-/** A key that was found without its key spec: nothing is known about what happens to it. */
+/** The flags of a key found without a key spec: its access is unknown. */
 const UNKNOWN: readonly KeySpecFlag[] = [];
 
 export function hasKeys({ declaration, keySpecs }: KnownCommand): boolean {
   return declaration.keyPositions !== undefined || keySpecs.some(isOfKeys);
 }
 
-/** Empty where the arguments are malformed. */
+/** The command's keys with their flags; empty if the arguments are malformed. */
 export function keyReferencesOf(command: KnownCommand, argv: readonly ByteString[]): readonly KeyReference[] {
   const specs = command.keySpecs.filter(isOfKeys);
   if (specs.some((spec) => spec.flags.includes('variable_flags'))) {
@@ -35,7 +38,7 @@ export function keyReferencesOf(command: KnownCommand, argv: readonly ByteString
   return referencesOfSpecs(specs, argv) ?? referencesWithoutSpecs(command, specs, argv);
 }
 
-/** Null: a spec does not fit the arguments, or does not tell all. */
+/** Returns null if a spec does not fit the arguments or is `incomplete`. */
 function referencesOfSpecs(specs: readonly KeySpec[], argv: readonly ByteString[]): KeyReference[] | null {
   const references: KeyReference[] = [];
   for (const spec of specs) {
@@ -47,7 +50,7 @@ function referencesOfSpecs(specs: readonly KeySpec[], argv: readonly ByteString[
   return references;
 }
 
-/** Where the arguments decide what happens to the key: SET ... GET reads it too, BITFIELD may only read. */
+/** The key's flags if they depend on the arguments: SET ... GET also reads, and BITFIELD may only read. */
 function variableFlags(command: string, argv: readonly ByteString[]): readonly KeySpecFlag[] {
   if (command.startsWith('georadius')) return READ;
   if (command === 'bitfield') return bitfieldOnlyReads(argv) ? READ : CHANGE;
@@ -65,7 +68,7 @@ function bitfieldOnlyReads(argv: readonly ByteString[]): boolean {
   return true;
 }
 
-/** As the functions find keys that Redis had before it had key specs. */
+/** Finds keys like Redis's getkeys functions, which predate key specs. */
 function referencesWithoutSpecs(
   command: KnownCommand,
   specs: readonly KeySpec[],

@@ -5,7 +5,7 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { AclCategory, CommandFacts, CommandFlag, KeySpec } from './command-facts.js';
 import type { KnownModule } from './known-module.js';
 
-/** What a node asks of a command before it runs it. Of a command that runs a script the script's own flags decide. */
+/** The flags that a node checks before it runs a command. For a script, the script's own flags decide. */
 export interface CommandTraits {
   readonly isWrite: boolean;
   readonly isReadonly: boolean;
@@ -16,22 +16,25 @@ export interface CommandTraits {
 export interface KnownCommand extends CommandTraits {
   readonly declaration: CommandFacts;
   readonly version: RedisVersion;
-  /** The first release of this one's family that had it. */
+  /** The first release with this command, in the node's family (Redis or Valkey). */
   readonly since: string;
-  /** `get`, `cluster|meet` */
+  /** Such as `get` or `cluster|meet`. */
   readonly fullName: string;
   readonly parent: KnownCommand | null;
   readonly module: KnownModule | undefined;
   readonly arity: number;
   readonly aclCategories: ReadonlySet<AclCategory>;
   readonly keySpecs: readonly KeySpec[];
-  /** By lower-case name; empty when it is no container. */
+  /** By lower-case name; empty unless this is a container command. */
   readonly subcommands: ReadonlyMap<string, KnownCommand>;
   readonly isProtected: boolean;
   readonly needsNoAuth: boolean;
-  /** Has key specs or finds its keys by itself: routing has to look at its arguments. */
+  /** Whether routing has to look for keys in the arguments. */
   readonly mayHaveKeys: boolean;
-  /** When the keys are at fixed places: argv[firstKey], then each `keyStep`, up to `lastKey` (negative = from the end). 0 = not so simple. */
+  /**
+   * Keys are at argv[firstKey], then every `keyStep` up to `lastKey` (from the end if negative). 0 if the keys are not at fixed
+   * positions.
+   */
   readonly firstKey: number;
   readonly lastKey: number;
   readonly keyStep: number;
@@ -41,16 +44,16 @@ export interface KnownCommand extends CommandTraits {
   keyPositions(argv: readonly ByteString[]): readonly number[];
 }
 
-/** All commands of a node, under the names that they have there. */
+/** All commands of a node, after rename-command. */
 export interface KnownCommands {
   readonly version: RedisVersion;
   readonly modules: readonly KnownModule[];
-  /** The same commands under the names that Redis gave them. */
+  /** The same commands before rename-command. */
   readonly original: KnownCommands;
   /** By lower-case name, in the order of declaration. */
   readonly commands: ReadonlyMap<string, KnownCommand>;
-  /** The command of that name in any case, or undefined. Containers are not resolved to subcommands. */
+  /** Looks up a command, ignoring case. Does not resolve subcommands. */
   get(name: ByteString): KnownCommand | undefined;
-  /** The command argv asks for: a container's subcommand where there is one. Undefined: unknown command or unknown subcommand. */
+  /** The command or subcommand that argv calls; undefined if it is unknown. */
   resolve(argv: readonly ByteString[]): KnownCommand | undefined;
 }

@@ -3,15 +3,15 @@ import type { ModuleType } from '../keyspace/values/module-value.js';
 import type { ModuleCategory } from './command-facts.js';
 
 export interface KnownModule {
-  /** As in MODULE LIST: `ReJSON`. */
+  /** The name in MODULE LIST, such as `ReJSON`. */
   readonly name: string;
   readonly version: number;
   readonly path: string;
   /** What INFO modules reports as `options`. */
   readonly options: string;
-  /** The categories that it adds to ACL CAT. */
+  /** The categories that the module adds to ACL CAT. */
   readonly aclCategories: readonly string[];
-  /** In lower case, separated by spaces. */
+  /** The module's commands, in lower case, separated by spaces. */
   readonly commandNames: string;
   readonly typeNames: readonly string[];
   readonly load: () => {

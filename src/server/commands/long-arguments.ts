@@ -1,4 +1,7 @@
-/** No handler may take the beginning of a long argument (`resp/long-bytes.ts`) for all of it. */
+/**
+ * Detects arguments too long for a JavaScript string (`resp/long-bytes.ts`), of which the handler would see
+ * only the start.
+ */
 import type { LongArgv } from '../resp/long-bytes.js';
 import type { KnownCommand } from './known-command.js';
 import { declarationOf } from './table.js';

@@ -1,4 +1,4 @@
-/** What the code of a module gets from its node, beyond what every command has. */
+/** The interfaces that a node offers to modules, in addition to the command context. */
 import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
 import type { ByteString } from '../resp/byte-string.js';
 
@@ -7,7 +7,7 @@ export type Definition = readonly ByteString[];
 
 /** State of a module on one node. */
 export interface ModulePart {
-  /** They are saved wherever the dataset is, ahead of its keys. */
+  /** The definitions to save with the dataset, ahead of its keys. */
   definitions?(): readonly Definition[];
   stop?(): void;
 }
@@ -15,6 +15,6 @@ export interface ModulePart {
 export interface ModulesPort<Node> {
   /** The node's only instance of the class, created on first use. */
   part<Part extends ModulePart>(kind: new (node: Node) => Part): Part;
-  /** Opens a connection to the client port of another node. The handlers are called later. Null: failed at once. */
+  /** Connects to another node's client port. The handlers are called later. Returns null on immediate failure. */
   connect(ip: string, port: number, handlers: ByteStreamHandlers): ByteStream | null;
 }

@@ -1,6 +1,6 @@
 /**
- * What the commands that take from the first of several keys share, for lists and sorted sets: LMPOP and ZMPOP, and those
- * that wait where all keys are empty, BLPOP, BZPOPMIN, BLMPOP, BZMPOP. https://redis.io/docs/latest/commands/lmpop/
+ * Shared code of the commands that pop from the first non-empty list or sorted set: LMPOP, ZMPOP, and the blocking BLPOP,
+ * BZPOPMIN, BLMPOP and BZMPOP. https://redis.io/docs/latest/commands/lmpop/
  */
 import { asCString, type ByteString, toLowerAscii } from '../resp/byte-string.js';
 import { COUNT_NOT_POSITIVE, NUMKEYS_NOT_POSITIVE, SYNTAX_ERROR } from '../resp/errors/index.js';
@@ -9,12 +9,12 @@ import { ErrorReply, NULL_ARRAY, type Reply } from '../resp/reply.js';
 import { parseBlockTimeout } from './block-timeout.js';
 import type { CommandContext } from './context.js';
 
-/** What one of these commands does with the two ends (left and right, or min and max) of its type. */
+/** How to pop from either end of a list (left, right) or sorted set (min, max). */
 export interface MultiPopType<End extends string> {
   readonly type: 'list' | 'zset';
-  /** Null: no such end. */
+  /** Returns null if the word names no end. */
   parseEnd(word: ByteString): End | null;
-  /** Takes up to `count`, at least one, and replicates it. Null: there is no such key; else the reply about it. */
+  /** Pops 1 to `count` elements and replicates the pop. Returns the reply, or null if the key is missing. */
   take(context: CommandContext, key: ByteString, end: End, count: number): Reply;
 }
 
@@ -24,7 +24,7 @@ interface MultiPop<End> {
   readonly count: number;
 }
 
-/** numkeys key ... end [COUNT count]. @param start where the number of keys is in argv. */
+/** Parses `numkeys key ... end [COUNT count]`. @param start the position of numkeys. */
 function parseMultiPop<End extends string>(
   argv: readonly ByteString[],
   start: number,
@@ -58,7 +58,7 @@ function takeFromFirst<End extends string>(
   return null;
 }
 
-/** LMPOP, ZMPOP. */
+/** Runs LMPOP or ZMPOP. */
 export function runMultiPop<End extends string>(
   context: CommandContext,
   argv: readonly ByteString[],
@@ -69,7 +69,7 @@ export function runMultiPop<End extends string>(
   return takeFromFirst(context, request, type) ?? NULL_ARRAY;
 }
 
-/** BLMPOP, BZMPOP: timeout numkeys key ... end [COUNT count]. */
+/** Runs BLMPOP or BZMPOP: `timeout numkeys key ... end [COUNT count]`. */
 export function runBlockingMultiPop<End extends string>(
   context: CommandContext,
   argv: readonly ByteString[],
@@ -93,10 +93,7 @@ export function runBlockingMultiPop<End extends string>(
   });
 }
 
-/**
- * BLPOP, BZPOPMIN and their like: key ... timeout.
- * @param take as in MultiPopType, of one.
- */
+/** Runs BLPOP, BZPOPMIN and the like: `key ... timeout`. @param take pops one element; null if the key is missing. */
 export function runBlockingPop(
   context: CommandContext,
   argv: readonly ByteString[],

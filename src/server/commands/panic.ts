@@ -18,7 +18,7 @@ export function logBugReport(node: PanickingNode, lines: readonly string[]): voi
   for (const line of lines) node.log('warning', line);
 }
 
-/** @param why it ends, for whoever watches the node. */
+/** @param why the exit reason for the node's observers. */
 export function abort(node: PanickingNode, why: string): void {
   node.exit(why, node.config.values['use-exit-on-panic'] ? 1 : ABORTED);
 }

@@ -1,4 +1,4 @@
-/** What HRANDFIELD, SRANDMEMBER and ZRANDMEMBER share: their options, and drawing different ones. */
+/** Shared by HRANDFIELD, SRANDMEMBER and ZRANDMEMBER: option parsing and drawing distinct elements. */
 import { asCString, type ByteString, toLowerAscii } from '../resp/byte-string.js';
 import { NOT_AN_INTEGER, outOfRangeBetween, SYNTAX_ERROR, VALUE_OUT_OF_RANGE } from '../resp/errors/index.js';
 import { parseInteger } from '../resp/integer.js';
@@ -9,7 +9,7 @@ import type { Random } from '../time/random.js';
 /** If fewer than one element in this many is wanted, random draws beat a full pass. */
 const DRAW_WHEN_FEWER_THAN_ONE_IN = 3;
 
-/** count [WITHVALUES | WITHSCORES], from the third argument on. @param word the last one, in lower case. */
+/** Parses `count [WITHVALUES | WITHSCORES]` at argv[2]. @param word that keyword, in lower case. */
 export function parseRandomOptions(
   argv: readonly ByteString[],
   word: string,
@@ -24,14 +24,17 @@ export function parseRandomOptions(
   return { count, withValues: true };
 }
 
-/** `count` distinct numbers below `size`. @param isIndexed false to pass over all of them in order. */
+/**
+ * Draws `count` distinct indexes below `size`.
+ * @param isIndexed whether random access is cheap; if not, one pass selects them in order.
+ */
 export function distinctIndexes(size: number, count: number, isIndexed: boolean, random: Random): number[] {
   if (isIndexed && count * DRAW_WHEN_FEWER_THAN_ONE_IN <= size) {
     const drawn = new Set<number>();
     while (drawn.size < count) drawn.add(random.below(size));
     return [...drawn];
   }
-  // Takes each with the probability that leaves as many as are wanted.
+  // Selection sampling: takes each index with the probability (still wanted) / (remaining).
   const taken: number[] = [];
   for (let index = 0; taken.length < count; index++) {
     if (random.below(size - index) < count - taken.length) taken.push(index);

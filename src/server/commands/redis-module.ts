@@ -7,21 +7,21 @@ import type { KnownModule } from './known-module.js';
 import type { Definition } from './modules-port.js';
 import type { InfoSection } from './server/info/section.js';
 
-/** Marks a command that a module knows only to refuse it by name. */
+/** The summary of a module command that is declared only to return an error. */
 export const REFUSED_SUMMARY = 'Not supported: it needs a real server.';
 
-/** Reads what `ModulePart.definitions` has saved. */
+/** Restores the definitions that `ModulePart.definitions` has saved. */
 export interface ModuleDefinitions {
   /** The command that takes a definition as its arguments, calls `restore`, and is replicated. */
   readonly restoreCommand: string;
   problemWith(node: NodeContext, definition: Definition): string | null;
-  /** Applies it to this node alone, unless it has it already. The keys follow. */
+  /** Applies the definition to this node only, unless the node has it. Keys are loaded afterwards. */
   restore(node: NodeContext, definition: Definition): void;
 }
 
-/** The part that is loaded with the first command or value of the module. */
+/** The module's code, which is loaded on the first use of one of its commands or values. */
 export interface ModuleCode {
-  /** With `group: 'module'` and the flag `module`. They have only the ACL categories that they declare. */
+  /** Module commands have `group: 'module'`, the flag `module`, and no implicit ACL categories. */
   readonly commands: CommandGroupTable;
   readonly types: readonly ModuleType[];
   /** For COMMAND DOCS, by lower-case command name, in the notation of arguments/notation.ts. */
@@ -31,6 +31,6 @@ export interface ModuleCode {
 
 export interface RedisModule extends KnownModule, ConfigurableModule {
   readonly load: () => ModuleCode;
-  /** Its sections of INFO, by their titles, which start with the module's name. */
+  /** The module's INFO sections by title. Each title starts with the module's name. */
   readonly infoSections?: Readonly<Record<string, InfoSection>>;
 }

@@ -8,7 +8,7 @@ import type { CommandTraits, KnownCommand } from './known-command.js';
 export interface QueuedCommand {
   readonly command: KnownCommand;
   readonly argv: readonly ByteString[];
-  /** What it was when it was queued, if that is not what its flags say. */
+  /** The command's traits when it was queued, which may differ from its flags. */
   readonly traits?: CommandTraits;
 }
 
@@ -17,9 +17,9 @@ export interface Transaction {
   readonly queue: QueuedCommand[];
   /** A queued command was refused: EXEC answers EXECABORT. */
   aborted: boolean;
-  /** What the queued commands and their arguments take. */
+  /** The bytes that the queued commands use. */
   bytes: number;
-  /** While it runs: the hash slot of its keys, which holds for its scripts too. */
+  /** During EXEC: the hash slot of the transaction's keys, which also applies to its scripts. */
   slot?: number;
   /** The database that the last queued SELECT names. */
   dbIndex?: number;
@@ -29,12 +29,12 @@ export interface Session {
   /** The client has closed its end of the connection, or has sent QUIT. */
   isClosedByClient: boolean;
   readonly id: number;
-  /** `ip:port` of the other end, `ip:port` of ours. */
+  /** The client's `ip:port`, and the node's. */
   readonly address: string;
   readonly localAddress: string;
-  /** The connection is encrypted: cluster replies name TLS ports. Absent = no. */
+  /** Whether the connection uses TLS. If so, cluster replies give TLS ports. */
   readonly tls?: boolean;
-  /** An external client, whose commands the interceptor sees. */
+  /** Whether this is an external client, whose commands the test kit's interceptor sees. */
   readonly isIntercepted?: boolean;
   readonly createdAtMs: number;
   lastInteractionMs: number;
@@ -43,57 +43,57 @@ export interface Session {
   libVersion: ByteString;
   protocol: 2 | 3;
   dbIndex: number;
-  /** The ACL user; null has all permissions (the master link and the test kit). */
+  /** The ACL user; null for a client with all permissions, such as the master link or the test kit. */
   user: User | null;
   authenticated: boolean;
   /** READONLY was sent: a replica may serve reads of its master's slots. */
   readonlyMode: boolean;
-  /** ASKING was sent: holds for the next command. */
+  /** ASKING was sent; it applies to the next command. */
   asking: boolean;
   transaction: Transaction | null;
   /** A watched key changed (or expired): EXEC answers null. */
   watchedKeyChanged: boolean;
   readonly watchedKeys: Set<WatchedKey>;
-  /** CLIENT REPLY */
+  /** The mode set by CLIENT REPLY. */
   replyMode: 'on' | 'off' | 'skip' | 'skip-next';
   noEvict: boolean;
   noTouch: boolean;
-  /** CLIENT CAPA redirect: a replica outside of cluster mode names its master. */
+  /** CLIENT CAPA redirect: outside cluster mode, a replica redirects this client to its master. */
   followsRedirects?: boolean;
-  /** CLIENT IMPORT-SOURCE: it sees keys that have expired. */
+  /** CLIENT IMPORT-SOURCE: the client sees expired keys. */
   isImportSource?: boolean;
   /** MULTI or WATCH was sent at some time. */
   hasUsedTransactions?: boolean;
-  /** It uses the shared query buffer, as long as it sends one request at a time. */
+  /** Whether the client uses Valkey's shared query buffer, as it does while it sends one request at a time. */
   readonly sharesInput?: boolean;
-  /** Commands that were carried out. */
+  /** The number of commands executed. */
   commandCount?: number;
-  /** Chunks of input that arrived, and the requests in them. */
+  /** The number of socket reads from the client, and of the requests in them. */
   readonly reads?: number;
   readonly requests?: number;
-  /** CLIENT TRACKING; null or absent = off. Set by the node's tracking port only. */
+  /** The CLIENT TRACKING options; null or absent if off. Only `TrackingPort` sets this. */
   tracking?: ClientTracking | null;
-  /** Bytes of output that the client has not taken yet, those in the socket included. */
+  /** Bytes of output that the client has not read yet, including those in the socket. */
   readonly pendingBytes: number;
-  /** Bytes of requests that have not run yet, and the room for them. */
+  /** The unprocessed bytes in the query buffer, and its capacity. */
   readonly queryBytes: number;
   readonly queryRoom: number;
-  /** Arguments of a request that is not complete yet, bytes. */
+  /** Bytes of the arguments of an incomplete request. */
   readonly argumentBytes: number;
-  /** Room for small replies, and the most that was in it lately. */
+  /** The size of the static reply buffer, and its recent peak use. */
   readonly replyRoom: number;
   readonly replyPeak: number;
-  /** What it listens to; null or absent = nothing. Set by the node's pub/sub port only. */
+  /** Null or absent without subscriptions. Only `PubSubPort` sets this. */
   subscriptions?: Subscriptions | null;
-  /** What feeds commands in: a user's connection, the link to our master, an append-only file, a script, or the source of a slot. */
+  /** Where the commands come from: a client, our master, an AOF, a script, or the source of a slot migration. */
   readonly kind: 'normal' | 'master-link' | 'aof' | 'script' | 'import';
   /** The client is a replica of ours (it sent PSYNC or SYNC). */
   isReplica: boolean;
-  /** Set if this is the link from a slot migration's source, which consumes all its input. */
+  /** The atomic slot migration that handles all of this session's input; null for an ordinary client. */
   migration: MigrationInput | null;
   /** MONITOR was sent. */
   isMonitor?: boolean;
-  /** Bytes of replies that are written after the current input. */
+  /** Bytes of replies that are queued but not yet written to the connection. */
   readonly queuedBytes?: number;
   /** The connection is closed once the replies queued so far are out. */
   closeAfterReply: boolean;
@@ -101,54 +101,57 @@ export interface Session {
   lastWriteOffset: number;
   /** The name of the last command, as CLIENT LIST shows it. */
   lastCommand: string;
-  /** Counters of CLIENT LIST, bytes. */
+  /** `tot-net-in` and `tot-net-out` of CLIENT LIST. */
   bytesIn: number;
   bytesOut: number;
   /** Where the reply to the current command begins in the output; infinite if CLIENT REPLY suppresses it. */
   readonly replyPosition?: number;
-  /** Whether the reply at that position has left for the client, whole and past all faults. */
+  /** Whether the whole reply at that position has been sent to the client, with no injected fault holding it back. */
   hasDelivered?(replyPosition: number): boolean;
   /** Queues bytes for the client outside of a command's own reply (push messages, replies to a client that was blocked). */
   send(reply: Reply): void;
-  /** Bytes of the replication stream that are kept for it, a replica that is not ready yet. */
+  /** Bytes of the replication stream buffered for a replica that is not ready yet. */
   heldBytes: number;
-  /** Queues raw bytes (replication stream). @param isBuffered false: they are not subject to the limits of output buffers. */
+  /** Queues raw bytes (replication stream). @param isBuffered false exempts them from the output buffer limits. */
   sendRaw(bytes: ByteString | Uint8Array, isBuffered?: boolean): void;
-  /** Takes its place in the order of writes now, although its reply is queued only when the command returns. */
+  /** Reserves the session's turn among the socket writes, although its reply is queued only when the command returns. */
   beginReply(): void;
   /** Closes the connection now. */
   close(reason: string): void;
-  /** Holds the session's further input until unblock() or the timeout. @param timeoutAtMs 0 = none. */
+  /** Blocks the session's further input until unblock() or the timeout. */
   block(blocked: BlockedState): void;
-  /** @param by CLIENT UNBLOCK, where it was not what the session waits for that ended the wait. */
+  /** @param by set if CLIENT UNBLOCK ended the wait. */
   unblock(reply: Reply, by?: 'client-unblock'): void;
   readonly blocked: BlockedState | null;
-  /** The command that it waits with, or waited with last. */
+  /** The command on which the session is blocked, or last was. */
   waitsWith: QueuedCommand | null;
 }
 
-/** What our master did, the source of a slot, or we ourselves before a restart, is never questioned (mustObeyClient of server.c). */
+/**
+ * Whether the commands come from our master, the AOF or a slot migration's source, and so must be applied without the usual
+ * limits (mustObeyClient in server.c).
+ */
 export function isObeyed({ kind }: Session): boolean {
   return kind === 'master-link' || kind === 'aof' || kind === 'import';
 }
 
 /** What CLIENT TRACKING ON asked for (https://redis.io/docs/latest/develop/reference/client-side-caching/). */
 export interface ClientTracking {
-  /** The session that gets the invalidation messages; 0 = this one. */
+  /** The id of the client that gets the invalidations; 0 for this one. */
   redirectTo: number;
-  /** That session is gone. */
+  /** Whether the client that gets the invalidations has disconnected. */
   redirectionBroken: boolean;
   broadcast: boolean;
   optIn: boolean;
   optOut: boolean;
   noLoop: boolean;
-  /** CLIENT CACHING was sent: holds for the next command. */
+  /** CLIENT CACHING was sent; it applies to the next command. */
   caching: boolean;
-  /** Of the broadcast mode, sorted; '' = every key. */
+  /** The BCAST prefixes, sorted; '' matches every key. */
   prefixes: readonly ByteString[];
 }
 
-/** What a session listens to, each in the order of subscription; not empty altogether. */
+/** A session's subscriptions, in order of subscription. At least one set is non-empty. */
 export interface Subscriptions {
   readonly channels: Set<ByteString>;
   readonly patterns: Set<ByteString>;
@@ -157,15 +160,15 @@ export interface Subscriptions {
 
 export interface BlockedState {
   readonly kind: 'wait' | 'keys' | 'pause' | 'script' | 'shutdown' | 'module';
-  /** Unix ms on the node's clock; 0 = for ever. */
+  /** The deadline in Unix ms on the node's clock; 0 if there is none. */
   readonly timeoutAtMs: number;
-  /** The key that the session waits for. It is redirected if the node stops serving that slot. */
+  /** The awaited key. The client is redirected if the node stops serving its slot. */
   readonly keyed?: { readonly key: ByteString; readonly isWrite: boolean };
-  /** The reply of a timeout. */
+  /** Returns the reply for when the wait times out. */
   onTimeout(): Reply;
-  /** Something else to do at a time before that, such as to run the command again. */
+  /** An action scheduled before the timeout, such as running the command again. */
   readonly wake?: { readonly atMs: number; run(): void };
-  /** Takes the session out of whatever waits for it; called once when it is unblocked or closed. */
+  /** Removes the session from its wait list. Called once, when it is unblocked or closed. */
   release?(): void;
   /**
    * Runs the rest of a transaction after a script in it has yielded.

@@ -1,6 +1,6 @@
 /**
- * Redis 7.0 rebuilt the command table. Before, a subcommand had the flags and ACL categories of its container, whose handler
- * noticed a wrong subcommand. So MULTI queues such a call.
+ * Adapts command declarations to Redis 6.2. There a subcommand has the flags and ACL categories of its container. Only the
+ * container's handler detects a wrong subcommand, so MULTI queues such a call.
  */
 import { until } from '../releases/since.js';
 import { asWordedBefore70 } from '../resp/errors/before-70.js';
@@ -39,7 +39,7 @@ const FLAGS: Readonly<Record<string, readonly CommandFlag[]>> = {
   xinfo: ['readonly'],
 };
 
-/** Redis 6.2 has this behaviour without a flag for it. */
+/** Redis 6.2 lacks these flags, but behaves as if it had them, so they are kept. */
 const KEPT_FLAGS: readonly CommandFlag[] = ['sentinel', 'allow_busy', 'no_mandatory_keys'];
 
 const CATEGORIES: Readonly<Record<string, AclCategory>> = {
@@ -58,7 +58,7 @@ const CATEGORIES: Readonly<Record<string, AclCategory>> = {
 
 const CONTAINERS_WITH_KEY = ['object', 'xgroup', 'xinfo'];
 
-/** @param name of the container, for a subcommand. */
+/** @param name for a subcommand, the name of its container. */
 export function declaredBefore70(command: Command, name = command.name): Command {
   const { run, subcommands } = command;
   const [flags, category] = [FLAGS[name], CATEGORIES[name]];

@@ -1,4 +1,7 @@
-/** Redis walks a hash table in an order that depends on a random seed. Ours keep insertion order, so `strict` scrambles what is read. */
+/**
+ * The iteration order of hash tables. In Redis it depends on a random seed. Ours keep insertion order, so `strict` scrambles what
+ * is read.
+ */
 
 import type { KeyOrder } from '../keyspace/slot-index.js';
 import type { HashValue } from '../keyspace/values/hash-value.js';
@@ -8,7 +11,10 @@ import type { ByteString } from '../resp/byte-string.js';
 import { COMMON_ORDER, type ScanOrder, scanHash } from '../structures/scan-index.js';
 import type { CommandContext } from './context.js';
 
-/** The order depends only on the names and the seed, so HKEYS and HVALS agree, and no random number is used up. */
+/**
+ * Scrambles names like a hash table. The order depends only on the names and the seed, so HKEYS and HVALS agree, and no random
+ * number is consumed.
+ */
 export function inTableOrder({ node: { hashSeed } }: CommandContext, names: ByteString[]): ByteString[] {
   if (hashSeed === null) return names;
   return names
@@ -42,7 +48,7 @@ export function scanOrder({ node }: CommandContext, seedText = node.runId): Scan
   return { seed: scanHash(seedText), bucketSize: bucketSize(node.version) };
 }
 
-/** The order of SCAN and CLUSTERSCAN. Valkey's `hash-seed` fixes it, but not the order within a value. */
+/** The order of SCAN and CLUSTERSCAN. Valkey's `hash-seed` fixes this order, but not that of HSCAN, SSCAN and ZSCAN. */
 export function keyScanOrder(context: CommandContext): KeyOrder {
   const { hasOwnScanOrder, config, runId, cluster, version } = context.node;
   if (!hasOwnScanOrder) return COMMON_ORDER;

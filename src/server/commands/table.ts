@@ -1,4 +1,4 @@
-/** Joins the groups into the table a node looks commands up in. One table for each version, shared by all nodes. */
+/** Builds the command table from the groups. All nodes of a version share one table. */
 
 import type { RedisVersion } from '../releases/releases.js';
 import { firstNumberFor, isSince } from '../releases/since.js';
@@ -16,9 +16,9 @@ import { subcommandName } from './word-at.js';
 export class ResolvedCommand implements KnownCommand {
   readonly declaration: Command;
   readonly version: RedisVersion;
-  /** The first release of this one's family that had it. */
+  /** The first release with this command, in the node's family (Redis or Valkey). */
   readonly since: string;
-  /** `get`, `cluster|meet` */
+  /** Such as `get` or `cluster|meet`. */
   readonly fullName: string;
   readonly parent: ResolvedCommand | null;
   readonly module: RedisModule | undefined;
@@ -26,17 +26,20 @@ export class ResolvedCommand implements KnownCommand {
   readonly flags: ReadonlySet<CommandFlag>;
   readonly aclCategories: ReadonlySet<AclCategory>;
   readonly keySpecs: readonly KeySpec[];
-  /** By lower-case name; empty when it is no container. */
+  /** By lower-case name; empty unless this is a container command. */
   readonly subcommands = new Map<string, ResolvedCommand>();
-  // The flags that every request asks for, as plain properties.
+  // The flags that are checked for every request, as plain properties.
   readonly isWrite: boolean;
   readonly isReadonly: boolean;
   readonly isProtected: boolean;
   readonly needsNoAuth: boolean;
   readonly mayReplicate: boolean;
-  /** Has key specs or finds its keys by itself: routing has to look at its arguments. */
+  /** Whether routing has to look for keys in the arguments. */
   readonly mayHaveKeys: boolean;
-  /** When the keys are at fixed places: argv[firstKey], then each `keyStep`, up to `lastKey` (negative = from the end). 0 = not so simple. */
+  /**
+   * Keys are at argv[firstKey], then every `keyStep` up to `lastKey` (from the end if negative). 0 if the keys are not at fixed
+   * positions.
+   */
   readonly firstKey: number;
   readonly lastKey: number;
   readonly keyStep: number;
@@ -86,7 +89,7 @@ export class ResolvedCommand implements KnownCommand {
   }
 }
 
-/** With what carries it out: every command that is known comes from a table. */
+/** The declaration with its handler. The cast is safe: every KnownCommand is a ResolvedCommand. */
 export function declarationOf(command: KnownCommand): Command {
   return (command as ResolvedCommand).declaration;
 }
@@ -94,7 +97,7 @@ export function declarationOf(command: KnownCommand): Command {
 export class CommandTable implements KnownCommands {
   readonly version: RedisVersion;
   readonly modules: readonly RedisModule[];
-  /** The same commands under the names that Redis gave them. */
+  /** The same commands before rename-command. */
   readonly original: CommandTable;
   /** By lower-case name, in the order of declaration. The names of a group that is not loaded yet map to the group. */
   readonly #declared = new Map<string, Command | LazyCommands>();
@@ -103,7 +106,7 @@ export class CommandTable implements KnownCommands {
   #all: ReadonlyMap<string, ResolvedCommand> | null = null;
   /** The spellings seen so far, so that a lookup needs no case conversion. */
   readonly #spellings = new Map<string, ResolvedCommand>();
-  /** The last spelling: many requests ask for the same command as the one before. */
+  /** Caches the last lookup, because requests often repeat a command. */
   #lastName: ByteString = '';
   #lastCommand: ResolvedCommand | undefined;
 
@@ -166,9 +169,9 @@ export class CommandTable implements KnownCommands {
   }
 
   /**
-   * Another table, with commands under other names or without them (rename-command).
-   * @param renames one after the other; to '' = not there any more.
-   * @param refuse is called with what is wrong with a rename, and does not return.
+   * Returns a copy of the table with rename-command applied.
+   * @param renames applied in order; renaming to '' removes the command.
+   * @param refuse is called for an invalid rename, and must throw.
    */
   renamed(
     renames: readonly (readonly [from: ByteString, to: ByteString])[],
@@ -188,7 +191,7 @@ export class CommandTable implements KnownCommands {
     return table;
   }
 
-  /** The command of that name in any case, or undefined. Containers are not resolved to subcommands. */
+  /** Looks up a command, ignoring case. Does not resolve subcommands. */
   get(name: ByteString): ResolvedCommand | undefined {
     if (name === this.#lastName) return this.#lastCommand;
     const known = this.#spellings.get(name);
@@ -217,7 +220,7 @@ export class CommandTable implements KnownCommands {
     return command;
   }
 
-  /** The command argv asks for: a container's subcommand where there is one. Undefined: unknown command or unknown subcommand. */
+  /** The command or subcommand that argv calls; undefined if it is unknown. */
   resolve(argv: readonly ByteString[]): ResolvedCommand | undefined {
     const command = this.get(argv[0] ?? '');
     if (command === undefined || command.subcommands.size === 0 || argv.length < 2) return command;
@@ -255,7 +258,7 @@ function allAclCategories(command: Command): ReadonlySet<AclCategory> {
   return categories;
 }
 
-/** Null: where the keys are depends on the arguments, or there are none. */
+/** Returns null if there are no keys, or their positions depend on the arguments. */
 function fixedKeyRange({ keyPositions, keySpecs = [] }: Command): KeyRange | null {
   if (keyPositions !== undefined) return null;
   const range = keyRangeOf(keySpecs);

@@ -1,4 +1,4 @@
-/** The directives that decide the encoding of values, as a node of that version has them: for loading RDB files and dumps. */
+/** The directives that decide how a node encodes values, for commands and for loading RDB files and dumps. */
 
 import type { Config } from '../config/config.js';
 import type { HashLimits } from '../keyspace/values/hash-value.js';
@@ -15,18 +15,18 @@ const hasZiplists = until('7.0');
 const hasArrays = since({ redis: '8.8.0' });
 const GB = 2 ** 30;
 
-/** What of a node decides the encoding of its values. */
+/** The parts of a node that decide how values are encoded. */
 interface LimitedNode {
   readonly config: Config;
   readonly version: RedisVersion;
   readonly commands?: { readonly modules: readonly KnownModule[] };
   readonly debugSwitches?: {
-    /** DEBUG QUICKLIST-PACKED-THRESHOLD, 0 = the default. */
+    /** DEBUG QUICKLIST-PACKED-THRESHOLD; 0 for the default. */
     readonly packedThreshold: number;
   };
 }
 
-/** Lists and sets have them too; hashes and sorted sets had them before. */
+/** Since 7.2, lists and sets can be listpacks, as hashes and sorted sets already could. */
 const knowsListpacks = since('7.2');
 
 export function valueLimitsOf(node: LimitedNode): ValueLimits {

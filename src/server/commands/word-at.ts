@@ -15,7 +15,7 @@ export function wordAt(argv: readonly ByteString[], position: number): ByteStrin
 
 const endsSubcommandAtNul = since({ valkey: '8.1.0' });
 
-/** The name under which a subcommand is looked up. Redis compares the whole argument here. */
+/** The name under which a subcommand is looked up. Only Valkey 8.1 and later cut the argument at a NUL. */
 export function subcommandName(argument: ByteString, version: RedisVersion): ByteString {
   return (endsSubcommandAtNul(version) ? asCString(argument) : argument).toLowerCase();
 }

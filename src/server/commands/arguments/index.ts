@@ -44,10 +44,10 @@ const GROUPS = [
   transactionsArguments,
 ];
 
-/** Parsed ones by name and version: the same for all nodes. */
+/** Caches parsed arguments by command and version, for all nodes. */
 const known = new Map<string, readonly ArgumentDoc[]>();
 
-/** Without the arguments that came after the command's release. */
+/** The command's arguments, without those that later releases added. */
 export function argumentsOf({ fullName, version, module }: KnownCommand): readonly ArgumentDoc[] {
   const place = `${fullName} ${version}`;
   let found = known.get(place);
@@ -63,8 +63,8 @@ export function argumentsOf({ fullName, version, module }: KnownCommand): readon
 }
 
 /**
- * An entry `name 7.0` holds up to that version; `name 8.6` and `name valkey-8.1` from there on, in that family: where there is
- * more to say than that an argument came with a release.
+ * An entry `name 7.0` applies up to that version. `name 8.6` or `name valkey-8.1` applies from that version on, in its family.
+ * They are for differences that `@since` cannot express.
  */
 function notationFor(fullName: string, version: RedisVersion): string {
   if (version === '6.2') return notationFor(fullName, '7.0');

@@ -24,7 +24,7 @@ export interface ArgumentDoc {
   readonly name: string;
   readonly type: ArgumentType;
   readonly displayText: string;
-  /** Undefined: none; '' is a word too. */
+  /** Undefined if there is no token; '' is a valid token. */
   readonly token?: string;
   readonly keySpec?: number;
   readonly since?: Since;
@@ -32,11 +32,11 @@ export interface ArgumentDoc {
   readonly isOptional: boolean;
   readonly isMultiple: boolean;
   readonly repeatsToken: boolean;
-  /** Of a block or a choice. */
+  /** The nested arguments of a block or choice. */
   readonly parts: readonly ArgumentDoc[];
 }
 
-/** Quoted word, plain word, or a sign. */
+/** Matches a quoted word, a plain word, or one punctuation character. */
 const LEXEME = /"[^"]*"|[\w.-]+|[^\s\w]/g;
 
 const TYPES: Readonly<Record<string, ArgumentType>> = {
