@@ -14,24 +14,23 @@ import { hasSpaces, type RuleContext } from './selector-rules.js';
 import { DEFAULT_USER, User } from './user.js';
 import { applyUserRule, mergeSelectors } from './user-rules.js';
 
-/** ACL LOAD disconnects only deleted users. Earlier releases disconnect all but the default user. */
+/** Since Redis 7.4 and Valkey 8, ACL LOAD disconnects only deleted users. Before, it disconnects all but the default user. */
 const keepsClientsAtLoad = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 const sanitizesByDefault = allOf(since('7.2'), until({ valkey: '9.1.0' }));
 
-/** What access control needs of its node. */
 export interface AccessControlHost {
   readonly config: Config;
   readonly commands: KnownCommands;
   log(level: 'notice' | 'warning', text: string): void;
-  /** The aclfile. `read` gives null when there is none; `write` throws with the system's words when it cannot. */
+  /** Access to the aclfile. `read` returns null if it is missing; `write` throws the system's error. */
   readonly files: {
     read(file: string): ByteString | null;
     write(file: string, text: ByteString): void;
   };
-  /** The user's connections end: it was deleted. */
+  /** Closes the connections of a deleted user. */
   disconnect(user: User): void;
-  /** The user is about to lose channels: its subscribers that listen to anything but these end. */
+  /** Closes the user's connections that subscribe to anything outside `allowed`, before the user loses channels. */
   disconnectSubscribers(user: User, allowed: readonly ByteString[]): void;
 }
 
@@ -39,9 +38,9 @@ const CRITICAL = 'Critical error while loading ACLs. Exiting.';
 
 export class AccessControl {
   readonly log = new AclLog();
-  /** The user of a connection that did not log in. Never replaced: sessions hold it. */
+  /** The user of connections that have not logged in. Never replaced, because sessions refer to it. */
   readonly defaultUser: User;
-  /** While the default user has no password, AUTH takes these without its usual error. Only the test kit adds any. */
+  /** Passwords that AUTH accepts without an error while the default user has none. Only the test kit adds any. */
   readonly optionalPasswords = new Set<ByteString>();
   /** The rules of the users that the test kit has added for the application. Their clients stay logged in through reset(). */
   readonly providedUsers = new Map<ByteString, readonly ByteString[]>();
@@ -76,7 +75,7 @@ export class AccessControl {
     return !this.defaultUser.noPassword || !this.defaultUser.enabled;
   }
 
-  /** By name, in the order of bytes. */
+  /** Sorted bytewise by name. */
   get users(): User[] {
     return [...this.#users.values()].sort((one, other) => (one.name < other.name ? -1 : 1));
   }
@@ -85,13 +84,13 @@ export class AccessControl {
     return this.#users.get(name);
   }
 
-  /** For the test kit. The first password of a named user counts. */
+  /** The test kit announces a login that the node is to accept. For a named user, only the first password is kept. */
   expectLogin(name: ByteString, password: ByteString): void {
     if (name === DEFAULT_USER) this.optionalPasswords.add(password);
     else if (!this.#expected.has(name)) this.#expected.set(name, password);
   }
 
-  /** Call it before a login is checked. */
+  /** Creates a user announced by expectLogin(). Call it before a login is checked. */
   addIfExpected(name: ByteString, password: ByteString): void {
     if (this.#expected.get(name) !== password || this.#users.has(name) || this.providedUsers.has(name))
       return;
@@ -104,7 +103,7 @@ export class AccessControl {
     return `${user.name} ${describeUser(this.#host.commands, user)}`;
   }
 
-  /** ACL SETUSER: all of the rules or none. Null = done. */
+  /** ACL SETUSER: applies all of the rules or none. Returns null on success. */
   setUser(name: ByteString, args: readonly ByteString[]): ErrorReply | null {
     const { rules, unmatched } = mergeSelectors(this.#rules, args);
     if (unmatched !== null) return unmatchedParenthesis(args[unmatched]!);
@@ -143,7 +142,7 @@ export class AccessControl {
     });
   }
 
-  /** Replaces the users with those of copyUsers(). Those that the test kit has provided since then stay. */
+  /** Restores the users that copyUsers() saved. Users that the test kit has added since then are kept. */
   restoreUsers(saved: readonly User[]): void {
     const kept = new Set([...saved.map(({ name }) => name), ...this.providedUsers.keys()]);
     for (const name of this.#users.keys()) if (!kept.has(name)) this.deleteUser(name);
@@ -155,7 +154,7 @@ export class AccessControl {
     this.#host.config.changes++;
   }
 
-  /** ACL LOAD. Null = done; an error: nothing has changed. */
+  /** ACL LOAD. Returns null on success. After an error, nothing has changed. */
   load(): ErrorReply | null {
     const errors = this.#loadFile();
     return errors === null ? null : aclFileErrors(errors);
@@ -188,7 +187,7 @@ export class AccessControl {
     return user;
   }
 
-  /** What requirepass says; '' = no password. */
+  /** Applies requirepass; '' means no password. */
   #setDefaultPassword(password: ByteString): void {
     const user = this.defaultUser;
     applyUserRule(this.#rules, user, 'resetpass');
@@ -205,7 +204,7 @@ export class AccessControl {
     if (!keepsAll) this.#host.disconnectSubscribers(user, allowed);
   }
 
-  /** Null = done. */
+  /** Returns the errors, or null on success. */
   #loadFile(): ByteString | null {
     const { aclfile } = this.#host.config.values;
     const text = this.#host.files.read(aclfile);
@@ -269,7 +268,7 @@ export class AccessControl {
       const trial = this.#newUser(name);
       for (const [index, rule] of rules.entries()) {
         const error = applyUserRule(this.#rules, trial, rule);
-        // The place is counted from the first rule and looked up in the whole line, as Redis does.
+        // As in Redis, the rule's index is applied to the whole line, so the error names an earlier argument.
         if (error !== null && error !== 'unknown') refuse(argv[index], RULE_ERRORS[error]);
       }
     }
@@ -310,8 +309,8 @@ export class AccessControl {
 }
 
 /**
- * Lines are C strings: a NUL drops the rest of its line and the line break, which joins it to the next (ACLLoadFromFile in
- * acl.c).
+ * Redis reads lines as C strings: a NUL drops the rest of its line and the line break, so two lines are joined (ACLLoadFromFile
+ * in acl.c).
  */
 function joinedAtNul(text: string): string {
   return text.replace(/\0[^\n]*\n?/g, '');

@@ -11,7 +11,7 @@ export interface LoadedUsers {
   readonly errors: ByteString;
 }
 
-/** @param newUser makes one that may do nothing. */
+/** @param newUser creates a user without permissions. */
 export function parseAclFile(
   context: RuleContext,
   path: ByteString,
@@ -55,7 +55,7 @@ function applyRules(context: RuleContext, user: User, args: readonly ByteString[
     if (error === 'unknown') {
       errors += `${place}: Error in applying operation '${rule}': ${RULE_ERRORS[error]}. `;
     } else if (error !== null && !hasOtherError) {
-      // The rule itself may be a secret, and what follows may be wrong because of it.
+      // The rule is not quoted, as it may be a secret. Only the first such error is reported, as it may cause the others.
       errors += `${place}: ${RULE_ERRORS[error]}. `;
       hasOtherError = true;
     }

@@ -1,14 +1,17 @@
-/** What ACL LOG shows: refused commands and failed logins, alike ones counted together (addACLLogEntry of acl.c). https://redis.io/docs/latest/commands/acl-log/ */
+/**
+ * ACL LOG: refused commands and failed logins, with similar events merged (addACLLogEntry in acl.c).
+ * https://redis.io/docs/latest/commands/acl-log/
+ */
 import { type ByteString, clipped } from '../../resp/byte-string.js';
 import type { DeniedReason } from './permission.js';
 
 export interface AclLogEvent {
   readonly reason: DeniedReason | 'auth' | 'tls-cert';
   readonly context: 'toplevel' | 'multi' | 'lua' | 'module';
-  /** The command, key or channel; of a login the command's name as it was typed. */
+  /** The denied command, key or channel. For a login, the command name as sent. */
   readonly object: ByteString;
   readonly userName: ByteString;
-  /** As CLIENT INFO describes the client. */
+  /** The client's CLIENT INFO line. */
   readonly clientInfo: ByteString;
   readonly atMs: number;
 }
@@ -26,7 +29,7 @@ const GROUPED_WITHIN_MS = 60_000;
 const SEARCHED_ENTRIES = 10;
 
 export class AclLog {
-  /** The last one first. */
+  /** Newest first. */
   #entries: readonly AclLogEntry[] = [];
   #nextId = 0;
 

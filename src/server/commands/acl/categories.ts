@@ -58,7 +58,7 @@ export function isAclCategory(name: string, commands: KnownCommands): name is Ac
 
 const commandsOfTables = new WeakMap<KnownCommands, readonly KnownCommand[]>();
 
-/** Every command, each followed by its subcommands, whatever they were renamed to. */
+/** Every command under its original name, each followed by its subcommands. */
 export function everyCommand({ original }: KnownCommands): readonly KnownCommand[] {
   let commands = commandsOfTables.get(original);
   if (commands === undefined) {
@@ -71,7 +71,7 @@ export function everyCommand({ original }: KnownCommands): readonly KnownCommand
   return commands;
 }
 
-/** The command of a rule, by the name that Redis gave it: `get`, `config`, `config|get`. Undefined: there is none. */
+/** Looks up a rule's command by its original name, such as `get` or `config|get`; undefined if unknown. */
 export function commandOfRule({ original }: KnownCommands, name: string): KnownCommand | undefined {
   const [command = '', subcommand, ...rest] = name.toLowerCase().split('|');
   if (rest.length > 0) return undefined;

@@ -5,7 +5,7 @@ import { hasKeys } from '../key-references.js';
 import type { KnownCommand } from '../known-command.js';
 import type { Selector } from './selector.js';
 
-/** Where arguments name a database. */
+/** The positions of database arguments, by command. */
 const NAMED: Readonly<Record<string, (argv: readonly ByteString[]) => readonly number[]>> = {
   select: () => [1],
   swapdb: () => [1, 2],
@@ -14,7 +14,7 @@ const NAMED: Readonly<Record<string, (argv: readonly ByteString[]) => readonly n
     argv.flatMap((arg, at) => (at > 2 && toLowerAscii(asCString(arg)) === 'db' ? [at + 1] : [])),
 };
 
-/** They work on all databases at once. */
+/** Commands that affect all databases. */
 const ON_ALL: ReadonlySet<string> = new Set([
   'flushall',
   'cluster|flushslot',
@@ -25,7 +25,7 @@ const ON_ALL: ReadonlySet<string> = new Set([
 /**
  * @param current the selected database.
  * @param count how many databases the node has.
- * @returns where in argv the first one stands that the selector does not allow, 0 for the current one, or null.
+ * @returns the argv position of the first denied database, 0 for the selected one, or null if none is denied.
  */
 export function deniedDatabase(
   { databases }: Selector,

@@ -1,4 +1,4 @@
-/** How a refusal is worded, which 7.2 changed (getAclErrorMessage of acl.c). */
+/** The texts of ACL denials, which changed in 7.2 (getAclErrorMessage in acl.c). */
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -9,7 +9,7 @@ import type { User } from './user.js';
 
 const namesUser = since('7.2');
 
-/** What follows NOPERM. */
+/** The text of a NOPERM error, without the code. */
 export function refusalText(
   version: RedisVersion,
   user: User,
@@ -48,7 +48,7 @@ export function refusalInScript(
   return `The user executing the script ${what[denial.reason]}`;
 }
 
-/** What ACL DRYRUN answers: it names the key or channel. */
+/** The reply of ACL DRYRUN, which names the key or channel. */
 export function dryRunText(
   version: RedisVersion,
   user: User,

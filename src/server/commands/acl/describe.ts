@@ -1,4 +1,4 @@
-/** Users and selectors as ACL LIST and ACL GETUSER show them: rules that make the same user again (ACLDescribeUser of acl.c). */
+/** Describes users and selectors for ACL LIST and ACL GETUSER, as rules that would recreate them (ACLDescribeUser in acl.c). */
 
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -33,7 +33,7 @@ export function describeChannels({ allChannels, channelPatterns }: Selector): By
   return allChannels ? '&*' : channelPatterns.map((pattern) => `&${pattern}`).join(' ');
 }
 
-/** `db=0,1`; nothing where none is allowed. */
+/** Such as `db=0,1`; empty if no database is allowed. */
 export function describeDatabases(databases: readonly number[]): ByteString {
   return databases.length === 0 ? '' : `db=${databases.join(',')}`;
 }
@@ -65,14 +65,14 @@ function describeKeyPattern({ pattern, read, write }: KeyPattern): ByteString {
 }
 
 /**
- * Before 7.2 the rules are not stored, so they are reconstructed: repeatedly the category that fits best, then the remaining
- * commands one by one.
+ * Before 7.2 the rules are not stored, so they are reconstructed: first the best-fitting categories, one at a time, then the
+ * remaining commands.
  */
 function shortestCommandRules(commands: KnownCommands, selector: Selector): ByteString[] {
   const rules: ByteString[] = [];
   const every = everyCommand(commands);
   const adds = !selector.allowsOthers;
-  /** What the rules so far make, and what they have not explained yet. */
+  /** `made` is the effect of the rules found so far; `rest` is what they do not cover yet. */
   const made = new Selector(false);
   made.setAllCommands(selector.allowsOthers);
   const rest = selector.copy();

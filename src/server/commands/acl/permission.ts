@@ -17,17 +17,17 @@ export type DeniedReason = keyof typeof WEIGHTS;
 /** Why a command is refused. */
 export interface Denial {
   readonly reason: DeniedReason;
-  /** Of the key, channel or database in argv; 0 for a command, and for the selected database. */
+  /** The argv position of the denied key, channel or database; 0 for a command or the selected database. */
   readonly position: number;
 }
 
-/** Whose command it is. */
+/** The client whose permissions are checked. */
 export interface AclClient {
   readonly user: User | null | undefined;
   readonly dbIndex: number;
 }
 
-/** What a command does with the channels that its arguments are. */
+/** For each command with channel permissions: whether its channels are patterns, and the position of the last one. */
 const CHANNEL_COMMANDS: Readonly<Record<string, { readonly isPattern: boolean; readonly last: number }>> = {
   subscribe: { isPattern: false, last: Number.POSITIVE_INFINITY },
   ssubscribe: { isPattern: false, last: Number.POSITIVE_INFINITY },
@@ -76,7 +76,7 @@ export function mayReadEveryKey(
   });
 }
 
-/** For a key that a command finds by itself. */
+/** Whether the user may read a key that a command finds by itself, rather than in its arguments. */
 export function mayReadKey({ user }: AclClient, key: ByteString): boolean {
   if (user == null || user.isUnrestricted) return true;
   return user.allSelectors.some((selector) => selector.allKeys || allowsKey(selector, key, ['access']));

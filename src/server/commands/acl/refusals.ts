@@ -1,4 +1,4 @@
-/** What happens when a user may not do something: it is counted and logged (addACLLogEntry of acl.c). */
+/** Counts and logs ACL denials and failed logins (addACLLogEntry in acl.c). */
 
 import { allOf, since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -13,10 +13,13 @@ import { refusalText } from './denial-texts.js';
 import { type Denial, denialOf } from './permission.js';
 import { DEFAULT_USER, type User } from './user.js';
 
-/** There is no answer while other replies wait to be written: before it in a pipeline, or in EXEC (addAuthErrReply of acl.c). */
+/**
+ * In some releases, a failed login gets no reply while earlier replies are pending, in a pipeline or EXEC (addAuthErrReply in
+ * acl.c).
+ */
 const forgetsAnswer = allOf(since('7.2'), until({ valkey: '9.0.0' }));
 
-/** A command as it comes to the node: the error it is refused with, or null when the user may run it. */
+/** Checks an incoming command. Returns NOPERM, or null if the user may run it. */
 export function refusalOf(
   node: NodeContext,
   session: Session,
@@ -31,7 +34,7 @@ export function refusalOf(
   return noPermission(refusalText(node.version, user, command, denial));
 }
 
-/** A refusal with where the command came from. */
+/** A denial with its context for ACL LOG. */
 interface PlacedDenial extends Denial {
   readonly context: AclLogEvent['context'];
   /** What the client sent: the command itself, or EXEC, or the call of the script. */
@@ -52,7 +55,7 @@ export function logDenial(
   logEvent(node, session, sent, { reason, context, object, userName });
 }
 
-/** Makes the session that user's, or gives the answer. */
+/** Logs the session in. Returns null on success, and otherwise the reply. */
 export function logIn(
   { node, session }: CommandContext,
   argv: readonly ByteString[],

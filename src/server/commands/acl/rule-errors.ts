@@ -17,5 +17,5 @@ export const RULE_ERRORS = {
 export type RuleError = keyof typeof RULE_ERRORS;
 
 export const DUPLICATE_USER = 'Duplicate user found. A user can only be defined once in config files';
-/** For errors that have no words of their own. */
+/** The fallback for errors without a specific message. */
 export const WRONG_FORMAT = 'Wrong format';

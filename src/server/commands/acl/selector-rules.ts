@@ -8,21 +8,21 @@ import { commandOfRule, everyCommand, isAclCategory } from './categories.js';
 import type { RuleError } from './rule-errors.js';
 import { type KeyPattern, Selector } from './selector.js';
 
-/** Selectors came with `%R~` patterns and rules that forbid a subcommand. */
+/** Redis 7.0 added selectors, `%R~` patterns and rules that forbid a subcommand. */
 export const hasSelectors = since('7.0');
-/** Refuses a `%` key pattern with neither R nor W. */
+/** Redis 8 and Valkey refuse a `%` key pattern with neither R nor W. */
 const refusesIdlePatterns = since({ redis: '8.0.0', valkey: '7.2.7' });
 
-/** `db=0,1`, `alldbs`, `resetdbs`. */
+/** Valkey 9.1 added the rules `db=0,1`, `alldbs` and `resetdbs`. */
 export const limitsDatabases = since({ valkey: '9.1.0' });
 const MAX_DATABASE = 0x7fffffff;
 
-/** What rules are read with. */
+/** The context in which ACL rules are parsed. */
 export interface RuleContext {
   readonly commands: KnownCommands;
   /** acl-pubsub-default: what a new selector may do with channels. */
   readonly allChannelsByDefault: boolean;
-  /** For what is deprecated. */
+  /** Logs a deprecation warning. */
   warn(text: string): void;
 }
 
@@ -84,7 +84,7 @@ export function applySelectorRule(
   return text.startsWith('-') ? setCommand(context, selector, text) : 'syntax';
 }
 
-/** @returns null for all databases; undefined: the rule is about something else. */
+/** @returns null for all databases, or undefined if this is not a database rule. */
 function databasesOf(rule: string): readonly number[] | null | undefined | RuleError {
   if (rule === 'alldbs') return null;
   if (rule === 'resetdbs') return [];
@@ -99,10 +99,10 @@ function databasesOf(rule: string): readonly number[] | null | undefined | RuleE
   return [...databases].sort((a, b) => a - b);
 }
 
-/** A selector from its rules in parentheses. */
+/** Parses a selector: rules in parentheses. */
 export function parseSelector(context: RuleContext, rule: ByteString): Selector | RuleError {
   const selector = new Selector(context.allChannelsByDefault);
-  // Unbalanced quotes make it an empty one.
+  // Unbalanced quotes give an empty selector.
   for (const each of splitArguments(asCString(rule.slice(1, -1))) ?? []) {
     const error = applySelectorRule(context, selector, each);
     if (error !== null) return error;
@@ -110,7 +110,7 @@ export function parseSelector(context: RuleContext, rule: ByteString): Selector 
   return selector;
 }
 
-/** Names and patterns are printed between spaces. */
+/** Names and patterns must not contain spaces, because spaces separate them in the output. */
 export function hasSpaces(text: ByteString): boolean {
   return /[\t-\r \0]/.test(text);
 }
@@ -174,7 +174,7 @@ function setCommand({ commands }: RuleContext, selector: Selector, rule: ByteStr
   return null;
 }
 
-/** `+config|get`, or the deprecated form for a command that has no subcommands: `+select|0`. */
+/** Allows a subcommand (`+config|get`) or, in the deprecated form, a first argument (`+select|0`). */
 function allowSubcommand(context: RuleContext, selector: Selector, name: ByteString): RuleError | null {
   const bar = name.lastIndexOf('|');
   const command = commandOfRule(context.commands, name.slice(0, bar));

@@ -1,4 +1,7 @@
-/** A set of permissions: which commands on which keys and channels (aclSelector of acl.c). A user has one, and may have more in parentheses. */
+/**
+ * An ACL selector: the allowed commands, keys and channels (aclSelector in acl.c). A user has a root selector, and may have more
+ * in parentheses.
+ */
 import type { ByteString } from '../../resp/byte-string.js';
 import type { AclCategory } from '../command-facts.js';
 import type { KnownCommand } from '../known-command.js';
@@ -10,22 +13,22 @@ export interface KeyPattern {
 }
 
 export class Selector {
-  /** Every key, whatever the patterns say. */
+  /** All keys are allowed, regardless of `keyPatterns`. */
   allKeys = false;
   allChannels: boolean;
   /** All commands are allowed, so the check can be skipped. */
   allCommands = false;
   keyPatterns: readonly KeyPattern[] = [];
-  /** In order; null: all of them. */
+  /** The allowed databases, sorted; null for all. */
   databases: readonly number[] | null = null;
   channelPatterns: readonly ByteString[] = [];
-  /** What `+@all` and `-@all` set: commands that are in no other rule, those of later releases too. */
+  /** Whether commands that no other rule covers are allowed, including future ones. Set by `+@all` and `-@all`. */
   allowsOthers = false;
   /** The command rules as 7.2 lists them: in order, without overridden ones. */
   commandRules: readonly ByteString[] = [];
-  /** Full names of the commands for which `allowsOthers` does not hold. */
+  /** Full names of the commands whose permission is the opposite of `allowsOthers`. */
   readonly #exceptions = new Set<string>();
-  /** Of commands that are not allowed: the first arguments with which they are. */
+  /** For denied commands: the first arguments with which they are allowed (`+select|0`). */
   readonly #firstArguments = new Map<string, readonly ByteString[]>();
 
   constructor(allChannels: boolean) {
@@ -46,7 +49,7 @@ export class Selector {
     return copy;
   }
 
-  /** Nothing has to be checked. */
+  /** Whether all permission checks can be skipped. */
   get allowsEverything(): boolean {
     return this.allCommands && this.allKeys && this.allChannels && this.databases === null;
   }
@@ -67,14 +70,14 @@ export class Selector {
     this.#firstArguments.clear();
   }
 
-  /** A container takes its subcommands with it. */
+  /** Allows or denies a command, including its subcommands. */
   setCommand(command: KnownCommand, allowed: boolean): void {
     this.#set(command, allowed);
     this.#firstArguments.delete(command.fullName);
     for (const subcommand of command.subcommands.values()) this.#set(subcommand, allowed);
   }
 
-  /** @param commands all there are. */
+  /** @param commands all known commands. */
   setCategory(commands: readonly KnownCommand[], category: AclCategory, allowed: boolean): void {
     for (const command of commands) {
       if (command.aclCategories.has(category)) this.setCommand(command, allowed);
@@ -87,7 +90,7 @@ export class Selector {
     this.#firstArguments.set(command.fullName, [...known, argument]);
   }
 
-  /** Puts a rule at the end; it overrides the same one before, and a command overrides its subcommands. */
+  /** Appends a rule, and drops earlier rules for the same name or its subcommands. */
   addCommandRule(rule: ByteString, allowed: boolean): void {
     const name = rule.toLowerCase();
     const kept = this.commandRules.filter((each) => {

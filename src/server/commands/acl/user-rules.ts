@@ -1,4 +1,7 @@
-/** The rules of ACL SETUSER about a user; those about permissions are its root selector's (ACLSetUser of acl.c). https://redis.io/docs/latest/commands/acl-setuser/ */
+/**
+ * Applies the rules of ACL SETUSER to a user. Permission rules go to its root selector (ACLSetUser in acl.c).
+ * https://redis.io/docs/latest/commands/acl-setuser/
+ */
 
 import { until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
@@ -6,13 +9,13 @@ import type { RuleError } from './rule-errors.js';
 import { applySelectorRule, hasSelectors, parseSelector, type RuleContext } from './selector-rules.js';
 import { hashPassword, type User } from './user.js';
 
-/** Later releases accept and ignore sanitize-payload. */
+/** Valkey 9.1 and later accept and ignore sanitize-payload. */
 const hasSanitizing = until({ valkey: '9.1.0' });
 
-/** A second opening parenthesis begins a new selector, and the first one is lost. */
+/** Before 7.2, a second opening parenthesis starts a new selector and discards the unfinished one. */
 const restartsSelectors = until('7.2');
 
-/** @returns what is wrong with the rule, or null. `settle` the user afterwards. */
+/** Applies one rule; call `user.settle()` afterwards. @returns what is wrong with the rule, or null. */
 export function applyUserRule(context: RuleContext, user: User, rule: ByteString): RuleError | null {
   if (rule === '') return null;
   switch (toLowerAscii(asCString(rule))) {
@@ -65,11 +68,11 @@ export function applyUserRule(context: RuleContext, user: User, rule: ByteString
 
 export interface MergedRules {
   readonly rules: readonly ByteString[];
-  /** Where a parenthesis opens that is not closed. */
+  /** The index of an unclosed opening parenthesis, or null. */
   readonly unmatched: number | null;
 }
 
-/** A selector may be spread over several arguments. */
+/** Joins selectors that span several arguments. */
 export function mergeSelectors({ commands }: RuleContext, args: readonly ByteString[]): MergedRules {
   if (!hasSelectors(commands.version)) return { rules: args, unmatched: null };
   const rules: ByteString[] = [];

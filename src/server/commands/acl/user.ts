@@ -1,4 +1,4 @@
-/** A user: passwords, switches and selectors (user of server.h). */
+/** An ACL user: passwords, flags and selectors (struct user in server.h). */
 import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
 import { sha256 } from '../../structures/sha256.js';
 import { Selector } from './selector.js';
@@ -11,17 +11,17 @@ export const DEFAULT_USER = 'default';
 export class User {
   readonly name: ByteString;
   enabled = false;
-  /** Any password will do. */
+  /** `nopass`: any password is accepted. */
   noPassword = false;
-  /** RESTORE of this user: `skip-sanitize-payload`, `sanitize-payload` or, before 7.2, neither. */
+  /** The flag `skip-sanitize-payload` or `sanitize-payload`, for RESTORE; null if the user has neither. */
   sanitizing: 'skip' | 'sanitize' | null;
-  /** SHA-256 in hex. */
+  /** The passwords' SHA-256 hashes, in hex. */
   passwords: readonly string[] = [];
-  /** The permissions that belong to the user itself. */
+  /** The permissions given outside parentheses. */
   root: Selector;
-  /** Those in parentheses. */
+  /** The additional selectors, given in parentheses. */
   selectors: readonly Selector[] = [];
-  /** May do everything: a command of this user needs no check. Kept by `settle`. */
+  /** Whether the user may do everything, so no check is needed. Updated by `settle`. */
   isUnrestricted = false;
 
   constructor(name: ByteString, options: { readonly allChannels: boolean; readonly sanitizes: boolean }) {
@@ -34,7 +34,7 @@ export class User {
     return this.selectors.length === 0 ? [this.root] : [this.root, ...this.selectors];
   }
 
-  /** Takes over what `other` may do, not its name. */
+  /** Copies everything from `other` except its name. */
   become(other: User): void {
     this.enabled = other.enabled;
     this.noPassword = other.noPassword;
@@ -45,7 +45,7 @@ export class User {
     this.settle();
   }
 
-  /** To be called when rules were applied. */
+  /** Call this after applying rules. */
   settle(): void {
     this.isUnrestricted = this.allSelectors.some((selector) => selector.allowsEverything);
   }

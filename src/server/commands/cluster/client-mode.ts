@@ -6,7 +6,7 @@ import { OK } from '../../resp/reply.js';
 import type { Command, CommandHandler } from '../command.js';
 import { inClusterMode } from './subcommand.js';
 
-/** For clients that follow redirections (CLIENT CAPA) the commands mean something outside of cluster mode too. */
+/** Since Valkey 8, READONLY and READWRITE also work outside cluster mode, for clients with CLIENT CAPA redirect. */
 const worksWithoutCluster = since({ valkey: '8.0' });
 
 const setReadonly =

@@ -1,6 +1,6 @@
 /**
- * CLUSTERSCAN: SCAN through the whole cluster (Valkey 9.1). A cursor is `<fingerprint>-{<hash tag>}-<place>`: the tag leads
- * a client to the node that has the slot, and a place counts only where it was given. https://valkey.io/commands/clusterscan/
+ * CLUSTERSCAN: SCAN over the whole cluster (Valkey 9.1). A cursor is `<fingerprint>-{<hash tag>}-<place>`. The tag routes it
+ * to the slot's node, which ignores the place if the fingerprint is not its own. https://valkey.io/commands/clusterscan/
  */
 
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
@@ -27,7 +27,7 @@ import { inClusterMode, isError, slotOrError } from './subcommand.js';
 
 const FINGERPRINT_LENGTH = 6;
 const FIRST_DIGIT = '0'.charCodeAt(0);
-/** A place is the position within a slot, and below it the slot. */
+/** A cursor's last number holds the slot in its low bits, and the position within the slot above them. */
 const SLOT_BITS = 14;
 const CURSOR = /^([^-]*)-([^-]*)-([0-9]{1,20})$/;
 
@@ -41,7 +41,7 @@ function runClusterScan(
   const options = parseScanOptions(asked.rest, 2, 'scan', context.node.version);
   if (options instanceof ErrorReply) return options;
   const matched = options.pattern === null ? null : slotOfPattern(options.pattern);
-  // A pattern for one slot and SLOT for another: there is nothing to find.
+  // Nothing can match if MATCH and SLOT select different slots.
   const isVoid = asked.slot !== null && matched !== null && asked.slot !== matched;
   const only = asked.slot ?? matched;
 
@@ -70,7 +70,7 @@ function runClusterScan(
   return [only === null && last + 1 < SLOT_COUNT ? beginningOf(last + 1) : '0', found];
 }
 
-/** SLOT is no option of SCAN. */
+/** Extracts the SLOT option, which SCAN's parser does not know. */
 function takeSlotOption(
   argv: readonly ByteString[],
 ): { readonly slot: number | null; readonly rest: readonly ByteString[] } | ErrorReply {
@@ -95,12 +95,12 @@ function beginningOf(slot: number): ByteString {
   return `0-{${hashTagForSlot(slot)}}-0`;
 }
 
-/** The last slot of the owner's contiguous range. */
+/** The last slot of the contiguous range that contains `slot` and has one owner. */
 function lastOfRun({ state }: ClusterStateMachine, slot: number): number {
   return state.slots.endOfRun(slot, SLOT_COUNT - 1);
 }
 
-/** Identifies the `hash-seed`, or else this run of the node: 32 bits in six base-64 characters. */
+/** The cursor's fingerprint: 32 bits derived from `hash-seed`, or else from the run id, as six base-64 characters. */
 function fingerprintOf({ node }: CommandContext): string {
   const hashSeed = node.config.values['hash-seed'];
   let bits = (hashSeed ? scanHash(hashSeed) : Number.parseInt(node.runId.slice(0, 8), 16)) || 1;

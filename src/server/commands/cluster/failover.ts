@@ -33,7 +33,8 @@ function failover(cluster: ClusterStateMachine, argv: readonly ByteString[], con
   if (myself.isMaster) return FAILOVER_ON_MASTER;
   if (master === null) return FAILOVER_MASTER_UNKNOWN;
   if (mode === 'default' && (master.isFailing || !master.hasLink)) return FAILOVER_MASTER_DOWN;
-  // A takeover deletes the keys of an unfinished slot import. If that replicated this command, the old master would take over again.
+  // Never replicate this command, even if a takeover deletes the keys of an unfinished slot import. The old master would run it
+  // and take over again.
   context.preventPropagation();
   cluster.requestFailover(mode, {
     who: isOfMaster ? 'primary' : 'user',

@@ -10,7 +10,7 @@ const is70 = until('7.2');
 interface HelpEntry {
   readonly syntax: string;
   readonly text: readonly string[];
-  /** Where the lines differ in 7.0. */
+  /** Replaces `text` before 7.2. */
   readonly text70?: readonly string[];
   readonly since?: Since;
 }
@@ -94,7 +94,7 @@ const ENTRIES: readonly HelpEntry[] = [
   },
 ];
 
-/** What only reads comes first there. */
+/** Since Redis 7.4 and Valkey 8, CLUSTER HELP lists the read-only subcommands first. */
 const beginsWithReads = since({ redis: '7.4.0', valkey: '8.0.0' });
 const READS =
   /^(COUNTKEYSINSLOT|GETKEYSINSLOT|INFO|KEYSLOT|MYID|MYSHARDID|NODES|REPLICAS|SLOTS|SLOT-STATS|SHARDS)\b/;

@@ -1,4 +1,7 @@
-/** CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS and SYNCSLOTS of Valkey 9. https://valkey.io/commands/cluster-migrateslots/ */
+/**
+ * CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS and SYNCSLOTS: Valkey 9's atomic slot migration, which
+ * server/cluster/slot-migration/ implements. https://valkey.io/commands/cluster-migrateslots/
+ */
 
 import { NODE_ID_LENGTH } from '../../cluster/constants.js';
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
@@ -39,7 +42,7 @@ function ofValkey(handler: Handler): CommandHandler {
   });
 }
 
-/** What keeps any migration from beginning on this node. */
+/** The error that prevents any migration on this node, or null. */
 function refusalToBegin({ state }: ClusterStateMachine): ErrorReply | null {
   if (!state.myself.isMaster) return errors.MIGRATION_ON_REPLICA;
   if (state.slots.importingFrom.size > 0) return errors.MANUAL_IMPORT_IN_PROGRESS;
@@ -50,11 +53,11 @@ function refusalToBegin({ state }: ClusterStateMachine): ErrorReply | null {
 interface ParsedRanges {
   readonly ranges: readonly SlotRange[];
   readonly owner: ClusterNode;
-  /** Where the next word stands. */
+  /** The argv position after the ranges. */
   readonly next: number;
 }
 
-/** Pairs of slots up to the first word that is no number. All have to be of one owner. */
+/** Parses slot ranges up to the first non-numeric argument. All slots must have one owner. */
 function parseRanges(
   { state }: ClusterStateMachine,
   argv: readonly ByteString[],
@@ -103,7 +106,7 @@ function migrateSlots(
   return OK;
 }
 
-/** SLOTSRANGE first last [first last ...] NODE id */
+/** Parses `SLOTSRANGE first last [first last ...] NODE id`. */
 function parseRequest(
   migrations: ValkeyMigrations,
   cluster: ClusterStateMachine,
@@ -152,7 +155,7 @@ function syncSlots(
   const what = wordAt(argv, 2);
   if (what === 'establish') return establish(migrations, cluster, argv, context);
   if (what === 'finish') return finish(migrations, argv, context);
-  // A master's stream carries what its own migrations say.
+  // The other SYNCSLOTS messages in our master's stream concern its own migrations, so they are ignored, as is CAPA.
   if (context.session.kind === 'master-link' || what === 'capa') return OK;
   const isKnown = /^(snapshot-eof|request-pause|paused|request-failover|failover-granted|ack)$/.test(what);
   return isKnown ? errors.syncSlotsOfStranger(what) : errors.SYNTAX_ERROR;
@@ -203,7 +206,7 @@ function establish(
   return OK;
 }
 
-/** STATE state NAME name [MESSAGE text], in the stream of a master. */
+/** Handles `SYNCSLOTS FINISH STATE state NAME name [MESSAGE text]`, which a master replicates. */
 function finish(migrations: ValkeyMigrations, argv: readonly ByteString[], context: CommandContext): Reply {
   const said = new Map<string, ByteString>();
   for (let index = 3; index < argv.length; index += 2) {

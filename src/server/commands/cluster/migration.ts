@@ -1,4 +1,7 @@
-/** CLUSTER MIGRATION and SYNCSLOTS of Redis 8.4 and later. https://redis.io/docs/latest/commands/cluster-migration/ */
+/**
+ * CLUSTER MIGRATION and SYNCSLOTS: the atomic slot migration of Redis 8.4 and later, which
+ * server/cluster/slot-migration/ implements. https://redis.io/docs/latest/commands/cluster-migration/
+ */
 
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import type { RedisMigrations } from '../../cluster/slot-migration/redis-migrations.js';
@@ -81,7 +84,7 @@ function hasOpenSlots({ state: { slots } }: ClusterStateMachine): boolean {
   return slots.importingFrom.size > 0 || slots.migratingTo.size > 0;
 }
 
-/** Pairs of slots, in order; ranges that touch become one. */
+/** Parses slot ranges, sorts them and merges adjacent ones. */
 function parseRanges(argv: readonly ByteString[]): SlotRange[] | ErrorReply {
   const ranges: SlotRange[] = [];
   const seen = new Set<number>();
@@ -135,7 +138,7 @@ const syncSlots = ofRedis((migrations, cluster, argv, { session }) => {
   if (!migrations.makeWayFor('migration')) return errors.SOURCE_HAS_TASK;
   const begin = migrations.export(session, argv[3]!, ranges);
   if (begin === null) return errors.SYNCSLOTS_FOR_NODES_ONLY;
-  // The answer comes before the data.
+  // The reply must precede the snapshot data.
   session.send(new SimpleString('SLOTSSNAPSHOT'));
   begin();
   return NO_REPLY;

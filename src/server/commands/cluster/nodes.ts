@@ -24,7 +24,7 @@ import { failAssertion } from '../panic.js';
 import { wordAt } from '../word-at.js';
 import { audienceOf, inClusterMode, isError, nodeOrError, tooManyArguments } from './subcommand.js';
 
-/** FORGET is gossiped, so another node may already have caused it. */
+/** Since 7.2, FORGET is gossiped, so the node may already be forgotten. */
 const spreadsForgotten = since('7.2');
 
 function meet(cluster: ClusterStateMachine, argv: readonly ByteString[], { node }: CommandContext): Reply {
@@ -38,7 +38,7 @@ function meet(cluster: ClusterStateMachine, argv: readonly ByteString[], { node 
   return started === 'invalid-address' ? invalidNodeAddress(ip, portText) : OK;
 }
 
-/** Redis hands the 64-bit numbers on as 32-bit ones before it checks that they are ports. */
+/** Redis truncates ports to 32 bits before it validates them. */
 function asInt32(value: bigint): number {
   return Number(BigInt.asIntN(32, value));
 }
@@ -79,7 +79,7 @@ function replicate(
   if (myself.isMaster && (myself.slots.count !== 0 || host.keys.totalKeys() !== 0))
     return REPLICATE_NOT_EMPTY;
   if (myself.slots.count !== 0) {
-    // A replica may be given slots, but a real one does not survive another master then.
+    // A replica can be given slots, but real Redis then crashes on CLUSTER REPLICATE.
     failAssertion(context.node, 'myself->numslots == 0');
     return NO_REPLY;
   }

@@ -1,4 +1,7 @@
-/** CLUSTER RESET and SAVECONFIG: what this node keeps of the cluster. https://redis.io/docs/latest/commands/cluster-reset/ */
+/**
+ * CLUSTER RESET and SAVECONFIG: forget or save this node's cluster configuration.
+ * https://redis.io/docs/latest/commands/cluster-reset/
+ */
 
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import { type ByteString, toByteString } from '../../resp/byte-string.js';

@@ -1,4 +1,9 @@
-/** CLUSTER SETSLOT: opens a slot for migration, closes it again, or gives it to a node. https://redis.io/docs/latest/commands/cluster-setslot/ */
+/**
+ * CLUSTER SETSLOT, which drives a key-by-key slot migration. The target is set to IMPORTING first, so that it accepts redirected
+ * clients. The source is then set to MIGRATING, and answers ASK for keys that it lacks, so new keys go to the target. MIGRATE
+ * (../generic/migrate.ts) moves the existing keys. Finally SETSLOT NODE assigns the slot, and the target raises its config epoch
+ * if necessary, so that the other nodes accept it as the owner. https://redis.io/docs/latest/commands/cluster-setslot/
+ */
 
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
 import { movesReplicasToo } from '../../cluster/slots/slot-commands.js';
@@ -28,9 +33,9 @@ import type { CommandContext } from '../context.js';
 import { wordAt } from '../word-at.js';
 import { inClusterMode, isError, slotOrError } from './subcommand.js';
 
-/** How long replicas have to take the command, unless TIMEOUT says something else. */
+/** How long Valkey waits for replicas to acknowledge SETSLOT, unless TIMEOUT is given. */
 const REPLICATION_TIMEOUT_MS = 2000;
-/** Older replicas refuse the command. */
+/** The oldest replica version (7.3.0) that accepts a replicated SETSLOT. */
 const FIRST_REPLICA_VERSION = 0x70300;
 const takesMyself = until({ valkey: '9.1.0' });
 const namesImports = since({ valkey: '9.0.0' });
@@ -69,7 +74,7 @@ function applied(apply: Apply): Reply {
   return OK;
 }
 
-/** Valkey: should this master go down right after, its replicas know as much as it did. */
+/** Valkey replicates SETSLOT before applying it, so that the change survives a crash of this master. */
 function applyAfterReplicas(context: CommandContext, apply: () => Reply, timeoutAtMs: number): Reply {
   const { session, node } = context;
   const { replication } = node;
@@ -80,7 +85,7 @@ function applyAfterReplicas(context: CommandContext, apply: () => Reply, timeout
   context.forcePropagation('replicas');
   const waiter = {
     kind: 'memory' as const,
-    // Replicas acknowledge whole commands.
+    // Replicas acknowledge whole commands, so acknowledging the next byte means that they have this SETSLOT.
     offset: replication.streamOffset + 1,
     replicas,
     local: false,
@@ -97,7 +102,7 @@ function applyAfterReplicas(context: CommandContext, apply: () => Reply, timeout
   return NO_REPLY;
 }
 
-/** @returns Unix ms; 0 = no limit. */
+/** @returns the deadline in Unix ms; 0 if there is none. */
 function timeoutOf(context: CommandContext, argv: readonly ByteString[]): number | ErrorReply {
   let timeoutAtMs = context.nowMs + REPLICATION_TIMEOUT_MS;
   const first = wordAt(argv, 3) === 'stable' ? 4 : 5;
@@ -112,7 +117,7 @@ function timeoutOf(context: CommandContext, argv: readonly ByteString[]): number
   return timeoutAtMs;
 }
 
-/** What the command is to do, once it is clear that it may. */
+/** Validates the action, and returns a function that applies it. */
 function changeOf(
   cluster: ClusterStateMachine,
   slot: number,
@@ -162,7 +167,7 @@ function otherMasterOrError(cluster: ClusterStateMachine, id: ByteString): Clust
   return node === myself && !takesMyself(version) ? SETSLOT_TARGET_IS_MYSELF : node;
 }
 
-/** "Not a replica" is what counts: a node in handshake, which has no role yet, is accepted. */
+/** Refuses only replicas, so a node in handshake, which has no role yet, is accepted. */
 function masterOrError(
   cluster: ClusterStateMachine,
   id: ByteString,

@@ -20,7 +20,7 @@ import type { CommandContext } from '../context.js';
 import { keywordOf } from '../word-at.js';
 import { inClusterMode, isError, slotOrError, tooManyArguments } from './subcommand.js';
 
-/** KEYSLOT needs no cluster. */
+/** Since Valkey 9.1, CLUSTER KEYSLOT also works outside cluster mode. */
 const hashesAnywhere = since({ valkey: '9.1.0' });
 
 /** CLUSTER FLUSHSLOT: deletes a slot's keys with keyspace events, and replicates the command itself. */
@@ -38,7 +38,7 @@ function flushSlot(
   return OK;
 }
 
-/** In all databases. */
+/** Deletes the slot's keys in all databases. */
 function deleteKeysInSlot({ node }: CommandContext, slot: number): void {
   for (const database of node.keyspace.databases) {
     for (const key of database.keysInSlot(slot, Number.POSITIVE_INFINITY)) {

@@ -1,4 +1,6 @@
-/** CLUSTER SLOT-STATS: keys and use of the slots of this shard. https://valkey.io/commands/cluster-slot-stats/ */
+/**
+ * CLUSTER SLOT-STATS: key counts and usage of this shard's slots. https://valkey.io/commands/cluster-slot-stats/
+ */
 
 import { SLOT_COUNT } from '../../cluster/constants.js';
 import { slotsIn } from '../../cluster/slots/slot-bitmap.js';
@@ -30,7 +32,7 @@ type Measure = (scope: Scope, slot: number) => number;
 
 interface Metric {
   readonly name: string;
-  /** The word of cluster-slot-stats-enabled that asks for it. */
+  /** The value of cluster-slot-stats-enabled that enables this metric. */
   readonly word: string;
   readonly since?: Since;
   readonly measure: Measure;
@@ -39,7 +41,7 @@ interface Metric {
 const keyCount: Measure = ({ cluster }, slot) => cluster.state.host.keys.countKeysInSlot(slot);
 const usageOf = ({ cluster }: Scope, slot: number): Readonly<SlotUsage> => cluster.state.slots.usage.of(slot);
 
-/** Reported only where they are tracked, in the order of the reply. */
+/** The optional metrics, in reply order. Each is reported only if enabled. */
 const METRICS: readonly Metric[] = [
   { name: 'memory-bytes', word: 'mem', since: { redis: '8.6.0' }, measure: memoryBytes },
   { name: 'cpu-usec', word: 'cpu', measure: (scope, slot) => Math.round(usageOf(scope, slot).cpuUs) },

@@ -1,5 +1,5 @@
 /**
- * CLUSTER ADDSLOTS, ADDSLOTSRANGE, DELSLOTS, DELSLOTSRANGE and FLUSHSLOTS: which slots this node believes to be whose.
+ * CLUSTER ADDSLOTS, ADDSLOTSRANGE, DELSLOTS, DELSLOTSRANGE and FLUSHSLOTS: change this node's view of slot ownership.
  * https://redis.io/docs/latest/commands/cluster-addslots/
  */
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
@@ -18,7 +18,7 @@ import { inClusterMode, isError, slotOrError } from './subcommand.js';
 
 type Change = 'add' | 'delete';
 
-/** Every argument has to be a slot before the first one is looked at. */
+/** All slot numbers are parsed before any owner is checked. */
 function changeSlots(cluster: ClusterStateMachine, argv: readonly ByteString[], change: Change): Reply {
   const slots: number[] = [];
   for (let index = 2; index < argv.length; index++) {
@@ -34,7 +34,7 @@ function changeSlots(cluster: ClusterStateMachine, argv: readonly ByteString[], 
   return apply(cluster, chosen, change);
 }
 
-/** Other than above, each range is checked in full before the next one is read. */
+/** Unlike in changeSlots(), each range is fully checked before the next is parsed. */
 function changeSlotRanges(cluster: ClusterStateMachine, argv: readonly ByteString[], change: Change): Reply {
   if (argv.length % 2 === 1)
     return wrongArity(change === 'add' ? 'cluster|addslotsrange' : 'cluster|delslotsrange');
@@ -67,7 +67,7 @@ function choose(
   return null;
 }
 
-/** In ascending order, as Redis walks through its table of slots. */
+/** Applies the change in ascending slot order, as Redis does. */
 function apply(cluster: ClusterStateMachine, chosen: ReadonlySet<number>, change: Change): Reply {
   const slots = [...chosen].sort((first, second) => first - second);
   if (change === 'add') cluster.addSlots(slots);

@@ -30,7 +30,7 @@ export function inClusterMode(handler: ClusterHandler): CommandHandler {
   };
 }
 
-/** The client for which the topology is described. */
+/** The properties of the client that affect how the topology is described to it. */
 export function audienceOf({ node, session }: CommandContext): ClusterAudience {
   return {
     version: node.version,
@@ -40,17 +40,17 @@ export function audienceOf({ node, session }: CommandContext): ClusterAudience {
   };
 }
 
-/** The node with that id, or what CLUSTER answers when there is none. */
+/** The node with that id, or the error for an unknown node. */
 export function nodeOrError(cluster: ClusterStateMachine, id: ByteString): ClusterNode | ErrorReply {
   return cluster.state.nodes.get(id) ?? unknownNode(id);
 }
 
-/** The number of a slot, or the error of an argument that is none. */
+/** Parses a slot number. */
 export function slotOrError(argument: ByteString): number | ErrorReply {
   return parseIntegerInRange(argument, 0, SLOT_COUNT - 1) ?? INVALID_OR_OUT_OF_RANGE_SLOT;
 }
 
-/** The subcommand exists and its minimum of arguments is there, but nothing takes that many. */
+/** The error for a known subcommand with too many arguments. */
 export function tooManyArguments(argv: readonly ByteString[]): ErrorReply {
   return unknownSubcommandOrArity(argv[0]!, argv[1]!);
 }

@@ -1,4 +1,4 @@
-/** Which clients CLIENT KILL and CLIENT LIST mean: their filters, with those that newer releases added. https://valkey.io/commands/client-kill/ */
+/** The filters of CLIENT KILL and CLIENT LIST, including those of newer releases. https://valkey.io/commands/client-kill/ */
 import type { RedisVersion } from '../../releases/releases.js';
 import { isSince, type Since, since } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
@@ -23,9 +23,9 @@ export type ClientFilter = (session: Session) => boolean;
 
 interface FilterOption {
   readonly since: Since;
-  /** There is a `NOT-` before it too, since Valkey 9.0. */
+  /** The filter also has a `NOT-` form, since Valkey 9.0. */
   readonly hasOpposite?: true;
-  /** @param name as errors tell it, `DB` or `NOT-DB`. */
+  /** @param name the filter's name in errors, such as `NOT-DB`. */
   read(value: ByteString, name: string, context: CommandContext): ClientFilter | ErrorReply;
 }
 
@@ -103,9 +103,9 @@ const OPTIONS: Readonly<Record<string, FilterOption>> = {
 };
 
 /**
- * @param at where the first filter is.
- * @param skipsMe what holds without SKIPME.
- * @returns what all filters together let through. The last of a kind counts.
+ * @param at the position of the first filter.
+ * @param skipsMe the default for SKIPME.
+ * @returns a filter that requires all of them. Of a repeated filter, the last one counts.
  */
 export function parseClientFilter(
   context: CommandContext,
@@ -122,7 +122,7 @@ export function parseClientFilter(
     if (word === 'id' || (word === 'not-id' && isSince(version, MORE))) {
       const ids = readIds(argv, index + 1, version);
       if (ids instanceof ErrorReply) return ids;
-      // Where a filter takes several ids, those of all its kind count together.
+      // In releases that accept several ids, repeated ID filters accumulate.
       const all = new Set([...(takesSeveralIds(version) ? (idsOf.get(word) ?? []) : []), ...ids]);
       idsOf.set(word, all);
       filters.set(word, ({ id }) => all.has(id) === (word === 'id'));
@@ -156,7 +156,7 @@ function readOption(context: CommandContext, word: string, value: ByteString): C
   return filter instanceof ErrorReply || !isOpposite ? filter : (session) => !filter(session);
 }
 
-/** One id; where there may be several, those up to the next word. */
+/** Reads one id or, since Valkey 8.1, all consecutive ids. */
 function readIds(argv: readonly ByteString[], at: number, version: RedisVersion): number[] | ErrorReply {
   const ids: number[] = [];
   if (!takesSeveralIds(version)) {

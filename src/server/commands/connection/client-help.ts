@@ -124,7 +124,7 @@ const MORE_FILTERS = [
   '      The address it comes from, without the port.',
 ];
 
-/** Filters that KILL and LIST share. @param first the first release that has any of them there. */
+/** The help for filters that KILL and LIST share. @param first the first release to show it. */
 function filterLines(version: RedisVersion, first: Since): readonly string[] {
   if (!isSince(version, first)) return [];
   return [

@@ -29,7 +29,7 @@ export const clientKill = {
   ],
   run(context, argv) {
     if (argv.length === 3) {
-      // The old form may kill the connection it comes from.
+      // The old form, `CLIENT KILL ip:port`, may kill the caller's own connection.
       const killed = killMatching(context, ({ address }) => address === asCString(argv[2]!));
       return killed === 0 ? NO_SUCH_CLIENT : OK;
     }

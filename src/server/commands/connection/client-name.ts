@@ -11,7 +11,7 @@ const looksBehindZero = until('7.2');
 /** Only visible ASCII, so that a space always ends a field of CLIENT LIST. */
 const PRINTABLE = /^[!-~]*$/;
 
-/** Null if the name is valid. An empty name removes it. Some releases also check past a NUL byte. */
+/** Returns null for a valid name. An empty one is valid, and clears the name. Releases before 7.2 also check past a NUL byte. */
 export function clientNameError(version: RedisVersion, name: ByteString): ErrorReply | null {
   return PRINTABLE.test(looksBehindZero(version) ? name : asCString(name)) ? null : BAD_CLIENT_NAME;
 }

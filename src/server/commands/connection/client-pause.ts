@@ -1,4 +1,7 @@
-/** CLIENT PAUSE, UNPAUSE and UNBLOCK: holding clients back, and letting one go on. https://redis.io/docs/latest/commands/client-pause/ https://redis.io/docs/latest/commands/client-unblock/ */
+/**
+ * CLIENT PAUSE, UNPAUSE and UNBLOCK. https://redis.io/docs/latest/commands/client-pause/
+ * https://redis.io/docs/latest/commands/client-unblock/
+ */
 import { until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {
@@ -71,7 +74,7 @@ function pause({ node, nowMs }: CommandContext, argv: readonly ByteString[]): Re
   if (timeoutMs < 0) return TIMEOUT_NEGATIVE;
   const overflows = BigInt(timeoutMs) > MAX_INT64 - BigInt(nowMs);
   if (overflows && checksTimeouts(node.version)) return TIMEOUT_OUT_OF_RANGE;
-  // 0 is a point in time long ago, so it pauses nothing; nor does a sum that is let overflow.
+  // A timeout of 0, or one that overflows, gives a deadline in the past, so nothing is paused.
   if (node.slotMigrations?.family === 'redis') node.slotMigrations.onPause('client pause requested');
   node.pause.pause('client-command', mode, timeoutMs === 0 || overflows ? 0 : nowMs + Number(timeoutMs));
   return OK;
@@ -85,7 +88,7 @@ function unblock({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   if (id === null) return NOT_AN_INTEGER;
   const target = node.sessions.get(Number(id));
   const blocked = target?.blocked ?? null;
-  // A client that a pause holds back waits for nothing that could time out.
+  // A paused client, or one whose script is still running, has no wait that could time out, so it stays blocked.
   if (target === undefined || blocked === null || blocked.kind === 'pause' || blocked.kind === 'script')
     return 0;
   target.unblock(reason === 'error' ? UNBLOCKED_BY_CLIENT : blocked.onTimeout(), 'client-unblock');

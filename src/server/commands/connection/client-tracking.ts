@@ -1,4 +1,7 @@
-/** CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: what a client asked of client side caching (tracking.c). https://redis.io/docs/latest/commands/client-tracking/ */
+/**
+ * CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: client-side caching (tracking.c).
+ * https://redis.io/docs/latest/commands/client-tracking/
+ */
 import { since } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {

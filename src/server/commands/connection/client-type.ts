@@ -1,4 +1,4 @@
-/** The types of clients by which CLIENT LIST and CLIENT KILL choose (getClientType in networking.c). */
+/** The client types for the TYPE filter of CLIENT LIST and CLIENT KILL (getClientType in networking.c). */
 
 import type { RedisVersion } from '../../releases/releases.js';
 import { inValkey } from '../../releases/since.js';
@@ -31,7 +31,7 @@ export function isSubscriber({ subscriptions }: Session): boolean {
   return subscriptions !== null && subscriptions !== undefined;
 }
 
-/** Every session, and the link to our master, in the order in which they came. */
+/** Every session and the link to our master, oldest first. */
 export function allClientsOf({
   sessions,
   masterClient,

@@ -11,7 +11,7 @@ import { isSubscriber } from './client-type.js';
 
 const POINTER_BYTES = 8;
 
-/** The slack of the query buffer's allocation. */
+/** The bytes that the allocator adds to the query buffer, which `qbuf-free` includes. */
 const QUERY_ROUNDING = 18;
 
 /** The first descriptor a client gets in a server that has just started. */
@@ -24,16 +24,16 @@ const reportsLibrary = since('7.2');
 const reportsMore = since({ redis: '7.4', valkey: '8.0' });
 const reportsCapabilities = since({ valkey: '8.1' });
 const reportsThread = since({ redis: '8.0' });
-/** The transaction state is allocated even without a transaction. */
+/** Valkey 8.1 keeps the transaction state after MULTI or WATCH, so `multi` shows 0, not -1. */
 const keepsState = since({ valkey: '8.1' });
-/** Counts only the argument lengths of queued commands. */
+/** Since Redis 8.6, `multi-mem` counts only the argument lengths of queued commands. */
 const countsLengths = since({ redis: '8.6' });
 const reportsPipelines = since({ redis: '8.8.0' });
 const reportsTraffic = since({ redis: '8.2', valkey: '8.0' });
 
 const only = (isTold: boolean, field: Field): Field[] => (isTold ? [field] : []);
 
-/** @param argv the command that it runs now; empty = none. */
+/** @param argv the client's running command; empty if there is none. */
 export function describeClient(
   session: Session,
   version: RedisVersion,
@@ -140,12 +140,12 @@ export function flagsOf(session: Session): string {
   return flags === '' ? 'N' : flags;
 }
 
-/** As Redis counts: the difference of whole seconds. */
+/** Like Redis, truncates both times to seconds before subtracting. */
 function seconds(nowMs: number, sinceMs: number): number {
   return Math.floor(nowMs / 1000) - Math.floor(sinceMs / 1000);
 }
 
-/** Bytes of a request as clients write it. */
+/** The length of a request in RESP. */
 export function requestLength(argv: readonly ByteString[]): number {
   return requestLengthOfBulks(bulksOf(argv));
 }
@@ -157,7 +157,7 @@ export function requestLengthOfBulks(bulks: readonly { readonly length: number }
   return sum;
 }
 
-/** A sign, the number, and a line break. */
+/** The length of a RESP header: type byte, digits and CRLF. */
 function headerLength(count: number): number {
   let length = 4;
   for (let limit = 10; count >= limit; limit *= 10) length++;

@@ -20,7 +20,7 @@ import type { CommandContext } from '../context.js';
 import { describeModule } from '../server/modules.js';
 import { clientNameError } from './client-name.js';
 
-/** Each option is carried out as it is read; later releases check all of them, and log in before they set the name. */
+/** Before 7.2, HELLO applies each option as it reads it. Later releases check all first, and log in before setting the name. */
 const goesStepByStep = until('7.2');
 
 export const auth = {
@@ -39,7 +39,7 @@ export const auth = {
     if (argv.length === 2 && defaultUser.noPassword && !optionalPasswords.has(argv[1]!))
       return AUTH_WITHOUT_PASSWORD;
     const [userName, password] = argv.length === 2 ? [DEFAULT_USER, argv[1]!] : [argv[1]!, argv[2]!];
-    // Only a link inside this process is not intercepted.
+    // The internal user is only for links inside this process, which are the only ones that are not intercepted.
     if (userName === INTERNAL_USER && context.session.isIntercepted === false) {
       Object.assign(context.session, { user: null, authenticated: true });
       return OK;
@@ -74,7 +74,7 @@ const reportsZone = since({ valkey: '8.1' });
 
 interface HelloSteps {
   readonly steps: readonly HelloStep[];
-  /** The first argument that is no option, or a name that is none. */
+  /** The error for the first unknown option or invalid client name. */
   readonly refused: ErrorReply | null;
 }
 

@@ -1,4 +1,4 @@
-/** How the log names a client: Valkey leaves its name and its user out, unless hide-user-data-from-log says no. */
+/** How the log describes a client. Valkey redacts its name and user unless hide-user-data-from-log is off. */
 import type { Config } from '../../config/config.js';
 import { inValkey } from '../../releases/since.js';
 import type { Session } from '../session.js';

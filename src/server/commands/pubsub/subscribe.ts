@@ -1,4 +1,7 @@
-/** SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their opposites: a client listens to channels. Answered by one message for each name. https://redis.io/docs/latest/develop/interact/pubsub/ */
+/**
+ * SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their UNSUBSCRIBE forms. Each channel or pattern gets its own confirmation.
+ * https://redis.io/docs/latest/develop/interact/pubsub/
+ */
 import { since, until } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { notForDenyBlocking } from '../../resp/errors/index.js';
@@ -104,13 +107,13 @@ export const subscribeCommands = [
         until('7.2'),
         { complexity: 'O(N) where N is the number of clients already subscribed to a shard channel.' },
       ],
-      // Wherever their slots are.
+      // Since Redis 8.6, SUNSUBSCRIBE is not routed by slot.
       [since({ redis: '8.6' }), { channelPositions: () => [] }],
     ],
   },
 ] as const satisfies readonly Command[];
 
-/** The first word of the message that confirms a subscription, or its end after `un` and the like. */
+/** The first element of each confirmation message. */
 const CONFIRMATIONS = {
   channel: { subscribed: 'subscribe', unsubscribed: 'unsubscribe' },
   pattern: { subscribed: 'psubscribe', unsubscribed: 'punsubscribe' },
@@ -122,8 +125,8 @@ function subscribe(
   argv: readonly ByteString[],
   kind: SubscriptionKind,
 ): Reply {
-  // A client that needs one reply per command cannot subscribe. In MULTI that stays allowed for compatibility, except for
-  // SSUBSCRIBE.
+  // SSUBSCRIBE is refused in MULTI, where each command must have one reply. SUBSCRIBE and PSUBSCRIBE stay allowed for
+  // compatibility.
   if (kind === 'shard-channel' && session.transaction !== null)
     return notForDenyBlocking(command.fullName.toUpperCase());
   return new PushSequence(
@@ -156,7 +159,7 @@ function namesOf({ subscriptions }: Session, kind: SubscriptionKind): readonly B
   return [...(kind === 'channel' ? channels : kind === 'pattern' ? patterns : shardChannels)];
 }
 
-/** Channels and patterns are counted together, shard channels by themselves. */
+/** Builds a confirmation. Its count covers channels and patterns together, or shard channels alone. */
 function confirmation(
   { subscriptions }: Session,
   kind: SubscriptionKind,

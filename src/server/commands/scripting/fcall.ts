@@ -1,4 +1,4 @@
-/** FCALL and FCALL_RO: functions by their names (functions.c). https://redis.io/docs/latest/commands/fcall/ */
+/** FCALL and FCALL_RO: call a function by name (functions.c). https://redis.io/docs/latest/commands/fcall/ */
 
 import type { ByteString } from '../../resp/byte-string.js';
 import type { Reply } from '../../resp/reply.js';

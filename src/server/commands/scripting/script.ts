@@ -151,7 +151,7 @@ function flush({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   return OK;
 }
 
-/** There is no debugger here: a script runs as without. */
+/** SCRIPT DEBUG. There is no Lua debugger here, so YES and SYNC are refused. */
 function setDebugMode({ session }: CommandContext, argv: readonly ByteString[]): Reply {
   if ((session.queuedBytes ?? 0) > 0) return SCRIPT_DEBUG_IN_PIPELINE;
   const mode = wordAt(argv, 2);

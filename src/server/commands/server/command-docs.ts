@@ -8,7 +8,9 @@ import type { CommandFacts } from '../command-facts.js';
 import type { KnownCommand } from '../known-command.js';
 import { statusSet } from './command-info.js';
 
-/** Valkey 9.0 removed the deprecation of all other commands. */
+/**
+ * Since Valkey 9.0, only SENTINEL subcommands and commands with "slave" in their name can still be deprecated.
+ */
 const deprecatesOldWordsOnly = since({ valkey: '9.0' });
 const hasNoDisplayText = until('7.2');
 
@@ -61,12 +63,12 @@ export function documentCommand(command: KnownCommand, version: RedisVersion): R
   return new MapReply(docs);
 }
 
-/** As RESP maps, in the order in which Redis writes the fields (addReplyCommandArgList in server.c). */
+/** Describes arguments as RESP maps, in Redis's field order (addReplyCommandArgList in server.c). */
 function describeArguments(all: readonly ArgumentDoc[], version: RedisVersion): Reply[] {
   return all.map((each) => {
     const { name, type, displayText, keySpec, token, since, deprecatedSince, parts } = each;
     const fields: Reply[] = ['name', name, 'type', type];
-    // Groups have none.
+    // Blocks and choices have no display_text.
     if (!hasNoDisplayText(version) && parts.length === 0) fields.push('display_text', displayText);
     if (keySpec !== undefined) fields.push('key_spec_index', keySpec);
     if (token !== undefined) fields.push('token', token);

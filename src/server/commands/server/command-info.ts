@@ -8,7 +8,7 @@ import type { KnownCommand } from '../known-command.js';
 import { hasFlatTable } from '../table-before-70.js';
 import { flagsBefore70 } from './listed-before-70.js';
 
-/** In the order in which Redis prints them; the others are kept to itself. */
+/** The flags that Redis prints, in its order. The others are internal. */
 const PRINTED_FLAGS: readonly CommandFlag[] = [
   'write',
   'readonly',
@@ -32,7 +32,7 @@ const PRINTED_FLAGS: readonly CommandFlag[] = [
   'allow_busy',
 ];
 
-/** The slow log became one of the command logs. */
+/** Valkey 8.1 renamed this flag when it added COMMANDLOG. */
 const skipsLog = perRelease<string>('skip_slowlog', [since({ valkey: '8.1' }), 'skip_commandlog']);
 
 const PRINTED_KEY_FLAGS: readonly KeySpecFlag[] = [

@@ -151,7 +151,7 @@ function listed(table: KnownCommands): KnownCommand[] {
   return hasFlatTable(table.version) ? listedBefore70(table) : [...table.commands.values()];
 }
 
-/** @param name of a command, or of a subcommand as `config|get`. */
+/** @param name a command's name, or a subcommand's, such as `config|get`. */
 function lookUp(table: KnownCommands, name: ByteString): KnownCommand | null {
   if (hasFlatTable(table.version))
     return listed(table).find(({ fullName }) => fullName === toLowerAscii(name)) ?? null;
@@ -189,7 +189,7 @@ function listCommands({ node }: CommandContext, argv: readonly ByteString[]): Re
   return names;
 }
 
-/** Null: a syntax error. */
+/** Returns null on a syntax error. */
 function parseFilter(argv: readonly ByteString[]): ((each: KnownCommand) => boolean) | null {
   if (argv.length === 2) return () => true;
   if (argv.length !== 5 || toLowerAscii(asCString(argv[2]!)) !== 'filterby') return null;

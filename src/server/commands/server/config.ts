@@ -102,7 +102,7 @@ export const config = {
   subcommands,
 } as const satisfies Command;
 
-/** Names come in lower case, and the master only as `slaveof` unless the client asks for `replicaof`. */
+/** CONFIG GET before 7.0: names are in lower case, and `replicaof` is omitted if `slaveof` matches too. */
 function getBefore70({ node }: CommandContext, [, , pattern = '']: readonly ByteString[]): Reply {
   const found = node.config.get([pattern.toLowerCase()]);
   const hasOldName = found.some(([name]) => name === 'slaveof');

@@ -18,7 +18,7 @@ const FLUSH_HISTORY = [
   ['6.2.0', 'Modifier `SYNC`.'],
 ] as const;
 
-/** In Redis 8, a replica leaves out the keys of other shards' slots, and a master counts them. */
+/** Since Redis 8.4, a replica omits the keys of other shards' slots, while a master counts them. */
 function countKeys({ db, node: { cluster, keyspace, version } }: CommandContext): number {
   if (cluster?.state.myself.isReplica !== true || !hidesForeignKeys(version)) return db.visibleSize;
   cluster.hideForeignKeys();
@@ -88,7 +88,7 @@ function flush(context: CommandContext, argv: readonly ByteString[], dbIndex: nu
   keyspace.dirty += flushed;
   if (mode === 'async') stats.lazyFreed += flushed;
   if (dbIndex === null) context.node.persistence.rdb.onFlushAll();
-  // Also of an empty database: a replica might have keys that its master has not.
+  // Replicate even if nothing was deleted, because a replica may have keys that its master lacks.
   context.forcePropagation();
   return OK;
 }

@@ -1,4 +1,7 @@
-/** DEBUG: for tests of clients and of clusters; needs enable-debug-command. Its subcommands are no commands of their own. https://redis.io/docs/latest/commands/debug/ */
+/**
+ * DEBUG, which needs enable-debug-command. Its subcommands are not in the command table.
+ * https://redis.io/docs/latest/commands/debug/
+ */
 
 import type { RedisVersion } from '../../releases/releases.js';
 import { type ReleaseTrait, since, until } from '../../releases/since.js';
@@ -41,9 +44,9 @@ import {
 const countsAsBefore72 = until('7.2');
 
 interface DebugSubcommand {
-  /** Where it exists; absent: everywhere. */
+  /** The releases that have the subcommand; all if absent. */
   readonly holds?: ReleaseTrait;
-  /** With DEBUG and its own name; null = any number. */
+  /** The allowed argument counts, including DEBUG and the subcommand; null for any. */
   readonly counts: readonly number[] | null;
   readonly counts70?: readonly number[];
   readonly atLeast?: number;

@@ -1,4 +1,4 @@
-/** What HOTKEYS of Redis 8.6 counts while a collection runs: the use of each key. https://redis.io/docs/latest/commands/hotkeys/ */
+/** Collects per-key CPU time and traffic for HOTKEYS (Redis 8.6). https://redis.io/docs/latest/commands/hotkeys/ */
 import type { ByteString } from '../../resp/byte-string.js';
 import type { Random } from '../../time/random.js';
 
@@ -7,11 +7,11 @@ export interface HotKeysOptions {
   readonly countsNet: boolean;
   /** The number of keys to report. */
   readonly top: number;
-  /** 0 = until it is stopped. */
+  /** DURATION; 0 to run until HOTKEYS STOP. */
   readonly durationS: number;
   /** One command in this many is sampled. */
   readonly sampleRatio: number;
-  /** Null: all of them. */
+  /** The slots to track; null for all. */
   readonly slots: readonly number[] | null;
 }
 
@@ -20,7 +20,7 @@ export interface Use {
   bytes: number;
 }
 
-/** One command that ran. */
+/** The keys and cost of one executed command. */
 export interface UsedKeys extends Use {
   readonly keys: readonly ByteString[];
   readonly slot: number | null;
@@ -40,7 +40,7 @@ export class HotKeys {
     this.startedAtMs = nowMs;
   }
 
-  /** Since when it counts no more; null: it does. */
+  /** When the collection ended; null while it runs. */
   endedAtMs(nowMs: number): number | null {
     const { durationS } = this.options;
     const endMs = durationS === 0 ? Number.POSITIVE_INFINITY : this.startedAtMs + durationS * 1000;
@@ -73,7 +73,7 @@ export class HotKeys {
     }
   }
 
-  /** The keys with the most, in order. */
+  /** The top keys by time or bytes, highest first. */
   hottest(by: keyof Use): readonly (readonly [ByteString, number])[] {
     return [...this.#byKey]
       .map(([key, use]) => [key, use[by]] as const)

@@ -1,4 +1,4 @@
-/** The arguments of HOTKEYS START, in the order in which they are looked at. */
+/** Parses the arguments of HOTKEYS START, with errors in Redis's order. */
 import { SLOT_COUNT } from '../../cluster/constants.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { INVALID_OR_OUT_OF_RANGE_SLOT, SYNTAX_ERROR } from '../../resp/errors/index.js';
@@ -60,7 +60,7 @@ export function parseHotKeysOptions(
   return options;
 }
 
-/** @returns how many arguments it has. */
+/** @returns how many arguments follow the option's name. */
 function takeOption(
   options: Options,
   name: string,

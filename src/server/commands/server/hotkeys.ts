@@ -143,7 +143,7 @@ function describe(hotKeys: HotKeys, nowMs: number, { cluster }: CommandContext['
   ]);
 }
 
-/** One number for a slot alone. */
+/** Groups slots into ranges. A lone slot is a single number. */
 function rangesOf(slots: readonly number[] | null): Reply[] {
   if (slots === null) return [[0, SLOT_COUNT - 1]];
   const ranges: number[][] = [];

@@ -39,9 +39,9 @@ interface NamedSection {
   readonly name: string;
   readonly title: string;
   readonly text: SectionText;
-  /** Shown by `all` and when it is asked for, but not by a bare INFO. */
+  /** The section is shown by name or by INFO ALL, but not by default. */
   readonly onDemand?: true;
-  /** Not shown by `all` either, and known since that release. */
+  /** The section exists since the given release, and is shown only when asked for by name. */
   readonly byNameOnly?: Since;
   readonly since?: Since;
 }
@@ -117,10 +117,10 @@ function describeNode(context: CommandContext, asked: readonly ByteString[]): Re
   return new VerbatimReply('txt', all);
 }
 
-/** They follow the others, and neither a bare INFO nor `all` shows them. */
+/** The modules' sections. They come last, and neither plain INFO nor INFO ALL shows them. */
 function moduleSectionsFor(asked: readonly string[], { node }: CommandContext): NamedSection[] {
   const wantsAll = asked.includes('everything') || asked.includes('modules');
-  // The node's context cannot name this type, which refers back to it.
+  // NodeContext cannot use the type RedisModule, which refers back to it.
   const modules = node.commands.modules as readonly RedisModule[];
   return modules.flatMap(({ name: module, infoSections = {} }) =>
     Object.entries(infoSections)

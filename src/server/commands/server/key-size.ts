@@ -1,4 +1,4 @@
-/** The bytes that a key with its value takes in a server that uses jemalloc: what MEMORY USAGE answers (objectComputeSize in object.c). */
+/** MEMORY USAGE: estimates the bytes that a key and its value use with jemalloc (objectComputeSize in object.c). */
 
 import { arrayBytes } from '../../keyspace/memory-size.js';
 import {
@@ -34,14 +34,14 @@ const LISTPACKEX_BYTES = 24;
 const FIELD_EXPIRY_BYTES = 16;
 const LZF_HEADER_BYTES = 8;
 const SAMPLED_NODES = 5;
-/** streamCG, streamConsumer and streamNACK. */
+/** The sizes of Redis's structs streamCG, streamConsumer and streamNACK. */
 const STREAM_GROUP_BYTES = 40;
 const STREAM_CONSUMER_BYTES = 32;
 const PENDING_BYTES = 24;
 const STREAM_ID_BYTES = 16;
 const RADIX_NODE_BYTES = 4 + 30 * 8;
 
-/** In a cluster a key is also linked to the others of its slot. */
+/** In a cluster, the size includes the links to the other keys of the slot. */
 export function estimateKeySize(
   key: ByteString,
   value: StoredValue,
@@ -71,7 +71,7 @@ function valueBytes(value: StoredValue, version: RedisVersion): number {
   if (value.encoding !== 'hashtable') {
     let bytes = LISTPACK_FRAME_BYTES;
     for (const [field, fieldValue] of value.entries()) bytes += field.length + fieldValue.length + 4;
-    // A listpackex has a time for each field: eight bytes, or a zero.
+    // A listpackex stores an expiry for each field: eight bytes, or a zero without a TTL.
     if (value.encoding === 'listpackex') bytes += LISTPACKEX_BYTES + 2 * value.size + 8 * value.expiringCount;
     return OBJECT_BYTES + allocated(bytes);
   }
@@ -93,7 +93,7 @@ function setBytes(set: SetValue): number {
   return OBJECT_BYTES + DICT_BYTES + dictTableBytes(set.size) + bytes;
 }
 
-/** Of a quicklist the first nodes stand for all. */
+/** A quicklist's size is extrapolated from its first nodes. */
 function listBytes(list: ListValue): number {
   if (list.encoding === 'listpack') return OBJECT_BYTES + allocated(list.node(0).bytes);
   const samples = Math.min(list.nodeCount, SAMPLED_NODES);
@@ -133,7 +133,7 @@ function streamBytes(stream: StreamValue): number {
   let bytes = STREAM_BYTES + radixTreeBytes(nodes.map((node) => node.masterId));
   const sampled = nodes.slice(0, SAMPLED_NODES).map((node, index) => nodeBytes(node, index === last));
   const sum = sampled.reduce((total, each) => total + each, 0);
-  // The first nodes stand for all but the last one.
+  // Extrapolate from the first nodes, but measure the last one.
   bytes +=
     nodes.length <= sampled.length
       ? sum
@@ -147,12 +147,12 @@ function streamBytes(stream: StreamValue): number {
   return bytes;
 }
 
-/** The node that grows has room for more. */
+/** The last node is preallocated, so it may be larger than its content. */
 function nodeBytes(node: StreamNode, isLast: boolean): number {
   return allocated(isLast ? Math.max(node.bytes, STREAM_NODE_ROOM) : node.bytes);
 }
 
-/** As Redis guesses it. */
+/** Redis's own estimate of a radix tree's size. */
 function radixTreeBytes(ids: readonly StreamId[]): number {
   return STREAM_ID_BYTES * ids.length + radixTreeNodes(ids, STREAM_ID_BYTES) * RADIX_NODE_BYTES;
 }

@@ -1,9 +1,9 @@
-/** LATENCY GRAPH and DOCTOR: the samples of latency events as a picture and in words (sparkline.c, createLatencyReport in latency.c). */
+/** The text of LATENCY GRAPH and DOCTOR (sparkline.c, createLatencyReport in latency.c). */
 import type { LatencyEvents, LatencySample } from '../context.js';
 
 const COLUMNS = 80;
 const ROWS = 4;
-/** What a column ends with, by how much of its row is filled. */
+/** The top character of a column, by how full that row is. */
 const LEVELS = ['_', 'o', '#'];
 
 export function latencyGraph(events: LatencyEvents, name: string, nowMs: number): string {

@@ -1,4 +1,7 @@
-/** LATENCY: what held up the node, and how long commands took. On a clock that stands while a command runs, only what sleeps on purpose takes any time. https://redis.io/docs/latest/commands/latency-histogram/ */
+/**
+ * LATENCY: latency spikes and command durations. The clock stands still during a command, so only deliberate delays such as DEBUG
+ * SLEEP take time. https://redis.io/docs/latest/commands/latency-histogram/
+ */
 import { since, until } from '../../releases/since.js';
 import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { noLatencySamples } from '../../resp/errors/index.js';
@@ -139,7 +142,7 @@ function histogram({ node }: CommandContext, argv: readonly ByteString[]): Reply
   return new MapReply(reply);
 }
 
-/** A container stands for its subcommands. */
+/** Resolves command names. A container command expands to its subcommands. */
 function namesIn(asked: readonly ByteString[], node: CommandContext['node']): string[] {
   return asked.flatMap((name) => {
     const [container = '', subcommand] = toLowerAscii(name).split('|');

@@ -9,7 +9,7 @@ const FLAGS =
     ' ',
   );
 
-/** The commands with the flags that later became tips. */
+/** The commands that have the flags `random` and `sort_for_script`, which later became tips. */
 const FLAGGED: Readonly<Record<string, RegExp>> = {
   random:
     /^(client|cluster|command|dump|hgetall|hrandfield|info|lastsave|memory|migrate|object|p?ttl|pubsub|randomkey|[hsz]?scan|slowlog|spop|[sz]randmember|time|x(ack|add|autoclaim|claim|info|pending|trim))$/,
@@ -25,7 +25,7 @@ export function flagsBefore70({ fullName, flags }: KnownCommand, isMovable: bool
   );
 }
 
-/** QUIT is not in the table. The first words of an HTTP request are, although they only close the connection. */
+/** Redis 6.2 omits QUIT, but lists POST and Host:, which only close the connection of an HTTP request. */
 export function listedBefore70({ commands, version }: KnownCommands): KnownCommand[] {
   const facts = {
     summary: '',

@@ -1,4 +1,6 @@
-/** Whether a client is on the same machine: for what the value `local` of an enable- directive allows (connIsLocal). */
+/**
+ * Whether a client is on the same machine, for the value `local` of enable-debug-command and the like (connIsLocal).
+ */
 import type { Session } from '../session.js';
 
 export function isLocalSession({ address }: Session): boolean {

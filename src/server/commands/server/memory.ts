@@ -1,4 +1,4 @@
-/** MEMORY: what keys and the node would take in a server written in C. https://redis.io/docs/latest/commands/memory-usage/ */
+/** MEMORY: estimates of what a real server would use. https://redis.io/docs/latest/commands/memory-usage/ */
 import { isSince, type Since, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../resp/errors/index.js';

@@ -12,7 +12,7 @@ export const monitor = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
   run({ node, session }) {
     if (session.transaction !== null) return MONITOR_MAY_NOT_BLOCK;
-    // A replica, or a connection that is a monitor already, is not even answered.
+    // A replica or an existing monitor gets no reply.
     if (session.isReplica || session.isMonitor) return NO_REPLY;
     node.monitors.add(session);
     return OK;

@@ -12,15 +12,15 @@ import { type Reply, VerbatimReply } from '../../resp/reply.js';
 import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 
-/** TIME advances within a script. */
+/** Before 7.2, TIME advances within a script. */
 const reportsTimeInScripts = until('7.2');
 
 const US_PER_SECOND = 1_000_000;
 
-/** The last line of each picture. */
+/** The version line that ends the output of LOLWUT. */
 const LINE_OF_REDIS = 'Redis ver. ';
 const versionLine = perRelease(LINE_OF_REDIS, [since({ valkey: '9.0' }), 'Valkey ver.']);
-/** The word for a picture, and whether there is one. */
+/** The arguments of LOLWUT VERSION ('' for none) for which Valkey 9 prints a space before the version number. */
 const PICTURES = ['', '5', '6', '9'];
 
 export const processCommands = [
@@ -98,7 +98,7 @@ function shutdown({ node, session }: CommandContext, argv: readonly ByteString[]
   if (modifiers.has('failover') && node.cluster === null) return SHUTDOWN_FAILOVER_WITHOUT_CLUSTER;
   if (aborts) return node.shutdown.abort();
   if (!modifiers.has('now') && session.transaction !== null) return SHUTDOWN_MAY_NOT_BLOCK;
-  // While a script runs nothing is saved.
+  // Nothing can be saved while a script is busy, so NOSAVE is required.
   const busy = node.scripting?.busyError ?? null;
   if (busy !== null && !modifiers.has('nosave')) return busy;
   return node.shutdown.request([...modifiers], session);

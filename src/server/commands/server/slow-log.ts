@@ -1,14 +1,17 @@
-/** The commands that took longest, and those with large requests or replies: what SLOWLOG and COMMANDLOG show. Dispatch adds to it (slowlog.c). https://redis.io/docs/latest/commands/slowlog/ */
+/**
+ * The log behind SLOWLOG and COMMANDLOG: slow commands, large requests or large replies. Dispatch adds to it (slowlog.c).
+ * https://redis.io/docs/latest/commands/slowlog/
+ */
 import { type ByteString, clipped, detached } from '../../resp/byte-string.js';
 import { bulkAt } from '../../resp/long-bytes.js';
 
 export interface SlowLogEntry {
-  /** Rises by one with each entry of the node, also over a reset. */
+  /** Increases with each entry, and continues after a reset. */
   readonly id: number;
   readonly atMs: number;
-  /** Microseconds that it took; bytes in the logs of large requests and replies. */
+  /** The duration in microseconds, or the size in bytes for large requests and replies. */
   readonly value: number;
-  /** Cut to what is kept of it. */
+  /** The arguments, truncated in number and length. */
   readonly argv: readonly ByteString[];
   /** `ip:port` and name of the client. */
   readonly address: string;

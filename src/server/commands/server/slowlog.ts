@@ -95,7 +95,7 @@ function getEntries({ node }: CommandContext, argv: readonly ByteString[]): Repl
   return describeEntries(node.slowLog, Number(asked));
 }
 
-/** @param count -1: all. */
+/** @param count -1 for all entries. */
 export function describeEntries(log: SlowLog | undefined, count: number): Reply {
   const entries = log?.newest(count === -1 ? Number.POSITIVE_INFINITY : count) ?? [];
   return entries.map(({ id, atMs, value, argv, address, clientName }) => [

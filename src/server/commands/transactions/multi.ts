@@ -18,7 +18,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import type { QueuedCommand } from '../session.js';
 
-/** The keys of a queued command are not looked at again when EXEC comes. */
+/** Since Redis 8.4, EXEC does not check the key permissions of queued commands again. */
 const looksAtKeysOnce = since({ redis: '8.4.0' });
 
 export const multi = {
@@ -86,11 +86,11 @@ function runQueue(context: CommandContext, argv: readonly ByteString[]): Reply {
   }
   // The transaction's own changes must not trigger its WATCH.
   node.keyspace.unwatchAll(session);
-  // The session stays in MULTI while its queue runs: a blocking command sees by that that it may not block.
+  // The session stays in MULTI while the queue runs, so blocking commands know not to block.
   return runFrom(context, argv, transaction.queue, []);
 }
 
-/** Runs what is queued behind the commands whose replies are there. */
+/** Runs the rest of the queue, after the commands whose replies are in `before`. */
 function runFrom(
   context: CommandContext,
   argv: readonly ByteString[],
@@ -102,12 +102,12 @@ function runFrom(
   while (replies.length < queue.length) {
     const { protocol, blocked } = session;
     const reply = runQueued(context, queue[replies.length] as QueuedCommand, argv);
-    // A script that takes long: the rest follows it.
+    // A slow script has yielded. The rest of the queue runs when it finishes.
     if (reply === NO_REPLY && session.blocked?.kind === 'script' && session.blocked !== blocked) {
       session.blocked.proceed = (late) => runFrom(context, argv, queue, [...replies, late]);
       return NO_REPLY;
     }
-    // HELLO answers in the protocol that it asks for; what came before it has been written in the other one.
+    // HELLO changed the protocol, so the earlier replies are encoded in the old one.
     if (session.protocol !== protocol)
       replies = replies.map((earlier) => written(earlier, protocol, node.version));
     replies.push(reply);
@@ -116,7 +116,7 @@ function runFrom(
   return replies;
 }
 
-/** Permissions may have changed since the command was queued. */
+/** Runs a queued command after checking its ACL permissions again, as they may have changed since it was queued. */
 function runQueued(context: CommandContext, queued: QueuedCommand, sent: readonly ByteString[]): Reply {
   const { node, session } = context;
   const { command, argv } = queued;

@@ -18,7 +18,7 @@ export const watch = {
   run({ node, session }, argv) {
     if (session.transaction !== null) return WATCH_INSIDE_MULTI;
     session.hasUsedTransactions = true;
-    // A key that was watched before has changed: EXEC fails whatever else is watched.
+    // A watched key has already changed, so EXEC will fail and further watches are pointless.
     if (session.watchedKeyChanged) return OK;
     for (const key of argv.slice(1)) node.keyspace.watch(session, session.dbIndex, key);
     return OK;

@@ -38,7 +38,7 @@ function peakResetMs(value: ByteString): number | null {
   return word === 'reset' ? DEFAULT_PEAK_RESET_MS : parseSafeInteger(value);
 }
 
-/** Clients that may be closed when clients take too much memory, by what they take. */
+/** DEBUG CLIENT-EVICTION: the evictable clients, in buckets by memory use. */
 export function describeClientEviction({ node }: CommandContext): Reply {
   const { clientBuckets } = node.memory;
   if (clientBuckets === null) return CLIENT_EVICTION_IS_OFF;

@@ -1,4 +1,4 @@
-/** What DEBUG of Valkey turns on and off in the cluster, each by a number in its last argument. */
+/** Valkey's DEBUG switches for the cluster. A non-zero last argument turns one on. */
 
 import type { ByteString } from '../../../resp/byte-string.js';
 import { unknownSubcommandOrArity } from '../../../resp/errors/index.js';

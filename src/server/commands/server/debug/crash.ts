@@ -1,4 +1,4 @@
-/** DEBUG SEGFAULT, PANIC, OOM and ASSERT: the process ends as by the signal that ends a real one, with the log of that. */
+/** DEBUG SEGFAULT, PANIC, OOM and ASSERT: crash the node with a real server's exit code and crash log. */
 import { releaseOf, wordsOf } from '../../../releases/releases.js';
 import { asCString, type ByteString, toLowerAscii } from '../../../resp/byte-string.js';
 import { NO_REPLY, type Reply } from '../../../resp/reply.js';

@@ -1,4 +1,4 @@
-/** DEBUG OBJECT, SDSLEN, POPULATE, DIGEST and DIGEST-VALUE: looking into the data, and making some. */
+/** DEBUG OBJECT, SDSLEN, POPULATE, DIGEST and DIGEST-VALUE: inspect and generate data. */
 import { ListValue } from '../../../keyspace/values/list-value.js';
 import { encodingOfValue, isStringValue, type StoredValue } from '../../../keyspace/values/stored-value.js';
 import { textValue } from '../../../keyspace/values/string-value.js';
@@ -12,9 +12,9 @@ import type { CommandContext } from '../../context.js';
 import { rdbVersionOf } from '../../generic/dump.js';
 import { digestOfDataset, digestOfValue } from './digest.js';
 
-/** Around the value in a dump payload: its type before, version and checksum after. */
+/** The bytes that a DUMP payload adds to a value: type, RDB version and checksum. */
 const PAYLOAD_FRAME_BYTES = 11;
-/** A C server prints where in memory the value is. */
+/** A placeholder for the value's memory address. */
 const SOME_ADDRESS = '0x7f0000000000';
 const LRU_CLOCK_RANGE = 2 ** 24;
 
@@ -31,7 +31,7 @@ export function describeObject({ node, db, nowMs }: CommandContext, argv: readon
   );
 }
 
-/** What DEBUG OBJECT tells of the nodes of a quicklist. */
+/** The `ql_*` fields of DEBUG OBJECT for a quicklist. */
 function nodesOf(value: StoredValue): string {
   if (!(value instanceof ListValue) || value.encoding !== 'quicklist') return '';
   let bytes = 0;
@@ -40,7 +40,7 @@ function nodesOf(value: StoredValue): string {
   return ` ql_nodes:${value.nodeCount} ql_avg_node:${average} ql_listpack_max:${value.fill} ql_compressed:${value.compressDepth > 0 ? 1 : 0} ql_uncompressed_size:${bytes}`;
 }
 
-/** Sizes of the texts of key and value; nothing is kept in reserve here. */
+/** DEBUG SDSLEN: the sizes of key and value. Spare capacity is always 0 here. */
 export function describeText({ db }: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[2]!;
   const value = db.peekStored(key);

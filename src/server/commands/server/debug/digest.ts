@@ -1,4 +1,4 @@
-/** DEBUG DIGEST and DIGEST-VALUE: a signature of the data that is the same wherever the data is the same (xorObjectDigest in debug.c). */
+/** DEBUG DIGEST and DIGEST-VALUE: a hash that is equal for equal data on any server (xorObjectDigest in debug.c). */
 
 import type { Database } from '../../../keyspace/database.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
@@ -27,13 +27,13 @@ const SCORE_DIGITS = 17;
 export class Digest {
   #bytes: Uint8Array = new Uint8Array(DIGEST_BYTES);
 
-  /** For members whose order does not count. */
+  /** Adds data whose order does not matter. */
   xor(data: Uint8Array | Digest): void {
     const hash = sha1(data instanceof Digest ? data.#bytes : data);
     for (let index = 0; index < DIGEST_BYTES; index++) this.#bytes[index]! ^= hash[index]!;
   }
 
-  /** For data whose order counts: what came before is hashed once more. */
+  /** Adds data whose order matters, by hashing the digest again. */
   mix(data: Uint8Array): void {
     this.xor(data);
     this.#bytes = sha1(this.#bytes);
@@ -120,7 +120,7 @@ const VALUE_DIGESTS: Readonly<Record<ValueType, ValueDigest>> = {
     typeNumber: 7,
     add(digest, value) {
       if (typeof value === 'string' || value.type !== 'array') return;
-      // Redis hashes every empty position, which never ends for a very sparse array.
+      // Redis hashes every empty position, which takes forever for a very sparse array. Then we hash the indexes instead.
       const hashesGaps = Number(value.end) - value.size <= MAX_HASHED_GAPS;
       let next = 0n;
       for (const [index, element] of value.entries()) {
@@ -148,7 +148,10 @@ const VALUE_DIGESTS: Readonly<Record<ValueType, ValueDigest>> = {
 const FIELD_HAS_EXPIRY = byteStringToBytes('!!hexpire!!');
 const HAS_EXPIRY = byteStringToBytes('!!expire!!');
 
-/** Digest of the value of a key, expired or not; all zero when there is none. @param style how scores count. */
+/**
+ * The digest of a key's value, expired or not; all zeros if it is missing.
+ * @param style the release, which decides how scores and field TTLs are hashed.
+ */
 export function digestOfValue(database: Database, key: ByteString, style: RedisVersion): Digest {
   const digest = new Digest();
   const value = database.peekStored(key);

@@ -6,7 +6,7 @@ import type { Reply } from '../../../resp/reply.js';
 import type { CommandContext } from '../../context.js';
 import { helpReply } from '../../help.js';
 
-/** Accepted, for suites that turn them. */
+/** Switches that have no effect here, but that test suites set. */
 const SWITCHES = [
   ['DICT-RESIZING', since({ redis: '7.4.0', valkey: '8.0.0' })],
   ['CLIENT-ENFORCE-REPLY-LIST', since({ valkey: '8.1.0' })],

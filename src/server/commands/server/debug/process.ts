@@ -1,4 +1,4 @@
-/** DEBUG SEGFAULT, PANIC, RESTART, SLEEP and other things done to the whole process, and the switches for tests. */
+/** DEBUG RESTART, SLEEP and other subcommands that affect the whole process, and the switches for tests. */
 
 import { freeLink } from '../../../cluster/bus/links.js';
 import { parseMemory } from '../../../config/c-numbers.js';
@@ -27,7 +27,7 @@ export function restart({ node }: CommandContext, argv: readonly ByteString[]): 
   return NO_REPLY;
 }
 
-/** The seconds may have decimals; what is no number counts as 0. */
+/** DEBUG SLEEP. The seconds may be fractional; a non-number counts as 0. */
 export function sleep({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   const seconds = Number.parseFloat(asCString(argv[2]!));
   if (seconds > 0) node.freeze(seconds * 1000);
@@ -39,7 +39,7 @@ export function log({ node }: CommandContext, argv: readonly ByteString[]): Repl
   return OK;
 }
 
-/** Whatever text, sent as an error. */
+/** DEBUG ERROR: replies with the argument as an error. */
 export function error(_context: CommandContext, argv: readonly ByteString[]): Reply {
   return new ErrorReply(argv[2]!);
 }
@@ -70,7 +70,7 @@ export function allowAllInScripts({ node }: CommandContext, argv: readonly ByteS
   return OK;
 }
 
-/** Puts a command into the replication stream that was not run here. */
+/** DEBUG REPLICATE: replicates a command without running it here. */
 export function replicate({ node }: CommandContext, argv: readonly ByteString[]): Reply {
   node.replication.propagate(-1, argv.slice(2));
   return OK;
@@ -104,7 +104,7 @@ export function killClusterLink({ node, session }: CommandContext, argv: readonl
   return OK;
 }
 
-/** A megabyte under 4 GB. */
+/** 4 GB minus 1 MB. */
 const MAX_PACKED_THRESHOLD = 2n ** 32n - 2n ** 20n;
 
 export function setPackedThreshold({ node }: CommandContext, argv: readonly ByteString[]): Reply {
@@ -114,12 +114,12 @@ export function setPackedThreshold({ node }: CommandContext, argv: readonly Byte
   return OK;
 }
 
-/** For switches of things that do not exist here. */
+/** Replies OK for switches that have no effect here. */
 export function accept(): Reply {
   return OK;
 }
 
-/** As atoi reads it. */
+/** Parses the argument like atoi. */
 export function isNonZero(argument: ByteString): boolean {
   return (Number.parseInt(asCString(argument), 10) || 0) !== 0;
 }

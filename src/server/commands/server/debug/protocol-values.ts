@@ -41,7 +41,7 @@ export function protocolValue({ session }: CommandContext, argv: readonly ByteSt
       );
     case 'push':
       if (session.protocol === 2) return RESP2_NOT_SUPPORTED;
-      // A push is no reply, so one comes after it.
+      // A push does not count as a reply, so a real reply follows.
       session.send(new PushReply(['server-cpu-usage', 42]));
       return 'Some real reply following the push reply';
     case 'verbatim':

@@ -1,4 +1,7 @@
-/** DEBUG HTSTATS, HTSTATS-KEY, LISTPACK, QUICKLIST and STRUCTSIZE: how a C server would hold the data. */
+/**
+ * DEBUG HTSTATS, HTSTATS-KEY, LISTPACK, QUICKLIST and STRUCTSIZE: imitate the reports of a real server on its
+ * data structures.
+ */
 
 import { SetValue } from '../../../keyspace/values/set-value.js';
 import { SortedSetValue } from '../../../keyspace/values/sorted-set-value.js';
@@ -26,7 +29,7 @@ const hasBuckets = since({ valkey: '8.1.0' });
 const reportsRehashing = since({ valkey: '9.1.0' });
 const ENTRIES_OF_BUCKET = 7;
 
-/** Longer chains are not reported. */
+/** The chain length distribution omits chains of this length or longer. */
 const LONGEST_CHAIN = 49;
 
 export function structSizes(): Reply {
@@ -63,7 +66,7 @@ export function describeTableOfKey({ node, db }: CommandContext, argv: readonly 
   return NO_HASH_TABLE;
 }
 
-/** The structure itself is printed by a C server; there is none here. */
+/** A real server prints the structure to stdout. Here only the reply is imitated. */
 export function describeListpack({ db }: CommandContext, argv: readonly ByteString[]): Reply {
   const value = db.peek(argv[2]!);
   if (value === undefined) return NO_SUCH_KEY;
@@ -82,7 +85,7 @@ function wantsChains(version: RedisVersion, argv: readonly ByteString[]): boolea
   return alwaysTellsChains(version) || (argv.length >= 4 && toLowerAscii(asCString(argv[3]!)) === 'full');
 }
 
-/** As dictGetStats words it; a table is never in the middle of rehashing. */
+/** Formats the statistics like dictGetStats. Tables here are never rehashing. */
 function describeTable(
   version: RedisVersion,
   size: number,
@@ -135,7 +138,7 @@ function describeChains(size: number, slots: number, keys: Iterable<ByteString>)
   ];
 }
 
-/** FNV-1a: any good hash makes chains as long as those of a C server. */
+/** FNV-1a. Any good hash gives chain lengths like a real server's. */
 function hashOf(key: ByteString): number {
   let hash = 0x811c9dc5;
   for (let index = 0; index < key.length; index++) hash = Math.imul(hash ^ key.charCodeAt(index), 0x01000193);

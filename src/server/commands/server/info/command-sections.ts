@@ -55,7 +55,7 @@ export function latencyStatsSection({ node }: CommandContext): InfoLines {
   return lines;
 }
 
-/** Chars that separate the parts of a line do not occur in names (getSafeInfoString in server.c). */
+/** Replaces the characters that are separators in INFO (getSafeInfoString in server.c). */
 function safeName(name: string): string {
   return name.replace(/[#:\n\r]/g, '_');
 }

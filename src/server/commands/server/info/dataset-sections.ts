@@ -25,7 +25,7 @@ export function clusterSection({ node }: CommandContext): InfoLines {
   return [['cluster_enabled', node.cluster === null ? 0 : 1]];
 }
 
-/** As CLUSTER INFO. */
+/** The same fields as CLUSTER INFO. */
 export function clusterInfoSection({ node }: CommandContext): InfoLines {
   if (node.cluster === null) return [];
   const lines = describeInfo(node.cluster.state)

@@ -22,7 +22,7 @@ function distributionOf({ index, keySizes }: Database): InfoLines {
   });
 }
 
-/** Such as "512", "1K" or "2M". */
+/** Formats a size like "512", "1K" or "2M". */
 function withUnit(size: number): string {
   if (size < 1024) return String(size);
   const power = Math.floor(Math.log2(size) / 10);

@@ -1,13 +1,13 @@
 /** INFO memory: estimates of what a real server with this data would use. */
 import { type Field, type FieldTable, humanBytes, type InfoSource } from './section.js';
 
-/** What a key takes in the table of keys beside its name. */
+/** The overhead of a key in the main hash table, without its name. */
 const KEY_ENTRY_BYTES = 40;
-/** Of the interpreter of scripts, before the first one. */
+/** The memory of the Lua interpreter before any script has run. */
 const LUA_BYTES = 31_744;
 const SYSTEM_BYTES = 16 * 1024 ** 3;
 
-/** In bytes. */
+/** The figures of INFO memory, in bytes. */
 interface MemoryUse extends InfoSource {
   readonly used: number;
   readonly peak: number;

@@ -1,4 +1,4 @@
-/** INFO persistence: loading, RDB and AOF. The child that saves is modelled, and what is copied on write. */
+/** INFO persistence: loading, RDB and AOF. The forked child and its copy-on-write memory are simulated. */
 import type { CommandContext } from '../../context.js';
 import type { FieldTable, InfoLines } from './section.js';
 
@@ -44,7 +44,7 @@ function savedPercent({ child }: Persistence): number {
   return keys === 0 ? 0 : (child.savedKeys / keys) * 100;
 }
 
-/** -1 if no such child runs. */
+/** How many seconds the RDB or AOF child has been running; -1 if there is none. */
 function runningSeconds({ child }: Persistence, kind: 'rdb' | 'aof', nowMs: number): number {
   return child.running !== null && child.isRunning(kind)
     ? seconds(nowMs) - seconds(child.running.startedAtMs)
@@ -70,7 +70,8 @@ function loadingLines({ lastLoad, loadDurationMs, loadElapsedMs: elapsedMs }: Pe
   const part = loadDurationMs === 0 ? 1 : Math.min(1, elapsedMs / loadDurationMs);
   const loaded = Math.floor(lastLoad.bytes * part);
   const elapsedS = seconds(lastLoad.startedAtMs + elapsedMs) - seconds(lastLoad.startedAtMs);
-  // Loading that only takes time has no bytes to estimate from. Clients such as ioredis wait for this long.
+  // A simulated loading delay has no bytes, so the ETA comes from the time. Clients such as ioredis wait for
+  // the ETA.
   const left =
     lastLoad.bytes === 0 && part > 0 ? (1 - part) / part : (lastLoad.bytes - loaded) / (loaded + 1);
   const etaS = elapsedS === 0 ? 1 : Math.floor(elapsedS * left);

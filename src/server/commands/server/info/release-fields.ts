@@ -7,7 +7,7 @@ import type { Field, InfoLines, InfoSource } from './section.js';
 
 interface AddedField {
   readonly name: string;
-  /** The line behind which it comes, or the one before which it does. */
+  /** The field that this one follows, or precedes. */
   readonly after?: string;
   readonly before?: string;
   readonly since: Since;
@@ -16,7 +16,7 @@ interface AddedField {
 
 const AFTER_72 = { redis: '7.4.0', valkey: '8.0.0' };
 
-/** In the order of the lines. */
+/** The added fields. Those at the same position are printed in this order. */
 const ADDED: readonly AddedField[] = [
   ...fieldsOf88('clients_in_timeout_table', {
     active_clients: ({ node, nowMs }) =>
@@ -211,7 +211,9 @@ const FIELD_OF_70 =
 
 type AddedLine = readonly [name: string, value: AddedField['value']];
 
-/** The fields that the release has. */
+/**
+ * Adjusts a section's fields to the release: adds the newer ones or, before 7.0, removes those that it lacks.
+ */
 export function withReleaseFields<Own extends Field<never>>(
   fields: readonly Own[],
   version: RedisVersion,
@@ -237,7 +239,7 @@ export function withReleaseFields<Own extends Field<never>>(
 
 const known = new Map<RedisVersion, ReadonlyMap<string | undefined, readonly AddedField[]>>();
 
-/** By the name of the field that they stand before or after. */
+/** The release's added fields, by the name of the field that they precede or follow. */
 function addedIn(version: RedisVersion): ReadonlyMap<string | undefined, readonly AddedField[]> {
   let added = known.get(version);
   if (added === undefined) {

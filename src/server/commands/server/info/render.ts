@@ -7,7 +7,7 @@ import type { Field, FieldTable, InfoLines, InfoSection, InfoSource } from './se
 /** The lines of a section, without its title. */
 export type SectionText = (context: CommandContext) => string;
 
-/** Text with gaps: `texts` has one more item than `values`, which go between them. */
+/** A text template. `values` go between the `texts`, so `texts` has one more item. */
 interface Template<Source> {
   readonly texts: readonly string[];
   readonly values: readonly ((source: Source) => string | number)[];

@@ -1,8 +1,8 @@
-/** What a section of INFO is. https://redis.io/docs/latest/commands/info/ */
+/** The types of INFO sections and fields. https://redis.io/docs/latest/commands/info/ */
 import type { RedisVersion } from '../../../releases/releases.js';
 import type { CommandContext } from '../../context.js';
 
-/** Lines in their order. A name may come twice. */
+/** The lines of a section, in order. A name may occur twice. */
 export type InfoLines = readonly (readonly [name: string, value: string | number])[];
 
 /** A section whose lines depend on the state of the node. */
@@ -13,17 +13,17 @@ export type InfoSource = Pick<CommandContext, 'node' | 'nowMs'>;
 
 type FieldValue<Source> = string | number | ((source: Source) => string | number);
 
-/** A line, or a function that gives lines which are not always there. */
+/** One INFO line, or a function that returns conditional lines. */
 export type Field<Source = InfoSource> =
   | readonly [name: string, value: FieldValue<Source>]
   | ((source: Source) => InfoLines);
 
-/** A long section with the same lines each time. Its names and constants are joined once for each release. */
+/** A section with a fixed list of fields. Its constant text is built once per release. */
 export type FieldTable<Source = InfoSource> = (version: RedisVersion) => readonly Field<Source>[];
 
 const UNITS = ['K', 'M', 'G', 'T', 'P'];
 
-/** `967.13K`, `12B` (bytesToHuman in server.c). */
+/** Formats bytes like `967.13K` or `12B` (bytesToHuman in server.c). */
 export function humanBytes(bytes: number): string {
   if (bytes < 1024) return `${bytes}B`;
   let amount = bytes / 1024;

@@ -9,7 +9,7 @@ const reportsAwaitedKeys = since('7.2');
 const SECONDS_PER_DAY = 86400;
 /** The clock of the LRU counts seconds and has 24 bits. */
 const LRU_CLOCK_RANGE = 2 ** 24;
-/** The same for every build from a released source. */
+/** The build fields, as constants for a released build. */
 const BUILD_LINES: InfoLines = [
   ['redis_git_sha1', '00000000'],
   ['redis_git_dirty', 0],
@@ -103,7 +103,7 @@ export function countClients({ node, nowMs }: InfoSource): ClientCounts {
 
 export const clientsFields: FieldTable<ClientCounts> = (version) => [
   ['connected_clients', ({ connected }) => connected],
-  // A link to and a link from each of the others.
+  // One inbound and one outbound bus link per other node.
   ['cluster_connections', ({ node }) => ((node.cluster?.state.nodes.size ?? 1) - 1) * 2],
   ['maxclients', ({ node }) => node.config.values.maxclients],
   ['client_recent_max_input_buffer', ({ node }) => node.memory.recentClientBuffers.input],
