@@ -1,3 +1,5 @@
+/** AROP: aggregates a range of an array. */
+
 import { storedDouble } from '../../rdb/codecs/array-codec.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/array.js';

@@ -1,3 +1,5 @@
+/** ARGREP: searches an array by string, glob or regular expression. */
+
 import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/array.js';
 import { SYNTAX_ERROR } from '../../resp/errors/index.js';
@@ -45,7 +47,7 @@ function runArgrep(context: CommandContext, argv: readonly ByteString[]): Reply 
   return found;
 }
 
-/** Null stands for the last index of the array. */
+/** Parses an index, `-` or `+`. Returns null for `+`, the array's last index. */
 function parseBound(text: ByteString): bigint | null | ErrorReply {
   if (text === '+') return null;
   return text === '-' ? 0n : parseIndex(text);

@@ -29,7 +29,7 @@ export function parseLimit(text: ByteString): number | ErrorReply {
   return limit > 0 ? Number(limit) : errors.LIMIT_NOT_POSITIVE;
 }
 
-/** RESP integers are signed, so the upper half of the indexes goes as big numbers. */
+/** RESP integers are signed, so indexes above INT64_MAX are sent as big numbers. */
 export function indexReply(index: bigint): Reply {
   if (index <= Number.MAX_SAFE_INTEGER) return Number(index);
   return index <= INT64_MAX ? index : new BigNumberReply(String(index));

@@ -9,7 +9,7 @@ import { wordAt } from '../word-at.js';
 import { ARRAY_READ, arrayForRead } from './array-lookup.js';
 import { indexReply } from './indexes.js';
 
-/** With higher slice numbers the directory has two levels. */
+/** From this slice number on, the directory has two levels. */
 const SLICES_PER_DIRECTORY = 2048n;
 
 interface Slice {

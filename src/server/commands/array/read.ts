@@ -1,3 +1,5 @@
+/** Commands that read arrays: ARGET, ARMGET, ARGETRANGE, ARSCAN, ARCOUNT, ARLEN. */
+
 import type { ByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/array.js';
 import { SYNTAX_ERROR, wrongArity } from '../../resp/errors/index.js';

@@ -57,7 +57,7 @@ export function parseFieldOperations(
   return operations;
 }
 
-/** `i` or `u` with the number of bits: up to i64 and u63. */
+/** Parses a field type such as `i8` or `u4`. The largest are i64 and u63. */
 function parseType(text: ByteString): { readonly isSigned: boolean; readonly bits: number } | null {
   const isSigned = text.startsWith('i');
   if (!isSigned && !text.startsWith('u')) return null;

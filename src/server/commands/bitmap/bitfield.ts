@@ -65,7 +65,7 @@ function writeField(string: RawString, { bits, offset }: FieldOperation, value: 
   );
 }
 
-/** What the field becomes; null: it would overflow and stays as it is. */
+/** The field's new value; null if OVERFLOW FAIL leaves it unchanged. */
 function fieldAfter(
   { kind, isSigned, bits, operand, overflow }: FieldOperation,
   before: bigint,
@@ -76,7 +76,7 @@ function fieldAfter(
   const wanted = kind === 'incrby' ? before + operand : isSigned ? operand : BigInt.asUintN(64, operand);
   if (wanted >= min && wanted <= max) return wanted;
   if (overflow === 'fail') return null;
-  // As in Redis, the distance to the limit wraps at 64 bits, so a very small value counts as too large.
+  // Redis's check `max - value` wraps at 64 bits, so SET with a very negative value saturates to the maximum.
   if (overflow === 'sat')
     return wanted > max || (kind === 'set' && isSigned && BigInt.asIntN(64, max - wanted) < 0n) ? max : min;
   return isSigned ? BigInt.asIntN(bits, wanted) : BigInt.asUintN(bits, wanted);

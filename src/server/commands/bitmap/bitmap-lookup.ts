@@ -17,7 +17,7 @@ export function stringForRead(context: CommandContext, key: ByteString): StringV
   return isStringValue(value) ? value : WRONG_TYPE;
 }
 
-/** The string, made or grown so that it has that bit. */
+/** Returns the string, created or extended to contain `bit`. */
 export function stringWithBit(
   context: CommandContext,
   key: ByteString,
@@ -49,7 +49,10 @@ export function byteReader(value: StringValue | null): (index: number) => number
   return (index) => (index < text.length ? text.charCodeAt(index) : 0);
 }
 
-/** An offset that fits proto-max-bulk-len. @param fieldBits BITFIELD: `#n` is the n-th field of that many bits. */
+/**
+ * Parses a bit offset within proto-max-bulk-len.
+ * @param fieldBits the BITFIELD width, by which `#n` is multiplied.
+ */
 export function parseBitOffset(
   context: CommandContext,
   text: ByteString,
@@ -70,7 +73,7 @@ export function parseUnit(text: ByteString): 'bit' | 'byte' | null {
   return unit === 'bit' || unit === 'byte' ? unit : null;
 }
 
-/** An index that counts from the end when it is negative; what is before the start becomes the start. */
+/** Resolves a negative index from the end, and clamps it to 0. */
 export function fromEitherEnd(index: bigint | number, length: number): number {
   return Math.max(0, index < 0 ? length + Number(index) : Number(index));
 }

@@ -21,12 +21,12 @@ interface Operation {
 
 const either: OfTwo = (first, second) => first | second;
 
-/** String by string. */
+/** An operation applied to all strings in turn. */
 const inTurn = (operation: OfTwo): Operation => ({
   combine: (sources, length) => fold(sources, length, operation),
 });
 
-/** The first string, and what any of the others has. */
+/** An operation between the first string and the OR of the others. */
 const withOthers = (operation: OfTwo): Operation => ({
   since: { redis: '8.2.0' },
   keys: 'two or more',

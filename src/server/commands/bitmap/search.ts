@@ -1,4 +1,4 @@
-/** Looks through the bits of a string: BITCOUNT and BITPOS. https://redis.io/docs/latest/commands/bitcount/ */
+/** BITCOUNT and BITPOS: count and find bits in a string. https://redis.io/docs/latest/commands/bitcount/ */
 
 import type { RedisVersion } from '../../releases/releases.js';
 import { inValkey, since } from '../../releases/since.js';
@@ -13,7 +13,7 @@ import { oneKey } from '../key-specs.js';
 import { bytesOf, fromEitherEnd, parseUnit, stringForRead } from './bitmap-lookup.js';
 
 const hasUnits = since('7.0');
-/** All arguments are checked before the key is looked up. */
+/** Since Redis 7.4 and Valkey 8, all arguments are checked before the key is looked up. */
 const checksArgumentsFirst = since({ redis: '7.4.0', valkey: '8.0.0' });
 const needsNoEnd = since({ valkey: '8.0.0' });
 
@@ -40,11 +40,14 @@ function runBitcount(context: CommandContext, argv: readonly ByteString[]): Repl
 interface Range {
   readonly start: bigint | number;
   readonly end: bigint | number;
-  /** Null: no unit. */
+  /** Null if the unit is invalid. */
   readonly unit: 'bit' | 'byte' | null;
 }
 
-/** `[start [end [BYTE | BIT]]]` from argv[at] on. @param unitFirst whether a wrong unit is noticed before a wrong end. */
+/**
+ * Parses `[start [end [BYTE | BIT]]]` at argv[at].
+ * @param unitFirst whether an invalid unit is reported before an invalid end.
+ */
 function parseRange(
   argv: readonly ByteString[],
   at: number,
@@ -73,7 +76,7 @@ function runBitpos(context: CommandContext, argv: readonly ByteString[]): Reply 
   const { first, last } = bitRange(range.start, range.end, value.length, range.unit ?? 'byte');
   if (first > last) return -1;
   const position = findBit(bytesOf(value), bit, first, last);
-  // Without an end, as many zeros follow as one likes.
+  // Without an end argument, the string counts as padded with zeros.
   return position < 0 && bit === 0 && argv.length <= 4 ? value.length * 8 : position;
 }
 

@@ -99,7 +99,7 @@ function parseDatabaseIndex(context: CommandContext, text: ByteString): number |
   if (index === null) return NOT_AN_INTEGER;
   if (index < INT_MIN || index > INT_MAX) return outOfRangeBetween(INT_MIN, INT_MAX);
   const { cluster, config, keyspace, version } = context.node;
-  // Redis 7.0 does not count down in a cluster, where there is one.
+  // As in Redis 7.0, a cluster node that has only database 0 still checks against the `databases` directive.
   const count =
     cluster === null || hasDatabasesInCluster(version) ? keyspace.databases.length : config.values.databases;
   return index < 0 || index >= count ? DB_INDEX_OUT_OF_RANGE : Number(index);
@@ -135,7 +135,7 @@ export const copy = {
   run: runCopy,
 } as const satisfies Command;
 
-/** Valkey leaves out expired hash fields. If that is all of them they stay, as an empty hash would never expire. */
+/** Valkey's COPY omits expired hash fields, unless all have expired, because an empty hash would never expire. */
 function copiedPart(context: CommandContext, value: StoredValue): StoredValue {
   if (typeof value === 'string' || value.type !== 'hash' || !inValkey(context.node.version)) return value;
   const live = liveFields(context, value);

@@ -1,4 +1,4 @@
-/** DUMP, RESTORE and RESTORE-ASKING: values as bytes, from node to node. https://redis.io/docs/latest/commands/restore/ */
+/** DUMP, RESTORE and RESTORE-ASKING: serialize and deserialize values. https://redis.io/docs/latest/commands/restore/ */
 
 import { type StoredValue, typeOfValue } from '../../keyspace/values/stored-value.js';
 import {
@@ -36,13 +36,13 @@ const deletesLazily = since('7.2');
 
 interface RestoreOptions {
   readonly replaces: boolean;
-  /** The time to live is a Unix time. */
+  /** ABSTTL: the TTL is a Unix time. */
   readonly isAbsolute: boolean;
   readonly use: { readonly idleSeconds?: number; readonly frequency?: number };
 }
 
 const MAX_FREQUENCY = 255;
-/** The types of values that 7.0 knows end here. */
+/** The highest RDB value type that Redis 7.0 knows. */
 const LAST_TYPE_OF_70 = 19;
 
 function runDump(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -68,7 +68,7 @@ function runRestore(context: CommandContext, argv: readonly ByteString[]): Reply
   const isReplacing = options.replaces && db.delete(key);
   const expires = timeToLive !== 0;
   const isRelative = expires && !options.isAbsolute;
-  // Beyond 64 bits the sum wraps around, to long ago.
+  // A sum that overflows 64 bits wraps into the past.
   const atMs = isRelative ? BigInt.asIntN(64, BigInt(timeToLive) + BigInt(nowMs)) : timeToLive;
   if (expires && atMs <= nowMs && !context.node.keyspace.host.isReplica()) {
     if (isReplacing) noteDeletion(context, key);

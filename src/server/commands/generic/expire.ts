@@ -12,7 +12,7 @@ import { oneKey } from '../key-specs.js';
 import { isConditionMet, parseExpiryConditions } from './expiry-conditions.js';
 import { deletePastKey, hasPassed } from './past-expiry.js';
 
-/** @param baseMs what the given time counts from: now, or 0 for a Unix time. */
+/** @param baseMs now for a relative time, or 0 for a Unix time. */
 function setExpiry(
   context: CommandContext,
   argv: readonly ByteString[],

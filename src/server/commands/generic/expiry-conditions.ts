@@ -6,7 +6,7 @@ import type { Int64 } from '../../structures/int64.js';
 
 export type ExpiryCondition = 'nx' | 'xx' | 'gt' | 'lt';
 
-/** Reads argv[start..end). */
+/** Parses the conditions in argv[start..end). */
 export function parseExpiryConditions(
   argv: readonly ByteString[],
   start: number,
@@ -25,7 +25,7 @@ export function parseExpiryConditions(
   return conditions;
 }
 
-/** @param currentMs null: without expiry, which counts as living for ever. */
+/** @param currentMs null for no TTL, which counts as infinite. */
 export function isConditionMet(
   conditions: ReadonlySet<ExpiryCondition>,
   atMs: Int64,

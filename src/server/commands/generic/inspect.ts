@@ -1,4 +1,4 @@
-/** What there is to know about keys: EXISTS, TYPE, TOUCH, RANDOMKEY. https://redis.io/docs/latest/commands/exists/ */
+/** EXISTS, TYPE, TOUCH and RANDOMKEY. https://redis.io/docs/latest/commands/exists/ */
 
 import { typeNameOf } from '../../keyspace/values/stored-value.js';
 import { until } from '../../releases/since.js';
@@ -24,7 +24,7 @@ function runTouch(context: CommandContext, argv: readonly ByteString[]): Reply {
   for (let position = 1; position < argv.length; position++) {
     const key = argv[position]!;
     if (context.db.lookupRead(key) === undefined) continue;
-    // Also for a client that asked with CLIENT NO-TOUCH that its commands do not.
+    // TOUCH updates the access time even under CLIENT NO-TOUCH.
     context.db.touch(key);
     count++;
   }

@@ -1,4 +1,8 @@
-/** MIGRATE: keys go to another node. https://redis.io/docs/latest/commands/migrate/ */
+/**
+ * MIGRATE: sends each key to another node as a RESTORE (RESTORE-ASKING in a cluster), and deletes it only after
+ * the target's OK, unless COPY is given. The node blocks meanwhile, so no client can change the key. For the steps
+ * of a slot migration, see ../cluster/setslot.ts. https://redis.io/docs/latest/commands/migrate/
+ */
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { createDumpPayload } from '../../rdb/dump-payload.js';
 import { until } from '../../releases/since.js';
@@ -25,7 +29,7 @@ import type { MigrationLink, MigrationTarget } from './migration-link.js';
 const DEFAULT_TIMEOUT_MS = 1000;
 const NO_KEY = new SimpleString('NOKEY');
 const FIRST_OPTION = 6;
-/** These releases go on to the first write when connecting times out, and wait there once more. */
+/** Before Redis 7.4 and Valkey 8, MIGRATE still tries to write after a connect timeout, and so waits twice. */
 const ignoresConnectTimeout = until({ redis: '7.4', valkey: '8.0' });
 
 interface MigrateOptions {
@@ -33,7 +37,7 @@ interface MigrateOptions {
   readonly port: ByteString;
   readonly copies: boolean;
   readonly replaces: boolean;
-  /** The arguments of AUTH on the target; empty = none is sent. */
+  /** The arguments of AUTH on the target; empty to send none. */
   readonly login: readonly ByteString[];
   readonly keys: readonly ByteString[];
   readonly db: number;
@@ -45,10 +49,10 @@ interface Outgoing {
   readonly value: StoredValue;
 }
 
-/** What became of one attempt on one connection. */
+/** The outcome of one attempt on one connection. */
 type Attempt =
   | { readonly kind: 'done'; readonly moved: readonly ByteString[]; readonly error: ErrorReply | null }
-  /** Nothing was acknowledged. */
+  /** The target acknowledged no key. */
   | { readonly kind: 'failed'; readonly error: ErrorReply; readonly mayRetry: boolean };
 
 function runMigrate(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -62,7 +66,7 @@ function runMigrate(context: CommandContext, argv: readonly ByteString[]): Reply
   if (found.length === 0) return NO_KEY;
 
   let attempt = attemptTransfer(context, found, options);
-  // Once more: a kept connection may have been closed by the other side since its last use.
+  // Retry once, because the target may have closed the cached connection.
   if (attempt.kind === 'failed' && attempt.mayRetry) attempt = attemptTransfer(context, found, options);
   if (attempt.kind === 'failed') return attempt.error;
   if (attempt.moved.length > 0) context.propagateAs(['DEL', ...attempt.moved]);
@@ -91,7 +95,7 @@ function attemptTransfer(
   const { migrationLinks } = context.node;
   const waitsTwice = ignoresConnectTimeout(context.node.version);
   const link = migrationLinks.open(host, port, waitsTwice ? 2 * timeoutMs : timeoutMs);
-  // Redis does not look how the attempt to connect ended: it fails at the first write (connSocketBlockingConnect).
+  // Redis ignores the result of connecting, and fails at the first write (connSocketBlockingConnect).
   if (link === 'refused' || (link === 'timeout' && waitsTwice))
     return { kind: 'failed', error: MIGRATE_WRITE_FAILED, mayRetry: false };
   if (typeof link === 'string') return { kind: 'failed', error: MIGRATE_CANNOT_CONNECT, mayRetry: false };
@@ -146,7 +150,7 @@ function transfer(
   return { kind: 'done', moved, error };
 }
 
-/** The keys that live long enough to be sent, and the command for each. */
+/** The keys that have not expired, and the RESTORE for each. */
 function restoreRequests(
   { db, node, nowMs }: CommandContext,
   found: readonly Outgoing[],
@@ -221,7 +225,7 @@ function parseMigrateOptions(argv: readonly ByteString[]): MigrateOptions | Erro
   };
 }
 
-/** migrateGetKeys of db.c. */
+/** The key positions of MIGRATE (migrateGetKeys in db.c). */
 function keyPositionsOfMigrate(argv: readonly ByteString[]): readonly number[] {
   const argumentsOf: Readonly<Record<string, number>> = { auth: 1, auth2: 2 };
   for (let position = FIRST_OPTION; position < argv.length; position++) {

@@ -1,12 +1,12 @@
-/** What MIGRATE needs of the node: connections to other nodes on which it waits. */
+/** The blocking connections to other nodes that MIGRATE uses. */
 import type { ByteString } from '../../resp/byte-string.js';
 
-/** A connection whose every step is over when the call returns; the node does nothing else meanwhile. */
+/** A synchronous connection: the node does nothing else during a call. */
 export interface BlockingConnection {
-  /** The address of the other side, if that is in this process. */
+  /** The target's address, if it runs in this process. */
   readonly peer?: { readonly host: string; readonly port: number };
   write(bytes: ByteString, timeoutMs: number): 'written' | 'timeout' | 'closed';
-  /** The next line without its end. */
+  /** Reads the next line, without its CRLF. */
   readLine(timeoutMs: number): { readonly line: ByteString } | 'timeout' | 'closed';
   close(): void;
 }
@@ -19,11 +19,11 @@ export interface MigrationTarget {
   readonly host: string;
   readonly port: number;
   readonly timeoutMs: number;
-  /** Null if a connection is open. */
+  /** The timeout for connecting; null if a cached connection is used. */
   readonly connectTimeoutMs: number | null;
 }
 
-/** How a node's wait for a silent target has ended. */
+/** The outcome of waiting for a MIGRATE target that does not respond. */
 export interface TargetWait {
   readonly waitedMs: number;
   readonly hasTimedOut: boolean;
@@ -31,16 +31,16 @@ export interface TargetWait {
 
 export interface MigrationLink {
   readonly connection: BlockingConnection;
-  /** The database selected on the other side; null = not known. */
+  /** The database selected on the target; null if unknown. */
   selectedDb: number | null;
 }
 
-/** Connections to the targets of MIGRATE. They are kept for a while, because one MIGRATE seldom comes alone. */
+/** Connections to MIGRATE targets. They are cached for a while, because MIGRATE is usually repeated. */
 export interface MigrationLinks {
-  /** A kept connection, or a new one. */
+  /** Returns a cached connection, or opens one. */
   open(host: ByteString, port: ByteString, timeoutMs: number): MigrationLink | ConnectFailure;
-  /** How many are kept. */
+  /** The number of cached connections. */
   readonly count: number;
-  /** Closes it; the next `open` makes a new one. */
+  /** Closes the connection and removes it from the cache. */
   close(host: ByteString, port: ByteString): void;
 }

@@ -16,7 +16,7 @@ import type { CommandContext } from '../context.js';
 import { helpReply } from '../help.js';
 import { oneKey } from '../key-specs.js';
 
-/** The embedded size limit of key and value together, and the part that a TTL uses. */
+/** `room` is the embstr size limit for key and value together; `timeBytes` is what a TTL uses of it. */
 const roomWithKey = perRelease<{ readonly room: number | null; readonly timeBytes: number }>(
   { room: null, timeBytes: 0 },
   [since({ valkey: '9.1.0' }), { room: 113, timeBytes: 8 }],
@@ -26,7 +26,7 @@ const roomWithKey = perRelease<{ readonly room: number | null; readonly timeByte
 const hasLongHeaders = since({ valkey: '9.1.0' });
 const SHORT_KEY = 31;
 
-/** The header of a long key takes two bytes more. */
+/** The bytes that an embedded key uses. Since Valkey 9.1, the header of a long key takes two more. */
 function keyBytes(version: RedisVersion, length: number): number {
   return hasLongHeaders(version) && length > SHORT_KEY ? length + 2 : length;
 }
@@ -34,7 +34,7 @@ function keyBytes(version: RedisVersion, length: number): number {
 const compactEncoding = perRelease('listpack', [until('7.0'), 'ziplist']);
 const sharesIntegers = until({ redis: '8.2.0', valkey: '8.1.0' });
 
-/** What Redis answers as the number of references to an object that all keys share (OBJ_SHARED_REFCOUNT). */
+/** The refcount that Redis reports for a shared object (OBJ_SHARED_REFCOUNT). */
 const SHARED = 0x7fffffff;
 
 const HELP = [
@@ -74,7 +74,10 @@ function isShared(context: CommandContext, value: StoredValue): boolean {
   );
 }
 
-/** Newer releases hold the key and its time in one piece with a short text, so that they count too. */
+/**
+ * The encoding of a string. Newer releases store the key in the same allocation, and Valkey the TTL too, so
+ * these count towards the embstr limit.
+ */
 function encodingOfText({ node, db }: CommandContext, key: ByteString, text: ByteString): StringEncoding {
   const encoding = naturalEncodingOf(text);
   if (encoding === 'int') return encoding;

@@ -1,15 +1,15 @@
-/** What a command does to a key when the expiry that it sets has passed already (deleteExpiredKeyFromOverwriteAndPropagate of db.c). */
+/** Deletes a key when a command sets an expiry in the past (deleteExpiredKeyFromOverwriteAndPropagate in db.c). */
 import { inValkey } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { Int64 } from '../../structures/int64.js';
 import type { CommandContext } from '../context.js';
 
-/** A replica keeps the key until its master deletes it. */
+/** Whether the expiry is in the past. Always false on a replica, which keeps the key until its master deletes it. */
 export function hasPassed(context: CommandContext, atMs: Int64): boolean {
   return atMs <= context.nowMs && !context.node.keyspace.host.isReplica();
 }
 
-/** The key has to exist. Redis calls it a deletion, Valkey an expiry. */
+/** Deletes an existing key. Redis publishes `del`, Valkey `expired`. */
 export function deletePastKey(context: CommandContext, key: ByteString): void {
   const { db, node } = context;
   db.delete(key);

@@ -9,7 +9,7 @@ import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { notifyReplaced } from './replaced-key.js';
 
-/** @param replaces false: an existing key under the new name stays (RENAMENX). */
+/** @param replaces false for RENAMENX, which keeps an existing destination. */
 function renameKey(context: CommandContext, argv: readonly ByteString[], replaces: boolean): Reply {
   const { db } = context;
   const from = argv[1]!;

@@ -1,4 +1,4 @@
-/** The events of a command that deletes a key and adds another under its name. They follow the command's own event. */
+/** Publishes the keyspace events for an overwritten key. They follow the command's own event. */
 import type { ByteString } from '../../resp/byte-string.js';
 import type { CommandContext } from '../context.js';
 

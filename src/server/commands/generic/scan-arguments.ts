@@ -16,17 +16,16 @@ import type { ErrorReply } from '../../resp/reply.js';
 import { globMatches } from '../../structures/glob.js';
 
 export interface ScanOptions {
-  /** How many elements one call is to look at, more or less. */
+  /** COUNT: roughly how many elements one call examines. */
   count: number;
-  /** Null: everything matches. */
+  /** MATCH; null matches everything. */
   pattern: ByteString | null;
-  /** The name of a type in lower case; SCAN only. */
+  /** The TYPE option of SCAN, in lower case. */
   type: ByteString | null;
-  /** NOVALUES of HSCAN, NOSCORES of ZSCAN: names alone. */
+  /** Set by NOVALUES (HSCAN) and NOSCORES (ZSCAN). */
   namesOnly: boolean;
 }
 
-/** Whose options they are. */
 export type ScanningCommand = 'scan' | 'hscan' | 'sscan' | 'zscan';
 
 const VALUE_TYPES: ReadonlySet<string> = new Set<ValueType>([
@@ -40,13 +39,13 @@ const VALUE_TYPES: ReadonlySet<string> = new Set<ValueType>([
 const DEFAULT_COUNT = 10;
 const MAX_CURSOR = 2n ** 64n - 1n;
 
-/** What strtoul takes, without the leading space. */
+/** The syntax that strtoul accepts, without leading spaces. */
 const CURSOR = /^([+-]?)([0-9]+)$/;
 const NEGATIVE = /^-[1-9]/;
-/** Leading space is fine, nothing at all and numbers below 0 are not. */
+/** Since Redis 7.4 and Valkey 8, a cursor may have leading spaces, but must not be empty or negative. */
 const readsNumbers = since({ redis: '7.4.0', valkey: '8.0.0' });
 
-/** A cursor as strtoul reads it; one that no SCAN has given is beyond the end of everything. */
+/** Parses a cursor like strtoul. A cursor beyond those that SCAN returns just ends the scan. */
 export function parseCursor(text: ByteString, version: RedisVersion): number | ErrorReply {
   let cursor = asCString(text);
   if (readsNumbers(version)) {
@@ -63,7 +62,7 @@ export function parseCursor(text: ByteString, version: RedisVersion): number | E
 
 const hasNoValues = since({ redis: '7.4.0', valkey: '8.0.0' });
 const hasNoScores = since({ valkey: '8.0.0' });
-/** TYPE has to name a type that there is. */
+/** Since Valkey 8, an unknown TYPE is an error. */
 const checksType = since({ valkey: '8.0.0' });
 
 /** @param start where the options begin in argv. */

@@ -12,7 +12,7 @@ import { matchesPattern, parseCursor, parseScanOptions, type ScanOptions } from 
 
 const howToLook = perRelease<'inspect' | 'inspect-quietly'>('inspect-quietly', [until('7.2'), 'inspect']);
 
-/** Expired keys are left out but stay. */
+/** KEYS skips expired keys without deleting them. */
 function runKeys(context: CommandContext, argv: readonly ByteString[]): Reply {
   const pattern = argv[1]!;
   const found: ByteString[] = [];

@@ -28,11 +28,11 @@ export interface SortOptions {
   readonly isDescending: boolean;
   readonly isAlphabetic: boolean;
   readonly offset: bigint | number;
-  /** Negative: all. */
+  /** The count of LIMIT; negative for all. */
   readonly count: bigint | number;
-  /** Pattern of the keys that hold what is sorted by; null: the elements themselves. */
+  /** The BY pattern; null to sort by the elements themselves. */
   readonly by: ByteString | null;
-  /** BY something without an asterisk: the order stays as it is. */
+  /** A BY pattern without `*` skips the sorting. */
   readonly isUnsorted: boolean;
   readonly gets: readonly ByteString[];
   readonly store: ByteString | null;
@@ -72,7 +72,7 @@ export function parseSortOptions(
       position++;
     } else if (option === 'by' && argument !== undefined) {
       by = argument;
-      // Once it is set it stays, whatever another BY says.
+      // A later BY does not turn sorting back on.
       if (!asCString(argument).includes('*')) isUnsorted = true;
       else if (mayLeaveSlot(option, argument)) return SORT_BY_IN_CLUSTER_MODE(node.version);
       else if (!mayReadAll) return SORT_BY_DENIED;
@@ -89,7 +89,7 @@ export function parseSortOptions(
   return { isDescending, isAlphabetic, offset, count, by, isUnsorted, gets, store };
 }
 
-/** The key to sort, and the one behind the last STORE (sortGetKeys in db.c). */
+/** The source key, and the key after the last STORE (sortGetKeys in db.c). */
 export function keyPositionsOfSort(argv: readonly ByteString[]): readonly number[] {
   let storePosition = 0;
   for (let position = 2; position < argv.length; position++) {

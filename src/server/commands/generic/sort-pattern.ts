@@ -1,11 +1,11 @@
-/** Patterns of BY and GET: an asterisk stands for the element, `->` comes before the field of a hash (lookupKeyByPattern in sort.c). */
+/** The BY and GET patterns of SORT: `*` stands for the element, and `->` precedes a hash field (lookupKeyByPattern in sort.c). */
 import { HashValue } from '../../keyspace/values/hash-value.js';
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { asCString, type ByteString } from '../../resp/byte-string.js';
 import type { CommandContext } from '../context.js';
 import { liveValue } from '../hash/expired-fields.js';
 
-/** What the pattern leads to; null when that is nothing. `#` is the element itself. */
+/** The value that the pattern refers to, or null. `#` is the element itself. */
 export function lookUpByPattern(
   context: CommandContext,
   pattern: ByteString,

@@ -26,7 +26,7 @@ function runSort(context: CommandContext, argv: readonly ByteString[]): Reply {
   const given = parseSortOptions(context, argv);
   if (given instanceof ErrorReply) return given;
   const value = context.db.lookupRead(argv[1]!);
-  // Stored results must be the same on replicas, so an unordered set is sorted.
+  // STORE and scripts must give the same result on replicas, so a set is sorted even with BY nosort.
   const needsOrder = given.store !== null || context.session.kind === 'script';
   const isForced = given.isUnsorted && value instanceof SetValue && needsOrder;
   const options = isForced ? { ...given, isUnsorted: false, isAlphabetic: true, by: null } : given;
@@ -46,7 +46,7 @@ function elementsOf(context: CommandContext, value: StoredValue | undefined): By
   if (value instanceof ListValue) return value.slice(0, value.size);
   if (value instanceof SetValue) return membersOf(context, value);
   if (!(value instanceof SortedSetValue)) return WRONG_TYPE;
-  // As in Redis a small sorted set is no listpack any more when it was sorted.
+  // As in Redis, SORT converts a listpack sorted set to a skiplist.
   value.convertToSkiplist();
   return value.slice(0, value.size).map((entry) => entry.member);
 }
@@ -57,7 +57,7 @@ interface Sortable {
   score: number;
 }
 
-/** Null when something is no number. */
+/** Returns null if a numeric sort meets a non-numeric weight. */
 function sortElements(
   context: CommandContext,
   elements: readonly ByteString[],
@@ -75,14 +75,14 @@ function sortElements(
       each.score = score;
     }
   }
-  // By the order of bytes where the result is stored, else by that of the C locale, which ends at a NUL.
+  // With STORE, ALPHA compares all bytes. Otherwise it compares in the C locale, up to the first NUL.
   const text = (bytes: ByteString): ByteString => (options.store === null ? asCString(bytes) : bytes);
   const compareOrder = (a: Sortable, b: Sortable): number => {
     let difference = isAlphabetic ? compareWeights(a.weight, b.weight, text) : compare(a.score, b.score);
     if (difference === 0 && !isAlphabetic) difference = compare(a.element, b.element);
     return isDescending ? -difference : difference;
   };
-  // The order of equal weights depends on the algorithm, and BY with LIMIT uses a partial sort (sort.c).
+  // For BY with LIMIT, use Redis's partial sort (sort.c), because the algorithm decides the order of equal weights.
   const [start, end] = rangeOf(options, order.length);
   if (by !== null && end - start < order.length) sortBetween(order, start, end - 1, compareOrder);
   else order.sort(compareOrder);
@@ -127,7 +127,7 @@ function answersOf(
   return elements.flatMap((element) => gets.map((pattern) => lookUpByPattern(context, pattern, element)));
 }
 
-/** Its list is made without looking at list-max-listpack-size. */
+/** Before Redis 7.4 and Valkey 8, SORT STORE ignores list-max-listpack-size. */
 const ignoresListpackSize = until({ redis: '7.4.0', valkey: '8.0.0' });
 const DEFAULT_LISTPACK_SIZE = -2;
 

@@ -9,7 +9,7 @@ import { oneKey } from '../key-specs.js';
 const NO_KEY = -2;
 const NO_EXPIRY = -1;
 
-/** @param sinceMs what the answer counts from: now, or 0 for a Unix time. */
+/** @param sinceMs now for a relative time, or 0 for a Unix time. */
 function timeToLive(
   context: CommandContext,
   argv: readonly ByteString[],
@@ -25,7 +25,7 @@ function timeToLive(
   return unitMs === 1 ? leftMs : Math.floor((leftMs + 500) / 1000);
 }
 
-/** Rounded to the nearest unit. For the last half second of 64 bits Redis overflows here, and so depends on the compiler. */
+/** Rounds to the nearest unit. Within 500 ms of INT64_MAX, Redis overflows, and its result depends on the compiler. */
 function inUnit(ms: bigint, unitMs: 1 | 1000): Int64 {
   return unitMs === 1 ? ms : (ms + 500n) / 1000n;
 }

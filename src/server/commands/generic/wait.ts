@@ -13,7 +13,7 @@ interface WaitRequest {
   readonly kind: AckWaiter['kind'];
   readonly replicas: number;
   readonly local: boolean;
-  /** Unix ms; 0 = no limit. */
+  /** The deadline in Unix ms; 0 if there is none. */
   readonly timeoutAtMs: number;
 }
 
@@ -41,7 +41,7 @@ function runWaitAof(context: CommandContext, argv: readonly ByteString[]): Reply
   return waitFor(context, { kind: 'aof', replicas: Number(replicas), local: isLocal, timeoutAtMs });
 }
 
-/** Answers at once when enough replicas have the client's last write (or when it may not block), else later. */
+/** Replies at once if enough replicas have the client's last write, or if the client may not block. Otherwise blocks it. */
 function waitFor(context: CommandContext, request: WaitRequest): Reply {
   const { session } = context;
   const { acknowledgements } = context.node.replication;

@@ -22,7 +22,7 @@ import { LATITUDE_LIMIT, LONGITUDE_LIMIT, type Position, scoreToPosition } from 
 
 const formatOfPositions = perRelease(formatHumanDouble, [since({ redis: '8.0.0' }), formatShortestDigits]);
 
-/** What a search looks into, but for its center. */
+/** The search area without its center. */
 export type SearchSize = Omit<SearchShape, 'center'>;
 
 const ignoresCaseOfUnits = since('7.0');
@@ -33,12 +33,12 @@ const UNIT_METERS: ReadonlyMap<string, number> = new Map([
   ['mi', 1609.34],
 ]);
 
-/** Distances are printed with so many digits after the point. */
+/** The decimal places of a printed distance. */
 const DISTANCE_DIGITS = 4;
-/** What C makes of a distance that is no number, as of two ends of a diameter. */
+/** How Redis prints a NaN distance, which antipodal points can give. */
 const DISTANCE_NAN = '-922337203685477.5808';
 
-/** Longitude and latitude in argv[start] and the argument after it. */
+/** Parses the longitude and latitude at argv[start]. */
 export function parsePosition(
   argv: readonly ByteString[],
   start: number,
@@ -52,13 +52,13 @@ export function parsePosition(
     : { longitude, latitude };
 }
 
-/** Meters of a unit. */
+/** Returns the unit's length in meters. */
 export function parseUnit(text: ByteString, version: RedisVersion): number | ErrorReply {
   const unit = asCString(text);
   return UNIT_METERS.get(ignoresCaseOfUnits(version) ? toLowerAscii(unit) : unit) ?? UNSUPPORTED_UNIT;
 }
 
-/** A radius and its unit from argv[start] on. */
+/** Parses the radius and unit at argv[start]. */
 export function parseRadius(
   argv: readonly ByteString[],
   start: number,
@@ -71,7 +71,7 @@ export function parseRadius(
   return unitMeters instanceof ErrorReply ? unitMeters : { radius, box: null, unitMeters };
 }
 
-/** Width, height and their unit from argv[start] on. */
+/** Parses the width, height and unit at argv[start]. */
 export function parseBox(
   argv: readonly ByteString[],
   start: number,
@@ -86,7 +86,7 @@ export function parseBox(
   return unitMeters instanceof ErrorReply ? unitMeters : { radius: 0, box: { width, height }, unitMeters };
 }
 
-/** Null: no such member. */
+/** Returns null if the member is missing. */
 export function positionOfMember(set: SortedSetValue, member: ByteString): Position | null {
   const score = set.score(member);
   return score === undefined ? null : scoreToPosition(score);

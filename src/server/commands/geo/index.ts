@@ -13,7 +13,7 @@ const RADIUS_COMPLEXITY =
 const SEARCH_COMPLEXITY =
   'O(N+log(M)), N being the number of members in the cells of the grid around the shape and M the number of members inside of it.';
 
-/** The key behind a word. */
+/** The key spec of a destination key that follows a keyword. */
 function keyAfter(keyword: string, startFrom: number, ...flags: readonly KeySpecFlag[]): KeySpec {
   return {
     flags: ['OW', 'update', ...flags],

@@ -15,7 +15,7 @@ import { distanceReply, parsePosition, parseUnit, positionOfMember, positionRepl
 const callsItZadd = since({ valkey: '9.1.0' });
 const ADD_OPTIONS: ReadonlySet<string> = new Set(['nx', 'xx', 'ch']);
 
-/** A ZADD with the positions as scores, and replicated as that. */
+/** GEOADD runs and replicates as a ZADD with geohash scores. */
 function runGeoadd(context: CommandContext, argv: readonly ByteString[]): Reply {
   const options = new Set<string>();
   let first = 2;
@@ -35,7 +35,7 @@ function runGeoadd(context: CommandContext, argv: readonly ByteString[]): Reply 
   return addMembers(context, zadd, false);
 }
 
-/** One item for each member asked for. @param missing the item of one that is not there. */
+/** Replies with one item per requested member. @param missing the item for a missing member. */
 function forEachMember(
   context: CommandContext,
   argv: readonly ByteString[],

@@ -1,7 +1,7 @@
 /** The keys of GEORADIUS and GEORADIUSBYMEMBER: the source, and what the last STORE or STOREDIST names (georadiusGetKeys in db.c). */
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 
-/** The first option of GEORADIUSBYMEMBER. For GEORADIUS this is the unit, which Redis checks too. */
+/** The position of the first option of GEORADIUSBYMEMBER. Redis also starts here for GEORADIUS, where it is the unit. */
 const FIRST_OPTION = 5;
 
 export function radiusKeyPositions(argv: readonly ByteString[]): readonly number[] {

@@ -1,4 +1,4 @@
-/** The arguments of GEOSEARCH and GEORADIUS in all their forms: where, how far, and what of it (georadiusGeneric of geo.c). */
+/** Parses the arguments of all forms of GEOSEARCH and GEORADIUS (georadiusGeneric in geo.c). */
 import type { SortedSetValue } from '../../keyspace/values/sorted-set-value.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
@@ -24,19 +24,19 @@ import { parseBox, parsePosition, parseRadius, positionOfMember, type SearchSize
 
 const INT_MAX = 0x7fffffff;
 
-/** How a command of the family differs from the others. */
+/** How the GEOSEARCH and GEORADIUS variants differ. */
 export interface SearchForm {
-  /** GEORADIUS and GEORADIUSBYMEMBER have center and radius in fixed places. */
+  /** How the center is given: as a fixed argument (GEORADIUS, GEORADIUSBYMEMBER) or by an option (GEOSEARCH). */
   readonly center: 'position' | 'member' | 'option';
-  /** `option`: STORE or STOREDIST says so; `destination`: the first key is one. */
+  /** Where the destination is: after STORE or STOREDIST (`option`), or in the first key (`destination`). */
   readonly stores: 'never' | 'option' | 'destination';
 }
 
-/** What is asked for; every option as it was given last. */
+/** The parsed search. Of a repeated option, the last one counts. */
 export interface SearchRequest {
   center: Position | null;
   size: SearchSize | null;
-  /** 0 = all. */
+  /** COUNT; 0 for all. */
   count: number;
   any: boolean;
   order: 'none' | 'asc' | 'desc';
@@ -47,7 +47,7 @@ export interface SearchRequest {
   storesDistance: boolean;
 }
 
-/** Which of the exclusive options were there. */
+/** Which of the mutually exclusive options were given. */
 interface Given {
   center: 'none' | 'member' | 'position';
   shape: 'none' | 'radius' | 'box' | 'polygon';
@@ -62,7 +62,7 @@ interface Parsing {
   readonly given: Given;
 }
 
-/** @param set the source; where it is missing the arguments are looked at all the same. */
+/** @param set the source; null if it is missing, but the arguments are still checked. */
 export function parseSearch(
   argv: readonly ByteString[],
   form: SearchForm,
@@ -112,7 +112,7 @@ function parseFixedPart({ argv, form, set, request, version }: Parsing): number 
   return sizeAt + 2;
 }
 
-/** @returns how many arguments belong to the option beside its name. */
+/** @returns how many arguments follow the option's name. */
 function parseOption(parsing: Parsing, position: number): number | ErrorReply {
   const { argv, form, request } = parsing;
   const option = toLowerAscii(asCString(argv[position]!));
@@ -159,7 +159,7 @@ function parseOption(parsing: Parsing, position: number): number | ErrorReply {
 
 const hasPolygons = since({ valkey: '9.0.0' });
 
-/** FROMMEMBER, FROMLONLAT, BYRADIUS, BYBOX: one of each two; or BYPOLYGON, which has a center of its own. */
+/** Parses the center (FROMMEMBER or FROMLONLAT), the shape (BYRADIUS or BYBOX), or BYPOLYGON, which is both. */
 function parsePlace(
   parsing: Parsing,
   option: string,
@@ -200,7 +200,7 @@ function parsePlace(
   return SYNTAX_ERROR;
 }
 
-/** @returns how many arguments belong to it beside its name. */
+/** @returns how many arguments follow BYPOLYGON. */
 function parsePolygon({ argv, request, given, version }: Parsing, position: number): number | ErrorReply {
   if (given.center !== 'none' || (given.shape !== 'none' && given.shape !== 'polygon')) return SYNTAX_ERROR;
   const count = parseInteger(argv[position + 1]!);

@@ -56,7 +56,7 @@ function findWithin(set: SortedSetValue, shape: SearchShape, limit: number): Fou
   const found: Found[] = [];
   let previous: Cell | null = null;
   for (const [index, cell] of cellsCovering(shape).entries()) {
-    // With a huge radius a cell can be its own neighbour; Redis compares with the one before, but never with the middle.
+    // A huge radius can repeat a neighbour cell. Redis skips one that equals the previous cell, unless that is the center cell.
     if (previous !== null && isSame(previous, cell)) continue;
     if (limit > 0 && found.length >= limit) break;
     addFromCell(set, shape, cell, limit, found);
@@ -82,7 +82,7 @@ function addFromCell(
   }
 }
 
-/** Sorted as asked for, and no more than asked for: a count without an order means the nearest ones. */
+/** Sorts and limits the results. COUNT without an order or ANY returns the nearest. */
 function ordered(found: Found[], { count, any, order }: SearchRequest): Found[] {
   const isLimited = count > 0 && count < found.length;
   const sorting = order === 'none' && count > 0 && !any ? 'asc' : order;
@@ -121,7 +121,7 @@ function resultReply(
   return reply;
 }
 
-/** What x86-64 makes of a double that is no 64-bit integer. */
+/** Casts a double to int64 like x86-64, where values out of range become INT64_MIN. */
 function asInt64(score: number): number | bigint {
   if (!(score >= -INT64_LIMIT && score < INT64_LIMIT)) return INT64_MIN;
   const whole = Math.trunc(score);

@@ -24,7 +24,7 @@ import {
 import { afterFieldChange, propagateFieldDeletions } from './field-changes.js';
 import { hashForWrite, hashLimits } from './hash-lookup.js';
 
-/** What becomes of a field. */
+/** The reply codes for each field. */
 const NOT_THERE = -2;
 const CONDITION_NOT_MET = 0;
 const SET = 1;
@@ -35,7 +35,7 @@ interface Request extends ExpireArguments {
   readonly atMs: Int64;
 }
 
-/** @param baseMs what the given time counts from: now, or 0 for a Unix time. */
+/** @param baseMs now for a relative time, or 0 for a Unix time. */
 function expireFields(
   context: CommandContext,
   argv: readonly ByteString[],
@@ -59,7 +59,7 @@ function expireFields(
     afterFieldChange(context, argv[1]!, hash, deleted, isValkey ? 'hexpired' : 'hdel');
   } else if (set.length > 0) {
     const head = ['HPEXPIREAT', argv[1]!, String(atMs), ...argv.slice(3, start - 1)];
-    // Redis names only the fields that there are.
+    // Redis replicates only the fields whose TTL was set.
     const named = isValkey ? fields : fields.filter((_, index) => results[index] === SET);
     context.propagateAs([...head, String(named.length), ...named, ...argv.slice(end)]);
     afterFieldChange(context, argv[1]!, hash, set, 'hexpire');
@@ -67,7 +67,7 @@ function expireFields(
   return results;
 }
 
-/** Looks at the key first, then at the time, then at the rest. */
+/** Redis checks the key first, then the time, then the other arguments. */
 function readInRedis(
   context: CommandContext,
   argv: readonly ByteString[],

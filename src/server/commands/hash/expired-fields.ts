@@ -1,16 +1,16 @@
 /**
- * Fields whose TTL has passed stay in their hash until the expiry cycle runs, and HLEN counts them. Reads skip them.
- * Redis also deletes an expired field that a command reads; Valkey only replaces one that a command sets.
+ * Handles expired hash fields. They stay in their hash until the expiry cycle runs, and HLEN counts them, but reads
+ * skip them. Redis also deletes an expired field that a command reads; Valkey only replaces one that a command sets.
  */
 import type { HashValue } from '../../keyspace/values/hash-value.js';
 import { inRedis, inValkey, since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { CommandContext } from '../context.js';
 
-/** When a read deletes the last field, `del` is the only event. */
+/** Since Redis 8.8, a read that expires the last field publishes only `del`. */
 const publishesOnlyDel = since({ redis: '8.8.0' });
 
-/** False for commands from a master, to which nothing has expired. */
+/** Whether any field has expired. Always false for commands from a master, which ignore expiry. */
 export function hasExpiredFields({ db, nowMs }: CommandContext, hash: HashValue): boolean {
   const atMs = hash.nextExpiryAtMs;
   return atMs !== null && atMs <= nowMs && !db.obeysMaster();
@@ -20,7 +20,7 @@ export function isExpired(context: CommandContext, hash: HashValue, field: ByteS
   return hash.isExpired(field, context.nowMs) && !context.db.obeysMaster();
 }
 
-/** The value of a field that has not expired. */
+/** The field's value; null if it is missing or expired. */
 export function liveValue(
   context: CommandContext,
   hash: HashValue | null,
@@ -50,7 +50,7 @@ export function mayReclaim(context: CommandContext, hash: HashValue): boolean {
   );
 }
 
-/** Deletes those of the fields that have expired, where a read may. The caller deletes a hash that became empty. */
+/** Deletes the expired ones among `fields`, if mayReclaim() allows it. The caller deletes an emptied hash. */
 export function reclaim(
   context: CommandContext,
   key: ByteString,
@@ -67,7 +67,7 @@ export function reclaim(
   if (hash.size > 0 || notifiesOfLast) context.notify('h', 'hexpired', key, expired);
 }
 
-/** As `reclaim`, and deletes the key with its last field. */
+/** Like reclaim(), but also deletes the key if the hash becomes empty. */
 export function reclaimOnRead(
   context: CommandContext,
   key: ByteString,

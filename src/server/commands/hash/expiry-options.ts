@@ -1,4 +1,4 @@
-/** The options of HSETEX and HGETEX beside their fields, in Redis in any order. */
+/** Parses the options of HSETEX and HGETEX. Redis 8.4 accepts them in any order. */
 import type { ByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';
@@ -83,7 +83,7 @@ export function parseFieldOptions(
   return fields === null ? errors.FIELDS_MISSING : { ...options, ...fields };
 }
 
-/** HGETEX with at most one option, which comes first. */
+/** Parses HGETEX before Redis 8.4: at most one option, then FIELDS. */
 function parseReadingInOrder(
   context: CommandContext,
   argv: readonly ByteString[],
@@ -100,13 +100,13 @@ function parseReadingInOrder(
   return fields instanceof ErrorReply ? fields : { ...NO_OPTIONS, expiry, persist, ...fields };
 }
 
-/** Here the time is looked at after the key. */
+/** Valkey's parser. The caller validates the expiry time after looking up the key. */
 export function parseFieldOptionsOfValkey(
   { node }: CommandContext,
   argv: readonly ByteString[],
   command: ExpiringCommand,
 ): FieldOptions | ErrorReply {
-  // A key named FIELDS is mistaken for the keyword.
+  // As in Valkey, a key named FIELDS is mistaken for the keyword.
   const at = findFields(argv, 1);
   if (at === null) return errors.FIELD_COUNT_MISMATCH;
   const options = parseStringOptions(argv, [2, at], command, node.version);

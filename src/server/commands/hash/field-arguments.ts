@@ -13,21 +13,21 @@ import type { CommandContext } from '../context.js';
 import { type ExpiryCondition, parseExpiryConditions } from '../generic/expiry-conditions.js';
 import { wordAt } from '../word-at.js';
 
-/** Before, the fields come last. */
+/** Before Redis 8.4, FIELDS must come last. */
 export const takesAnyOrder = since({ redis: '8.4.0' });
 const checksKeyword = since({ valkey: '9.1.0' });
 
 export const INT_MAX = 0x7fffffff;
-/** Redis keeps the time of a field in 46 bits; Valkey has all 64. */
+/** Redis stores a field's expiry in 46 bits; Valkey uses 64. */
 const LAST_TIME_OF_REDIS = 2 ** 46 - 1;
 
-/** Where the fields are: argv[start], argv[start + 1]... */
+/** The fields are at argv[start..end). */
 export interface FieldRange {
   readonly start: number;
   readonly end: number;
 }
 
-/** `FIELDS numfields field ...` and nothing else, from argv[at] on: HTTL, HPERSIST, HGETDEL in Redis. */
+/** Parses `FIELDS numfields field ...` from argv[at] to the end, for Redis's HTTL, HPERSIST and HGETDEL. */
 export function parseOnlyFields(argv: readonly ByteString[], at = 2): FieldRange | ErrorReply {
   if (wordAt(argv, at) !== 'fields') return errors.FIELDS_MISPLACED;
   const count = parseCount(argv[at + 1]!);
@@ -36,7 +36,7 @@ export function parseOnlyFields(argv: readonly ByteString[], at = 2): FieldRange
   return { start: at + 2, end: argv.length };
 }
 
-/** As `parseOnlyFields`, in Valkey. @param mismatch for a number that is not that of the fields. */
+/** Valkey's `parseOnlyFields`. @param mismatch the error for a wrong numfields. */
 export function parseOnlyFieldsOfValkey(
   { node }: CommandContext,
   argv: readonly ByteString[],
@@ -46,7 +46,7 @@ export function parseOnlyFieldsOfValkey(
   return fieldsAfterCount(argv, 3, 1, mismatch);
 }
 
-/** In Valkey the fields end the command. @param width arguments of a field: 2 with its value. */
+/** In Valkey the fields end the command. @param width arguments per field: 2 with a value. */
 export function fieldsAfterCount(
   argv: readonly ByteString[],
   countAt: number,
@@ -64,7 +64,7 @@ export interface ExpireArguments extends FieldRange {
   readonly conditions: ReadonlySet<ExpiryCondition>;
 }
 
-/** `[NX | XX | GT | LT] FIELDS numfields field ...` from argv[3] on, in Redis in any order. */
+/** Parses `[NX | XX | GT | LT] FIELDS numfields field ...` from argv[3] on, in any order, as Redis 8.4 does. */
 export function parseExpireArguments(argv: readonly ByteString[]): ExpireArguments | ErrorReply {
   const conditions = new Set<ExpiryCondition>();
   let fields: FieldRange | null = null;
@@ -87,7 +87,7 @@ export function parseExpireArguments(argv: readonly ByteString[]): ExpireArgumen
   return conditions.size > 1 ? errors.SEVERAL_CONDITIONS : { ...fields, conditions };
 }
 
-/** The same with at most one condition, which comes first. */
+/** Like parseExpireArguments(), but with at most one condition, before FIELDS. */
 export function parseExpireArgumentsInOrder(argv: readonly ByteString[]): ExpireArguments | ErrorReply {
   const conditions = new Set((['nx', 'xx', 'gt', 'lt'] as const).filter((word) => word === wordAt(argv, 3)));
   const start = 5 + conditions.size;
@@ -106,7 +106,7 @@ export function parseExpireArgumentsOfValkey(argv: readonly ByteString[]): Expir
   return fields instanceof ErrorReply ? fields : { ...fields, conditions };
 }
 
-/** Where the word FIELDS is, if something follows it. */
+/** The position of the keyword FIELDS; null if it is missing or comes last. */
 export function findFields(argv: readonly ByteString[], start: number): number | null {
   for (let position = start; position < argv.length - 1; position++) {
     if (wordAt(argv, position) === 'fields') return position;
@@ -114,7 +114,7 @@ export function findFields(argv: readonly ByteString[], start: number): number |
   return null;
 }
 
-/** When fields are to expire, Unix ms, in the past too. @param baseMs what the time counts from: now, or 0 for a Unix time. */
+/** The fields' expiry in Unix ms, possibly in the past. @param baseMs now for a relative time, or 0 for a Unix time. */
 export function fieldExpiryTime(
   context: CommandContext,
   text: ByteString,
@@ -132,7 +132,7 @@ export function fieldExpiryTime(
   return atMs;
 }
 
-/** A number of fields, at least one; null when it is none. */
+/** Parses numfields; null unless it is a positive 32-bit integer. */
 export function parseCount(text: ByteString): number | null {
   const count = parseInteger(text);
   return count === null || count <= 0 || count > INT_MAX ? null : Number(count);

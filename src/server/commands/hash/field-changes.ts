@@ -4,7 +4,7 @@ import { inValkey } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { CommandContext } from '../context.js';
 
-/** Signals the change and publishes the events; a hash without fields goes. */
+/** Signals the change, publishes the events, and deletes an empty hash. */
 export function afterFieldChange(
   context: CommandContext,
   key: ByteString,

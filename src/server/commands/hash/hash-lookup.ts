@@ -17,7 +17,10 @@ export function hashForWrite(context: CommandContext, key: ByteString): HashValu
   return asHash(context.db.lookupWrite(key));
 }
 
-/** The hash, an empty one that is stored just now, or the error for a key of another type. @param readField is read before it is set. */
+/**
+ * Returns the hash, creating it if needed, or WRONGTYPE.
+ * @param readField a field that the command reads first, so Redis deletes it if it has expired.
+ */
 export function hashForInsert(
   context: CommandContext,
   key: ByteString,

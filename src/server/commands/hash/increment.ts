@@ -61,7 +61,7 @@ function runHincrbyfloat(context: CommandContext, argv: readonly ByteString[]): 
   hash.set(field, text, limitsOfIncrement(context), true);
   context.db.signalModified(key);
   context.notify('h', 'hincrbyfloat', key, [field]);
-  // The result, so that no replica comes to another one by its own arithmetic.
+  // Replicate the result, because a replica's floating-point arithmetic might differ.
   propagateField(context, key, hash, field);
   return text;
 }

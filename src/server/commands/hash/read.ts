@@ -9,7 +9,7 @@ import { inOrderOf } from '../table-order.js';
 import { liveFields, liveValue, reclaimOnRead } from './expired-fields.js';
 import { hashForRead } from './hash-lookup.js';
 
-/** Answers from the hash under the key. @param missing the answer where there is no key. */
+/** Replies from the hash at argv[1]. @param missing the reply for a missing key. */
 function readHash(
   context: CommandContext,
   argv: readonly ByteString[],

@@ -41,7 +41,7 @@ function runHsetex(context: CommandContext, argv: readonly ByteString[]): Reply 
   return 1;
 }
 
-/** All of the fields have to be there, or none. */
+/** FXX requires all of the fields to exist, FNX none. */
 function meetsFieldCondition(
   context: CommandContext,
   hash: HashValue | null,
@@ -68,7 +68,7 @@ function setFields(
   const { start, end, expiry, keepTtl } = options;
   const fields = fieldsOfPairs(argv, start, end);
   const expired = dropBeforeSet(context, argv[1]!, hash, fields);
-  // A replica would keep the TTL that has passed.
+  // Replicate the deletion first, or KEEPTTL would keep the expired TTL on a replica.
   if (keepTtl && expired.length > 0)
     context.node.keyspace.host.propagateFieldDeletion(context.db.index, argv[1]!, expired);
   for (let position = start; position < end; position += 2) {
@@ -103,7 +103,7 @@ function deleteFields(
   const fields: ByteString[] = [];
   for (let position = start; position < end; position += 2) {
     const field = argv[position]!;
-    // Redis sets each field and deletes it, so that its replicas hear of fields that there were not.
+    // Redis sets and then deletes each field, so it replicates HDEL even for fields that did not exist.
     if (hash.delete(field) || !isValkey) fields.push(field);
   }
   if (fields.length > 0) propagateFieldDeletions(context, argv[1]!, fields);

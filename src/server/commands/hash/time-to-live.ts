@@ -13,7 +13,7 @@ import { hashForRead } from './hash-lookup.js';
 const NOT_THERE = -2;
 const ENDLESS = -1;
 
-/** @param baseMs what the answer counts from: now, or 0 for a Unix time. */
+/** @param baseMs now for a relative time, or 0 for a Unix time. */
 function timesOf(
   context: CommandContext,
   argv: readonly ByteString[],

@@ -11,7 +11,7 @@ import { fieldsOfPairs } from './field-arguments.js';
 import { afterFieldChange } from './field-changes.js';
 import { hashForInsert, hashForWrite, hashLimits } from './hash-lookup.js';
 
-/** The number of fields given decides, even if some are given twice. */
+/** Since 7.2, HSET converts to a hashtable up front by the number of given fields, duplicates included. */
 const convertsAhead = since('7.2');
 const convertsWithoutChange = until('7.0');
 
@@ -51,7 +51,7 @@ function runHsetnx(context: CommandContext, argv: readonly ByteString[]): Reply 
   )
     hash.convertToHashtable();
   if (liveValue(context, hash, field) !== null) return 0;
-  // On a replica of Valkey the field may be there still.
+  // A Valkey replica may still have the expired field, so HSET is replicated.
   if (hash.expiringCount > 0 && inValkey(context.node.version))
     context.propagateAs(['HSET', ...argv.slice(1)]);
   dropBeforeSet(context, key, hash, [field]);
@@ -61,7 +61,7 @@ function runHsetnx(context: CommandContext, argv: readonly ByteString[]): Reply 
   return 1;
 }
 
-/** With its last field the key goes too. */
+/** Deleting the last field deletes the key. */
 function runHdel(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
   const hash = hashForWrite(context, key);

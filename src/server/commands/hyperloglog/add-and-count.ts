@@ -67,7 +67,7 @@ function runPfmerge(context: CommandContext, argv: readonly ByteString[]): Reply
   if (made instanceof ErrorReply) return made;
   for (let index = 0; index < REGISTERS; index++) {
     const value = registers[index] as number;
-    // Redis does not look whether that worked.
+    // Like Redis, ignore a failure to set the register.
     if (value > 0) unlessCorrupted(() => log.setAtLeast(index, value));
   }
   log.forgetCount();
@@ -77,7 +77,7 @@ function runPfmerge(context: CommandContext, argv: readonly ByteString[]): Reply
   return OK;
 }
 
-/** Raises the registers to those of all keys. @returns whether one of them is dense. */
+/** Merges the keys' registers into `registers`. @returns whether any key is dense. */
 function mergeAll(
   context: CommandContext,
   keys: readonly ByteString[],
@@ -139,7 +139,7 @@ export const pfmerge = {
   flags: ['write', 'denyoom'],
   aclCategories: ['hyperloglog'],
   keySpecs: MERGED_KEYS,
-  // Without others the second of them does not fit, and then there are no keys at all.
+  // Redis 8.6 routes by key specs. Without source keys the second spec fails, so it finds no keys at all.
   variants: [
     [
       allOf(since({ redis: '8.6.0' }), until({ redis: '8.8.0' })),

@@ -1,4 +1,7 @@
-/** PFDEBUG and PFSELFTEST: HyperLogLogs from within. https://redis.io/docs/latest/commands/pfdebug/ */
+/**
+ * PFDEBUG and PFSELFTEST: inspect and test HyperLogLog internals.
+ * https://redis.io/docs/latest/commands/pfdebug/
+ */
 
 import { until } from '../../releases/since.js';
 import { asCString, type ByteString, byteStringToBytes, toLowerAscii } from '../../resp/byte-string.js';
@@ -20,7 +23,7 @@ import { changeable, type StoredHyperLogLog, sparseMaxBytes, unlessCorrupted } f
 const HEADER_BYTES = 16;
 const DENSE = new SimpleString('dense');
 const SPARSE = new SimpleString('sparse');
-/** Fewer than in Redis, where this takes seconds. */
+/** How many elements PFSELFTEST adds. Redis adds more, and takes seconds. */
 const TESTED_ELEMENTS = 20_000;
 
 function runPfdebug(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -29,7 +32,7 @@ function runPfdebug(context: CommandContext, argv: readonly ByteString[]): Reply
   if (found === null) return PFDEBUG_NO_KEY;
   if (found instanceof ErrorReply) return found;
   const { log } = found;
-  // Only the arity of Redis 6.2 lets further arguments through.
+  // Extra arguments get here only in Redis 6.2. Later releases refuse them by arity.
   if (argv.length > 3 && /^(getreg|decode|encoding|todense)$/i.test(argv[1]!))
     return wrongPfdebugArity(argv[1]!);
   switch (toLowerAscii(asCString(argv[1]!))) {
@@ -49,18 +52,18 @@ function runPfdebug(context: CommandContext, argv: readonly ByteString[]): Reply
   }
 }
 
-/** @returns 1 when it was sparse. */
+/** @returns 1 if the encoding was sparse. */
 function makeDense(context: CommandContext, { log, store }: StoredHyperLogLog): 0 | 1 | ErrorReply {
   if (!log.isSparse) return 0;
   const made = unlessCorrupted(() => log.makeDense());
   if (made instanceof ErrorReply) return made;
   store();
-  // The elements are the same: no watch ends, but replicas do the same.
+  // The conversion is replicated, but does not trigger WATCH.
   context.node.keyspace.dirty++;
   return 1;
 }
 
-/** `z` and `Z` are zeros with a short and a long code, `v` is a value. */
+/** Prints the sparse opcodes: `z` for ZERO, `Z` for XZERO and `v` for VAL. */
 function describeRuns(log: HyperLogLog): string {
   return decodeRuns(log, HEADER_BYTES)
     .map(({ value, length, bytes }) =>
@@ -69,7 +72,7 @@ function describeRuns(log: HyperLogLog): string {
     .join(' ');
 }
 
-/** Both forms have to come to the same counts, and these near the truth. */
+/** Checks that the sparse and dense encodings give the same counts. */
 function runPfselftest(context: CommandContext): Reply {
   const sparse = HyperLogLog.empty(sparseMaxBytes(context));
   const dense = HyperLogLog.empty(sparseMaxBytes(context));

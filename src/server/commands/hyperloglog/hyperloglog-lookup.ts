@@ -9,10 +9,13 @@ import { CorruptedHyperLogLog, HyperLogLog, isHyperLogLog } from '../../structur
 import type { CommandContext } from '../context.js';
 import { rawStringAt } from '../string/change-in-place.js';
 
-/** Registers past the end are accepted. Debian's 7.0.15 has the later fix. */
+/**
+ * Redis 7.2 and Valkey before 8.0.4 accept sparse data that runs past the last register. Debian's 7.0.15 has
+ * the later fix.
+ */
 const takesTooMuch = allOf(since('7.2'), until({ redis: '7.4.0', valkey: '8.0.4' }));
 
-/** To read only; null where there is no key. */
+/** The HyperLogLog, for reading only; null if the key is missing. */
 export function hyperLogLogForRead(
   context: CommandContext,
   key: ByteString,
@@ -23,7 +26,7 @@ export function hyperLogLogForRead(
 export interface StoredHyperLogLog {
   readonly log: HyperLogLog;
   readonly isNew: boolean;
-  /** To be called after each change. */
+  /** Writes `log` back to the key. Call it after each change. */
   store(): void;
 }
 
@@ -41,7 +44,7 @@ export function changeable(
   return { log, isNew: false, store: () => string.setBytes(log.bytes, log.behind) };
 }
 
-/** The HyperLogLog under the key, which is made when there is no key. */
+/** Returns the key's HyperLogLog, creating it if needed. */
 export function hyperLogLogForInsert(
   context: CommandContext,
   key: ByteString,

@@ -29,7 +29,10 @@ interface BlockingMove {
   readonly from: ListEnd;
   readonly to: ListEnd;
   readonly timeout: ByteString;
-  /** What is replicated for it; the words for the ends as a served client of 7.0 replicates them. */
+  /**
+   * The non-blocking command to replicate. `from` and `to` are the LEFT or RIGHT arguments. Before 7.2, they are in lower case if
+   * the client was blocked.
+   */
   replicated(from: ByteString, to: ByteString): readonly ByteString[];
 }
 

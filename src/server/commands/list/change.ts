@@ -15,7 +15,7 @@ import { rangeOf } from './read.js';
 
 const refusesSmallestCount = since({ redis: '7.4.0', valkey: '8.0.0' });
 
-/** Only the lower 32 bits of an index count. */
+/** Since 7.2, LSET uses only the lower 32 bits of its index. */
 const cutsIndexes = since('7.2');
 
 function runLset(context: CommandContext, argv: readonly ByteString[]): Reply {

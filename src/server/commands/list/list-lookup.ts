@@ -1,4 +1,4 @@
-/** Finds the list that a list command works on, and does what follows when elements were taken from it. */
+/** Finds the list that a command works on, and cleans up after elements are removed. */
 import { type ListEnd, type ListLimits, ListValue } from '../../keyspace/values/list-value.js';
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
@@ -20,7 +20,7 @@ export function listLimits({ node }: CommandContext): ListLimits {
   return listLimitsOf(node);
 }
 
-/** After `count` elements were taken from an end: the key goes with the last one (listElementsRemoved of t_list.c). */
+/** Publishes a pop of `count` elements, and deletes an empty list (listElementsRemoved in t_list.c). */
 export function elementsRemoved(
   context: CommandContext,
   key: ByteString,
@@ -42,7 +42,7 @@ export function deleteIfEmpty(context: CommandContext, key: ByteString, list: Li
   context.notify('g', 'del', key);
 }
 
-/** LEFT or RIGHT in any case, else null. */
+/** Parses LEFT or RIGHT, ignoring case; null for anything else. */
 export function parseEnd(argument: ByteString): ListEnd | null {
   const word = toLowerAscii(asCString(argument));
   return word === 'left' || word === 'right' ? word : null;

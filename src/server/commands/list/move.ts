@@ -21,7 +21,7 @@ export function moveElement(
   const found = listForWrite(context, target);
   if (found instanceof ErrorReply) return found;
   const limits = listLimits(context);
-  // An integer that comes out of a quicklist has no text yet whose length would count.
+  // Redis pops an integer from a quicklist as a number, so its length does not count towards the target's encoding.
   const wasQuicklist = list.encoding === 'quicklist';
   const element = list.pop(from);
   const counted = wasQuicklist && parseInteger(element) !== null ? '' : element;

@@ -35,7 +35,7 @@ function pop(context: CommandContext, argv: readonly ByteString[], end: ListEnd)
   return elements;
 }
 
-/** What replicates that elements were taken from one end. */
+/** The command that replicates a pop from this end. */
 export function popCommandName(end: ListEnd): ByteString {
   return end === 'left' ? 'LPOP' : 'RPOP';
 }

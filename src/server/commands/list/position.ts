@@ -21,12 +21,12 @@ import { listForRead } from './list-lookup.js';
 const refusesSmallestRank = since('7.2');
 
 interface Search {
-  /** Matches before this one are skipped; 1 = none. */
+  /** RANK without its sign: the first match to return, counted from 1. */
   rank: number;
   fromTail: boolean;
-  /** Null: the option was not given; 0: every match. */
+  /** COUNT: 0 for all matches; null if not given. */
   count: number | null;
-  /** Elements to look at; 0 = all. */
+  /** MAXLEN: how many elements to compare; 0 for all. */
   maxlen: number;
 }
 
@@ -65,7 +65,7 @@ function parseSearch({ node }: CommandContext, argv: readonly ByteString[]): Sea
       return SYNTAX_ERROR;
     }
   }
-  // 7.0 takes the least rank, and its arithmetic makes of it one that ends no count.
+  // Before 7.2, RANK accepts INT64_MIN, and the overflow makes COUNT unlimited.
   if (overflows && search.count !== null) search.count = 0;
   return search;
 }

@@ -8,7 +8,7 @@ import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { listForWrite, listLimits } from './list-lookup.js';
 
-/** @param needsKey a missing key stays missing (the commands with X). */
+/** @param needsKey true for LPUSHX and RPUSHX, which do not create the key. */
 function push(context: CommandContext, argv: readonly ByteString[], end: ListEnd, needsKey: boolean): Reply {
   const key = argv[1]!;
   let list = listForWrite(context, key);
@@ -33,7 +33,7 @@ function runLinsert(context: CommandContext, argv: readonly ByteString[]): Reply
   const list = listForWrite(context, key);
   if (list === null) return 0;
   if (list instanceof ErrorReply) return list;
-  // Before it is known whether the pivot is there, as in Redis.
+  // As in Redis, the encoding may change even if the pivot is not found.
   list.prepareToGrow(argv, 4, listLimits(context));
   if (!list.insertBeside(argv[3]!, argv[4]!, where === 'after')) return -1;
   context.db.signalModified(key);

@@ -34,7 +34,7 @@ function runLrange(context: CommandContext, argv: readonly ByteString[]): Reply 
   return list.slice(start, count);
 }
 
-/** A range with both ends included, negative ones counted from the end; the count is 0 where nothing is in it. */
+/** Resolves an inclusive range, with negative indexes counted from the end. An empty range has count 0. */
 export function rangeOf(from: number, to: number, size: number): { start: number; count: number } {
   const start = Math.max(0, from < 0 ? size + from : from);
   const end = Math.min(to < 0 ? size + to : to, size - 1);

@@ -1,4 +1,7 @@
-/** The commands of the algebra of sets. https://redis.io/docs/latest/commands/sinter/ https://redis.io/docs/latest/commands/sintercard/ */
+/**
+ * Declares SINTER, SUNION, SDIFF, their STORE forms and SINTERCARD. https://redis.io/docs/latest/commands/sinter/
+ * https://redis.io/docs/latest/commands/sintercard/
+ */
 import { since } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {

@@ -1,4 +1,4 @@
-/** The algebra of sets: SINTER, SUNION, SDIFF, with STORE, and SINTERCARD. https://redis.io/docs/latest/commands/sinter/ */
+/** Computes the intersection, union and difference of sets. https://redis.io/docs/latest/commands/sinter/ */
 import { type SetLimits, SetValue } from '../../keyspace/values/set-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -7,7 +7,7 @@ import type { CommandContext } from '../context.js';
 import { membersOf } from '../table-order.js';
 import { setForRead, setLimits } from './set-lookup.js';
 
-/** Null stands for a missing key. */
+/** The input sets; null stands for a missing key. */
 type Operands = readonly (SetValue | null)[];
 
 /** The members of an operand, in the order in which they enter the result. */
@@ -40,7 +40,7 @@ export function answerCombined(
   return new SetReply(membersOf(context, result));
 }
 
-/** An empty result deletes the target. @param event its keyspace event. */
+/** Stores the result; an empty one deletes the target. @param event the keyspace event. */
 export function storeCombined(
   context: CommandContext,
   argv: readonly ByteString[],
@@ -65,7 +65,7 @@ export function storeCombined(
   return 0;
 }
 
-/** Calls for each common member until `visit` returns false, in the order of the smallest set. */
+/** Visits each common member, in the order of the smallest set, until `visit` returns false. */
 export function eachCommon(
   sets: Operands,
   visit: (member: ByteString) => boolean,
@@ -78,7 +78,7 @@ export function eachCommon(
   }
 }
 
-/** The encoding comes from the smallest set in 7.2; integers alone make an intset in the end. */
+/** Since 7.2, the initial encoding depends on the smallest set, and an all-integer result becomes an intset if it fits. */
 export function intersection(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
   const smallest = (sets as SetValue[]).reduce(
     (least, set) => (set?.size < least?.size ? set : least),
@@ -108,7 +108,7 @@ export function union(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
   return result;
 }
 
-/** Members of the first set that none of the others has; like Redis, the way with less work. */
+/** The members of the first set that no other has. Like Redis, picks the cheaper of two algorithms. */
 export function difference(sets: Operands, limits: SetLimits, walk: Walk): SetValue {
   const result = SetValue.withEncoding('intset');
   const [first, ...others] = sets;

@@ -15,9 +15,11 @@ import { setForWrite, setLimits } from './set-lookup.js';
 const removesOneByOne = until('7.2');
 const deletesLazily = since('7.2');
 
-/** If this many times the remainder is at most the count, the remainder is moved to a new set. */
+/**
+ * SPOP moves the remaining members to a new set if the popped ones outnumber them by at least this factor.
+ */
 const REBUILD_FACTOR = 5;
-/** How many members one SREM replicates; in 7.0 each goes alone. */
+/** The most members per replicated SREM. Before 7.2, each member gets its own. */
 const BATCH = 1024;
 
 function runSpop(context: CommandContext, argv: readonly ByteString[]): Reply {

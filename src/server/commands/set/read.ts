@@ -1,4 +1,4 @@
-/** Commands that ask sets for members: SCARD, SISMEMBER, SMISMEMBER, SMEMBERS. https://redis.io/docs/latest/commands/sismember/ */
+/** Commands that read sets: SCARD, SISMEMBER, SMISMEMBER, SMEMBERS. https://redis.io/docs/latest/commands/sismember/ */
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply, SetReply } from '../../resp/reply.js';
 import type { Command } from '../command.js';

@@ -29,7 +29,7 @@ function runSadd(context: CommandContext, argv: readonly ByteString[]): Reply {
   return added;
 }
 
-/** With its last member the key goes too. */
+/** Removing the last member deletes the key. */
 function runSrem(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
   const set = setForWrite(context, key);

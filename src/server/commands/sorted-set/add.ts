@@ -19,7 +19,7 @@ import { sortedSetForWrite, sortedSetLimits } from './sorted-set-lookup.js';
 
 const looksAtLongest = since({ valkey: '8.0.0' });
 
-/** The number of members given decides, even if some are given twice. */
+/** Since 7.2, ZADD converts to a skiplist up front by the number of given members, duplicates included. */
 const convertsAhead = since('7.2');
 
 interface AddOptions {
@@ -31,10 +31,10 @@ interface AddOptions {
   incr: boolean;
 }
 
-/** What became of one member: `kept` also where the score was the same already. */
+/** The outcome for one member. `kept` means that it already had this score. */
 type Outcome = 'added' | 'updated' | 'kept' | 'skipped' | 'not-a-number';
 
-/** ZADD, and all that is one in disguise (ZINCRBY, GEOADD). */
+/** Implements ZADD, ZINCRBY and GEOADD. */
 export function addMembers(context: CommandContext, argv: readonly ByteString[], incr: boolean): Reply {
   const options: AddOptions = { nx: false, xx: false, gt: false, lt: false, ch: false, incr };
   let first = 2;
@@ -109,7 +109,7 @@ function outcomeOf(previous: number | undefined, score: number, { nx, xx, gt, lt
   return score === previous ? 'kept' : 'updated';
 }
 
-/** By whose length the encoding of a new set is chosen: the first member, or the longest. */
+/** The member whose length decides a new set's encoding: the first or, since Valkey 8, the longest. */
 function decidingMember({ node }: CommandContext, argv: readonly ByteString[], first: number): ByteString {
   let deciding = argv[first + 1]!;
   if (!looksAtLongest(node.version)) return deciding;
@@ -130,7 +130,7 @@ function createdSet(context: CommandContext, key: ByteString, decidingMember: By
 
 function optionOf(text: ByteString): keyof AddOptions | null {
   const first = text.charCodeAt(0);
-  // Most of what comes here is a number.
+  // Fast path: most arguments are scores, and no option starts with a digit or sign.
   if (first <= 57) return null;
   const option = toLowerAscii(asCString(text));
   switch (option) {

@@ -21,13 +21,13 @@ const hasCount = since({ redis: '8.8.0' });
 
 export type Aggregate = 'sum' | 'min' | 'max' | 'count';
 
-/** How a command of the family differs from the others. */
+/** How the ZUNION, ZINTER and ZDIFF variants differ. */
 export interface CombineForm {
   /** ZUNIONSTORE & co: the destination comes first. */
   readonly stores: boolean;
-  /** WEIGHTS and AGGREGATE are known. */
+  /** WEIGHTS and AGGREGATE are accepted. */
   readonly aggregates: boolean;
-  /** ZINTERCARD: LIMIT is known, WITHSCORES is not. */
+  /** ZINTERCARD: LIMIT is accepted, WITHSCORES is not. */
   readonly counts?: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface CombineRequest {
   readonly sources: readonly CombineSource[];
   aggregate: Aggregate;
   withScores: boolean;
-  /** 0 = none. */
+  /** LIMIT; 0 for no limit. */
   limit: number;
 }
 

@@ -12,7 +12,7 @@ export interface CombineSource {
   entries(): Iterable<RankedEntry>;
 }
 
-/** Null: a value of another type. */
+/** Returns null for a value of the wrong type. */
 export function combineSourceOf(value: StoredValue | undefined): CombineSource | null {
   if (value === undefined) {
     return { size: 0, weight: 1, score: () => undefined, entries: () => [] };

@@ -1,4 +1,4 @@
-/** Unions, intersections and differences of sorted sets and sets, and what stores or counts them. https://redis.io/docs/latest/commands/zunion/ */
+/** ZUNION, ZINTER, ZDIFF, their STORE forms and ZINTERCARD. https://redis.io/docs/latest/commands/zunion/ */
 import { SortedSetValue } from '../../keyspace/values/sorted-set-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
@@ -11,7 +11,7 @@ import { entriesReply, sortedSetLimits, storeResult } from './sorted-set-lookup.
 
 type Scores = ReadonlyMap<ByteString, number>;
 
-/** Smallest first, which is also the order in which scores are added up. */
+/** Sorts the sources smallest first, which is also the order in which scores are summed. */
 function bySize(sources: readonly CombineSource[]): CombineSource[] {
   return [...sources].sort((a, b) => a.size - b.size);
 }
@@ -63,9 +63,9 @@ function weigh({ weight }: CombineSource, score: number, aggregate: Aggregate): 
 }
 
 function aggregated(target: number, value: number, aggregate: Aggregate): number {
-  // Infinities of both signs have no sum.
+  // +inf plus -inf is NaN, which counts as 0.
   if (aggregate === 'sum' || aggregate === 'count') return zeroIfNaN(target + value);
-  // Comparisons with a NaN are false: unlike with Math.min and Math.max, it does not replace anything.
+  // Not Math.min or Math.max, because a NaN must not replace the score.
   const isBetter = aggregate === 'min' ? value < target : value > target;
   return isBetter ? value : target;
 }

@@ -14,15 +14,14 @@ import { entriesReply, sortedSetForWrite } from './sorted-set-lookup.js';
 
 const takesAnyCount = until('7.0');
 
-/** Which end of the set. */
 export type ScoreEnd = 'min' | 'max';
 
-/** The name that every pop is replicated by. */
+/** The command that replicates a pop from this end. */
 export function popCommandName(end: ScoreEnd): ByteString {
   return end === 'min' ? 'ZPOPMIN' : 'ZPOPMAX';
 }
 
-/** Takes up to `count` members, at least one; with the last of them the key goes. */
+/** Pops 1 to `count` members, and deletes the key if it becomes empty. */
 export function takeMembers(
   context: CommandContext,
   key: ByteString,
@@ -56,7 +55,7 @@ function pop(context: CommandContext, argv: readonly ByteString[], end: ScoreEnd
   if (count === 0) return [];
   const entries = takeMembers(context, key, set, end, Number(count));
   if (hasCount) return entriesReply(context, entries, true);
-  // Without a count it is one flat pair in RESP3 too.
+  // Without a count, the reply is one flat pair, even in RESP3.
   return entries.flatMap(({ member, score }): Reply[] => [member, new DoubleReply(score)]);
 }
 

@@ -35,7 +35,7 @@ function drawn(set: SortedSetValue, count: number, random: Random): RankedEntry[
   return Array.from({ length: count }, () => anyOf(set, random));
 }
 
-/** Up to `wanted` distinct random members, highest score first. */
+/** Up to `wanted` distinct random members. The whole set is returned highest score first. */
 function chosen(set: SortedSetValue, wanted: Int64, random: Random): RankedEntry[] {
   const { size } = set;
   if (wanted >= size && wanted !== 1) return set.slice(0, size).reverse();

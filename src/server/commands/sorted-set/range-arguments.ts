@@ -1,4 +1,4 @@
-/** What is left of the arguments of ZRANGE and its many forms: the source, the range, the options. https://redis.io/docs/latest/commands/zrange/ */
+/** Parses the source, range and options of ZRANGE and its variants. https://redis.io/docs/latest/commands/zrange/ */
 import type { SortedSetValue } from '../../keyspace/values/sorted-set-value.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
@@ -15,7 +15,7 @@ import { type Bounds, parseMemberBounds, parseScoreBounds, ranksWithin } from '.
 
 export type RangeKind = 'rank' | 'score' | 'member';
 
-/** What the name of the command says already; null = the options say it. */
+/** What the command's name implies. A field is null if the options decide it. */
 export interface RangeForm {
   readonly kind: RangeKind | null;
   readonly reverse: boolean | null;
@@ -37,7 +37,7 @@ interface RangeOptions {
   reverse: boolean | null;
   withScores: boolean;
   offset: number;
-  /** Negative = no limit. */
+  /** The count of LIMIT; negative for all. */
   limit: number;
 }
 
@@ -64,7 +64,7 @@ export function parseRange(
     const select = (set: SortedSetValue): RankedEntry[] => byRank(set, Number(start), Number(stop), reverse);
     return { source, kind, reverse, withScores, select };
   }
-  // A reversed range begins with its greatest place.
+  // A reversed range gives max before min.
   const [min, max] = reverse ? [to, from] : [from, to];
   const bounds = kind === 'score' ? parseScoreBounds(min, max, version) : parseMemberBounds(min, max);
   if (bounds instanceof ErrorReply) return bounds;
@@ -72,7 +72,7 @@ export function parseRange(
   return { source, kind, reverse, withScores, select };
 }
 
-/** Start and stop as ranks of that set, negative ones counted from its end; null when nothing lies between. */
+/** Resolves start and stop to ranks, with negative ones counted from the end; null if the range is empty. */
 export function resolveRanks(
   size: number,
   start: number,
@@ -123,7 +123,7 @@ function byRank(set: SortedSetValue, start: number, stop: number, reverse: boole
     : set.slice(range.start, range.end);
 }
 
-/** A negative offset walks off the end, so nothing is found. */
+/** The entries within the bounds, after LIMIT. A negative offset finds nothing. */
 function within(
   set: SortedSetValue,
   bounds: Bounds,

@@ -7,15 +7,15 @@ import { MIN_OR_MAX_NOT_A_FLOAT, MIN_OR_MAX_NOT_A_STRING_RANGE } from '../../res
 import type { ErrorReply } from '../../resp/reply.js';
 import type { EntryTest } from '../../structures/ranked-tree.js';
 
-/** What lies between a least and a greatest place. */
+/** A range between a minimum and a maximum. */
 export interface Bounds {
-  /** Not below the range. */
+  /** Whether an entry satisfies the minimum. */
   readonly isFromMin: EntryTest;
-  /** Not above the range. */
+  /** Whether an entry satisfies the maximum. */
   readonly isUpToMax: EntryTest;
-  /** No entry at all can lie inside. */
+  /** Whether the bounds alone exclude every entry, as when min is above max. */
   readonly isEmpty: boolean;
-  /** By members: those of a set whose scores differ are in no order that a search could rely on. */
+  /** Whether the range is lexicographic. That order is guaranteed only if all scores are equal. */
   readonly byMember: boolean;
 }
 
@@ -70,7 +70,7 @@ export function parseMemberBounds(minText: ByteString, maxText: ByteString): Bou
   };
 }
 
-/** The ranks of the entries inside; start = end where there are none. Seen from behind when the reply is reversed. */
+/** The ranks of the entries within the bounds. With `reverse`, a lexicographic range of a listpack is searched from the end. */
 export function ranksWithin(set: SortedSetValue, bounds: Bounds, reverse = false): RankRange {
   if (bounds.isEmpty || isOutside(set, bounds)) return NOTHING;
   if (bounds.byMember && set.encoding === 'listpack') return ranksByWalking(set, bounds, reverse);
@@ -79,12 +79,12 @@ export function ranksWithin(set: SortedSetValue, bounds: Bounds, reverse = false
   return { start, end: Math.max(start, end) };
 }
 
-/** The ends of the set alone tell that nothing is inside. */
+/** Whether the range lies wholly before the first entry or after the last. */
 function isOutside(set: SortedSetValue, { isFromMin, isUpToMax }: Bounds): boolean {
   return !isFromMin(set.at(set.size - 1)) || !isUpToMax(set.at(0));
 }
 
-/** A listpack is walked, which shows where scores differ and members are not in order. */
+/** Redis scans a listpack linearly, which affects the result if differing scores leave the members unordered. */
 function ranksByWalking(set: SortedSetValue, bounds: Bounds, reverse: boolean): RankRange {
   const entries = set.slice(0, set.size);
   if (reverse) {
@@ -105,7 +105,7 @@ function parseScoreBound(text: ByteString, version: RedisVersion): Bound<number>
   return value === null ? null : { value, excluded };
 }
 
-/** `-` and `+`: before and after every member. */
+/** A lexicographic bound: a member, or `-` or `+`, which sort before and after all members. */
 type MemberBound = ByteString | typeof FIRST | typeof LAST;
 const FIRST = -1;
 const LAST = 1;
@@ -132,7 +132,7 @@ function compareMemberBounds(a: MemberBound, b: MemberBound): number {
   return a < b ? -1 : 1;
 }
 
-/** Whether a member is on the side of the bound, or on it. @param side 1: after it, -1: before it. */
+/** Tests a member against a bound. @param side 1 for a minimum, -1 for a maximum. */
 function memberTest({ value, excluded }: Bound<MemberBound>, side: 1 | -1): EntryTest {
   if (typeof value === 'number') return () => value === -side;
   if (side === 1) return excluded ? ({ member }) => member > value : ({ member }) => member >= value;

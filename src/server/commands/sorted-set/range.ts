@@ -10,7 +10,10 @@ import { oneKey } from '../key-specs.js';
 import { parseRange, type RangeForm, type RangeKind } from './range-arguments.js';
 import { entriesReply, sortedSetForRead, sortedSetLimits, storeResult } from './sorted-set-lookup.js';
 
-/** The length of a range by score or member is not known beforehand: that counts as a length beyond every limit. */
+/**
+ * In Redis 7.2 and Valkey before 7.2.6, ZRANGESTORE by score or lex always stores a skiplist, as the length is not known in
+ * advance.
+ */
 const fearsTheUnknown = allOf(since('7.2'), until({ redis: '7.4.0', valkey: '7.2.6' }));
 
 function runForm(form: RangeForm): (context: CommandContext, argv: readonly ByteString[]) => Reply {

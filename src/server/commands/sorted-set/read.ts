@@ -1,4 +1,7 @@
-/** Commands that read sorted sets member by member, and count: ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCARD, ZCOUNT, ZLEXCOUNT. https://redis.io/docs/latest/commands/zscore/ */
+/**
+ * Commands that look up or count members: ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCARD, ZCOUNT, ZLEXCOUNT.
+ * https://redis.io/docs/latest/commands/zscore/
+ */
 
 import type { SortedSetValue } from '../../keyspace/values/sorted-set-value.js';
 import { until } from '../../releases/since.js';

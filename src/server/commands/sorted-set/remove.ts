@@ -17,7 +17,7 @@ import {
 } from './range-bounds.js';
 import { sortedSetForWrite } from './sorted-set-lookup.js';
 
-/** With its last member the key goes too. */
+/** Removing the last member deletes the key. */
 function runZrem(context: CommandContext, argv: readonly ByteString[]): Reply {
   const key = argv[1]!;
   const set = sortedSetForWrite(context, key);

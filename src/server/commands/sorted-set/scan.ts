@@ -21,7 +21,7 @@ function runZscan(context: CommandContext, argv: readonly ByteString[]): Reply {
   const options = parseScanOptions(argv, 3, 'zscan', context.node.version);
   if (options instanceof ErrorReply) return options;
   const step = set.scan(cursor, pageSize(context, cursor, options.count), scanOrder(context));
-  // A listpack holds scores as text, and gives them as it holds them.
+  // A listpack stores scores as text, which ZSCAN returns unchanged.
   const isListpack = set.encoding === 'listpack';
   const found: ByteString[] = [];
   for (const member of step.members) {

@@ -1,4 +1,4 @@
-/** Finds the sorted set that a command works on, and what most of them do with one. */
+/** Looks up sorted sets, builds replies from them, and stores results. */
 import { type SortedSetLimits, SortedSetValue } from '../../keyspace/values/sorted-set-value.js';
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -43,7 +43,7 @@ export function entriesReply(
   return reply;
 }
 
-/** Stores what a command has made as a whole; nothing at all deletes the key. @returns how many members it has. */
+/** Stores a result; an empty one deletes the key. @returns the number of members. */
 export function storeResult(
   context: CommandContext,
   key: ByteString,
@@ -61,7 +61,7 @@ export function storeResult(
   return result.size;
 }
 
-/** The command that was to store something has found nothing. */
+/** Deletes the destination of an empty result. */
 export function deleteResult(context: CommandContext, key: ByteString): void {
   if (!context.db.delete(key)) return;
   context.db.signalModified(key);

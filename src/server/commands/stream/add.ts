@@ -1,4 +1,4 @@
-/** Commands that add entries to streams and take them away: XADD, XTRIM, XDEL, XSETID. https://redis.io/docs/latest/commands/xadd/ */
+/** Commands that add and delete stream entries: XADD, XTRIM, XDEL. https://redis.io/docs/latest/commands/xadd/ */
 import type { StreamValue } from '../../keyspace/values/stream-value.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import {
@@ -25,7 +25,7 @@ import { nameOf } from './produced-entry.js';
 import { countChange, newStream, streamForWrite, streamLimits } from './stream-lookup.js';
 import { makeTrimExact, parseAddOrTrim, trimStream } from './trim-arguments.js';
 
-/** STREAM_LISTPACK_MAX_SIZE */
+/** The size limit of an entry (STREAM_LISTPACK_MAX_SIZE). */
 const MAX_ENTRY_BYTES = 2 ** 30;
 
 function runXadd(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -48,7 +48,7 @@ function runXadd(context: CommandContext, argv: readonly ByteString[]): Reply {
     stream.producers.forgetOld(context.nowMs);
     const known = stream.producers.find(produced.producer, produced.name);
     if (known !== undefined) {
-      // Replicas count it too.
+      // The duplicate is replicated, so that replicas count it too.
       stream.producers.duplicates++;
       countChange(context);
       return formatStreamId(known);
@@ -74,18 +74,18 @@ function runXadd(context: CommandContext, argv: readonly ByteString[]): Reply {
   return reply;
 }
 
-/** One that is not greater than `lastId`, or beyond the greatest, cannot be added. */
+/** The new entry's ID. The caller refuses one that is not above `lastId`, or exceeds the maximum. */
 function nextId(added: AddedId, lastId: StreamId, nowMs: number): StreamId {
   if (added.kind === 'given') return added.id;
   const lastMs = millisecondsOf(lastId);
   const ms = added.kind === 'sequence' ? added.ms : BigInt(nowMs);
   if (ms > lastMs || (ms < lastMs && added.kind === 'sequence')) return streamId(ms, 0n);
   const next = lastId + 1n;
-  // The sequence of a given millisecond does not run over into the next one.
+  // With `<ms>-*`, the sequence must not overflow into the next millisecond.
   return added.kind === 'sequence' && millisecondsOf(next) !== ms ? MIN_STREAM_ID : next;
 }
 
-/** False when the entry is too large. */
+/** Appends the entry. Returns false if it is too large. */
 function append(
   context: CommandContext,
   stream: StreamValue,

@@ -19,10 +19,10 @@ import { parseCount, parseIntervalStart, parseStreamId } from './id-arguments.js
 
 export interface ClaimArguments {
   readonly minIdleMs: bigint | number;
-  /** With the IDs as they were spelled. */
+  /** Each ID, parsed and as the client sent it. */
   readonly ids: readonly { readonly id: StreamId; readonly text: ByteString }[];
   readonly deliveredAtMs: number;
-  /** RETRYCOUNT; null = not given. */
+  /** RETRYCOUNT; null if not given. */
   readonly deliveries: Int64 | null;
   readonly force: boolean;
   readonly justId: boolean;
@@ -36,7 +36,7 @@ export interface AutoclaimArguments {
   readonly justId: boolean;
 }
 
-/** What fits memory when 16 bytes are needed for each. */
+/** Redis's limit for COUNT, as it allocates 16 bytes per ID. */
 const MAX_AUTOCLAIM_COUNT = (2n ** 63n - 1n) / 16n;
 
 export function parseClaimArguments(
@@ -86,7 +86,7 @@ export function parseClaimArguments(
     }
     if (option !== 'force' && option !== 'justid') position++;
   }
-  // Clocks differ: a time that makes no sense is taken for now.
+  // The client's clock may differ, so a negative or future time counts as now.
   const isSensible = deliveredAtMs >= 0 && deliveredAtMs <= nowMs;
   return {
     minIdleMs,

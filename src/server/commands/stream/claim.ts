@@ -1,4 +1,7 @@
-/** XCLAIM and XAUTOCLAIM: pending entries change hands. https://redis.io/docs/latest/commands/xclaim/ */
+/**
+ * XCLAIM and XAUTOCLAIM: transfer pending entries to another consumer.
+ * https://redis.io/docs/latest/commands/xclaim/
+ */
 import type { Consumer, PendingEntry } from '../../keyspace/values/consumer-group.js';
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
@@ -11,7 +14,7 @@ import { parseAutoclaimArguments, parseClaimArguments } from './claim-arguments.
 import { consumerOf, type GroupPlace, propagateClaim, propagateLastId } from './deliver.js';
 import { countChange, entryReply, groupForRead } from './stream-lookup.js';
 
-/** Before, a deleted entry stays pending, and is claimed as nil. */
+/** Before 7.0, a deleted entry stays pending, and is claimed as nil. */
 const dropsDeleted = since('7.0');
 const createsConsumerAhead = since('7.2');
 
@@ -20,7 +23,7 @@ const ATTEMPTS_PER_ENTRY = 10;
 
 interface Claim {
   readonly deliveredAtMs: number;
-  /** Null: one more than before. */
+  /** The new delivery count; null to increment it, except with JUSTID. */
   readonly deliveries: Int64 | null;
   readonly justId: boolean;
 }
@@ -51,7 +54,7 @@ export function runXclaim(context: CommandContext, argv: readonly ByteString[]):
       if (pending === undefined || isTooFresh(context, pending, minIdleMs)) continue;
       replies.push(claimant.claim(id, entry, text, pending, options));
     }
-    // Each of those is replicated with the last ID.
+    // The replicated XCLAIM already carries the new last ID.
     lastIdIsNew = false;
   }
   if (lastIdIsNew) {
@@ -111,7 +114,7 @@ class Claimant {
     if (createsConsumerAhead(context.node.version)) this.#consumer = consumerOf(context, place, name);
   }
 
-  /** Takes the entry. @returns what to answer for it. */
+  /** Assigns the entry to this consumer. @returns its item of the reply. */
   claim(
     id: StreamId,
     entry: StreamEntry | undefined,

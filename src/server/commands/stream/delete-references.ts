@@ -1,4 +1,7 @@
-/** XDELEX and XACKDEL: deletions that say what becomes of references in consumer groups. https://redis.io/docs/latest/commands/xdelex/ */
+/**
+ * XDELEX and XACKDEL: delete entries, with a policy for their references in consumer groups.
+ * https://redis.io/docs/latest/commands/xdelex/
+ */
 import type { ReferencePolicy, StreamValue } from '../../keyspace/values/stream-value.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { ID_COUNT_DIFFERS, ID_COUNT_NOT_POSITIVE, SYNTAX_ERROR } from '../../resp/errors/index.js';
@@ -12,7 +15,7 @@ import { parseStreamIds } from './id-arguments.js';
 import { countChange, streamForRead, streamForWrite } from './stream-lookup.js';
 import { isReferencePolicy } from './trim-arguments.js';
 
-/** What becomes of an ID. */
+/** The reply codes for each ID. */
 const DELETED = 1;
 const NOT_THERE = -1;
 const STILL_REFERENCED = 2;
@@ -22,7 +25,7 @@ interface DeletionArguments {
   readonly ids: readonly ByteString[];
 }
 
-/** `[KEEPREF | DELREF | ACKED] IDS numids id ...` from argv[start] on; the policy may come last too. */
+/** Parses `[KEEPREF | DELREF | ACKED] IDS numids id ...` at argv[start]. The policy may also come last. */
 function parseDeletion(argv: readonly ByteString[], start: number): DeletionArguments | ErrorReply {
   let policy: ReferencePolicy | null = null;
   let ids: readonly ByteString[] | null = null;
@@ -80,7 +83,7 @@ function runXackdel(context: CommandContext, argv: readonly ByteString[]): Reply
     countChange(context);
     const result = deleteEntry(stream, id, given.policy);
     if (result === DELETED) deleted++;
-    // It was acknowledged, whether the entry was there still or not.
+    // An acknowledged ID counts as deleted even if its entry was already gone.
     return result === NOT_THERE ? DELETED : result;
   });
   signalDeletions(context, key, deleted);

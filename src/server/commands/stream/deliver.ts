@@ -1,4 +1,7 @@
-/** What XREADGROUP gives out: new entries, which become pending, or the consumer's own pending ones (streamReplyWithRange in t_stream.c). */
+/**
+ * Delivers entries for XREADGROUP: new ones, which become pending, or the consumer's pending ones (streamReplyWithRange in
+ * t_stream.c).
+ */
 import type { Consumer, ConsumerGroup, PendingEntry } from '../../keyspace/values/consumer-group.js';
 import type { StreamCounting, StreamValue } from '../../keyspace/values/stream-value.js';
 import { PLAIN_COUNTING } from '../../keyspace/values/stream-value.js';
@@ -17,14 +20,14 @@ export const countingOf = perRelease<StreamCounting>(
   [since({ redis: '7.4.0' }), { ...ahead, startsAtFirst: true, goesByLength: true }],
 );
 
-/** The place of the work: what is replicated names it. */
+/** The key, stream and group, for the commands that are replicated. */
 export interface GroupPlace {
   readonly key: ByteString;
   readonly stream: StreamValue;
   readonly group: ConsumerGroup;
 }
 
-/** The consumer, made when it does not exist. @param isReplicated whether that is replicated by a command of its own. */
+/** Returns the consumer, creating it if needed. @param isReplicated whether to replicate XGROUP CREATECONSUMER. */
 export function consumerOf(
   context: CommandContext,
   { key, group }: GroupPlace,
@@ -42,12 +45,12 @@ export function consumerOf(
   return consumer;
 }
 
-/** Replicas hear at the end how far the group has read... */
+/** Since Redis 7.4 and Valkey 8, the group's new last ID is replicated as XGROUP SETID after the entries, even without NOACK. */
 const reportsLastIdAtEnd = since({ redis: '7.4.0', valkey: '8.0.0' });
-/** ...and not with each entry. */
+/** Since Redis 8.4, the XCLAIM replicated for each entry no longer advances the group's last ID. */
 const reportsLastIdOnce = since({ redis: '8.4.0' });
 
-/** Entries behind `after`. @param count 0 = all. @param noAck they do not become pending. */
+/** Delivers the entries after `after`. @param count 0 for all. @param noAck they do not become pending. */
 export function deliverNew(
   context: CommandContext,
   place: GroupPlace,
@@ -84,7 +87,7 @@ export function deliverNew(
   return replies;
 }
 
-/** Pending entries of the consumer from an ID on; of one that is deleted, the ID alone. */
+/** The consumer's pending entries from `start` on. A deleted entry has only its ID. */
 export function deliverPending(
   { nowMs }: CommandContext,
   stream: StreamValue,
@@ -118,7 +121,7 @@ export function claimableEntries(
   count: bigint | number,
 ): readonly ClaimableEntry[] {
   const found: ClaimableEntry[] = [];
-  // Released entries come first, in their own order: the sort is stable.
+  // Entries released by XNACK come first, and the stable sort keeps their order.
   const owned = [...group.pending.from(0n)].filter(([, { consumer }]) => consumer !== null);
   for (const [id, pending] of [...group.released, ...owned]) {
     if (nowMs - pending.deliveredAtMs >= minIdleMs && stream.entries.get(id) !== undefined)
@@ -131,7 +134,7 @@ export function claimableEntries(
   return count === 0 ? found : found.slice(0, Number(count));
 }
 
-/** Gives pending entries to the consumer: each with how long it was idle, and how often it was delivered before. */
+/** Assigns pending entries to the consumer. Each reply includes the idle time and previous delivery count. */
 export function deliverClaimed(
   context: CommandContext,
   place: GroupPlace,

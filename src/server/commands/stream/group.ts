@@ -127,18 +127,19 @@ export function refuseBefore70(context: CommandContext, argv: readonly ByteStrin
   return found instanceof ErrorReply ? found : unknown;
 }
 
-/** Some releases cap it at the number of entries added. */
+/** Since Redis 8.2.2, ENTRIESREAD is capped at the number of entries added. */
 function readCount({ node }: CommandContext, stream: StreamValue, given: bigint): bigint {
   return limitsEntriesRead(node.version) && given > stream.entriesAdded ? stream.entriesAdded : given;
 }
 
-/** MKSTREAM and ENTRIESREAD, which are read before anything is looked up. */
+/** Parses MKSTREAM and ENTRIESREAD, before the key is looked up. */
 function parseGroupOptions(
   context: CommandContext,
   argv: readonly ByteString[],
   isCreate: boolean,
 ): GroupOptions | ErrorReply {
-  // The replication stream and the AOF of 6.2 are those of 7.0.
+  // Redis 6.2 has no ENTRIESREAD. But our 6.2 nodes write the replication stream and AOF of 7.0, so they accept it
+  // from there.
   if (!countsEntries(context.node.version) && !isObeyed(context.session) && argv.length > (isCreate ? 6 : 5))
     return refuseBefore70(context, argv);
   let makesStream = false;

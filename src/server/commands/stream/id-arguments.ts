@@ -13,7 +13,7 @@ import {
 
 const LONGEST_ID = 127;
 
-/** `<ms>-<sequence>` or `<ms>`. @param missingSequence of an ID without sequence. */
+/** Parses `<ms>-<sequence>` or `<ms>`. @param missingSequence the sequence to use for `<ms>`. */
 export function parseStreamId(text: ByteString, missingSequence = 0n): StreamId | null {
   if (text.length > LONGEST_ID) return null;
   const id = asCString(text);
@@ -24,7 +24,7 @@ export function parseStreamId(text: ByteString, missingSequence = 0n): StreamId 
   return ms === null || sequence === null ? null : streamId(ms, sequence);
 }
 
-/** As `parseStreamId`; also `-` and `+`, the least and the greatest ID. */
+/** Like parseStreamId(), but also accepts `-` and `+`, the smallest and the greatest ID. */
 export function parseStreamIdOrEdge(text: ByteString, missingSequence = 0n): StreamId | null {
   const id = asCString(text);
   if (text.length <= LONGEST_ID && id === '-') return MIN_STREAM_ID;
@@ -34,12 +34,12 @@ export function parseStreamIdOrEdge(text: ByteString, missingSequence = 0n): Str
 
 export type AddedId =
   | { readonly kind: 'given'; readonly id: StreamId }
-  /** `<ms>-*` */
+  /** `<ms>-*`: the sequence is generated. */
   | { readonly kind: 'sequence'; readonly ms: bigint }
-  /** `*` */
+  /** `*`: the whole ID is generated. */
   | { readonly kind: 'generated' };
 
-/** The ID of XADD, other than `*`. */
+/** Parses the ID argument of XADD, except for `*`. */
 export function parseAddedId(text: ByteString): AddedId | null {
   const id = asCString(text);
   if (text.length <= LONGEST_ID && id.endsWith('-*') && id.indexOf('-') === id.length - 2) {
@@ -50,7 +50,7 @@ export function parseAddedId(text: ByteString): AddedId | null {
   return given === null ? null : { kind: 'given', id: given };
 }
 
-/** The start of an interval; `(` before an ID leaves that one out. */
+/** Parses the start of a range. A leading `(` makes it exclusive. */
 export function parseIntervalStart(text: ByteString): StreamId | ErrorReply {
   if (!isExclusive(text)) return parseStreamIdOrEdge(text) ?? INVALID_STREAM_ID;
   const id = parseStreamId(text.slice(1));
@@ -65,7 +65,7 @@ export function parseIntervalEnd(text: ByteString): StreamId | ErrorReply {
   return id === MIN_STREAM_ID ? INVALID_INTERVAL_END : id - 1n;
 }
 
-/** All of the IDs, or the error for the first that is none. */
+/** Parses all IDs; returns an error if any is invalid. */
 export function parseStreamIds(texts: readonly ByteString[]): StreamId[] | ErrorReply {
   const ids: StreamId[] = [];
   for (const text of texts) {
@@ -76,7 +76,7 @@ export function parseStreamIds(texts: readonly ByteString[]): StreamId[] | Error
   return ids;
 }
 
-/** COUNT: what is below 0 counts as 0. Null: not an integer. */
+/** Parses COUNT. A negative value counts as 0; a non-integer gives null. */
 export function parseCount(text: ByteString): bigint | number | null {
   const count = parseInteger(text);
   return count !== null && count < 0 ? 0 : count;

@@ -1,4 +1,7 @@
-/** XCFGSET and XIDMPRECORD: what a stream remembers of its producers. https://redis.io/docs/latest/commands/xcfgset/ */
+/**
+ * XCFGSET and XIDMPRECORD: the idempotent IDs that a stream keeps for each producer.
+ * https://redis.io/docs/latest/commands/xcfgset/
+ */
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/index.js';
 import { parseInteger } from '../../resp/integer.js';
@@ -48,7 +51,7 @@ function parseSetting(text: ByteString, max: number, outOfRange: ErrorReply): nu
   return value < 1 || value > max ? outOfRange : Number(value);
 }
 
-/** Written into an AOF for each entry that is remembered. */
+/** An AOF contains one XIDMPRECORD for each remembered idempotent ID. */
 function runXidmprecord(context: CommandContext, argv: readonly ByteString[]): Reply {
   const [, key = '', producer = '', name = '', idText = ''] = argv;
   const id = parseStreamId(idText);

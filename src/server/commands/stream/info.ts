@@ -93,7 +93,7 @@ function streamOf(context: CommandContext, key: ByteString): StreamValue | Error
   return streamForRead(context, key) ?? NO_SUCH_KEY;
 }
 
-/** FULL [COUNT count] */
+/** Parses `FULL [COUNT count]`, and returns the count. */
 function parseFull(argv: readonly ByteString[]): bigint | number | ErrorReply {
   const isOption = (position: number, name: string): boolean =>
     toLowerAscii(asCString(argv[position]!)) === name;
@@ -124,7 +124,7 @@ function countersOf(stream: StreamValue, version: RedisVersion): Reply[] {
   ];
 }
 
-/** Since streams know of them. */
+/** The idempotency fields of XINFO STREAM, since Redis 8.6. */
 function producersOf({ node, nowMs }: CommandContext, { producers }: StreamValue): Reply[] {
   if (!knowsProducers(node.version)) return [];
   producers.forgetOld(nowMs);

@@ -25,31 +25,31 @@ import { parseStreamId } from './id-arguments.js';
 import { keyPositionsOfRead, parseReadArguments, type ReadArguments, streamKeys } from './read-arguments.js';
 import { countChange, entriesReply, streamForRead } from './stream-lookup.js';
 
-/** XREAD + of a stream that never had an entry. */
+/** Valkey before 9.0 refuses the ID `+` for a stream that never had an entry. */
 const refusesUnusedStream = allOf(inValkey, until({ valkey: '9.0.0' }));
 
-/** A consumer is created only when it gets an entry. */
+/** Before 7.2, XREADGROUP with `>` creates its consumer only when there is a new entry. */
 const createsConsumersLate = until('7.2');
 
-/** What is asked of one stream. */
+/** What to read from one stream. */
 interface StreamRead {
   readonly key: ByteString;
-  /** Entries behind this one; null: those that are new to the group (`>`). */
+  /** Read the entries after this ID; null for those new to the group (`>`). */
   readonly after: StreamId | null;
   readonly group: ConsumerGroup | null;
 }
 
-/** In 7.0 a command that waited reads no more than this unless it says otherwise. */
+/** Before 7.2, the default COUNT of a read that was blocked. */
 const COUNT_AFTER_WAIT = 1000;
 
-/** Commands that run again after a wait, in 7.0: things are a little different there. */
+/** The commands that run again to serve a blocked client before 7.2. They behave slightly differently from new commands. */
 const servedCommands = new WeakSet<readonly ByteString[]>();
 
-/** The commands that clients sent, by the forms with IDs in place of `$` that wait for them. */
+/** Maps a blocked command, with `$` replaced by IDs, to the command that the client sent. */
 const sentCommands = new WeakMap<readonly ByteString[], readonly ByteString[]>();
 
 function runRead(context: CommandContext, argv: readonly ByteString[]): Reply {
-  // What is replicated are the changes to the groups.
+  // Only the changes to the groups are replicated, not the command.
   context.preventPropagation();
   const options = parseReadArguments(context, argv);
   if (options instanceof ErrorReply) return options;
@@ -61,7 +61,7 @@ function runRead(context: CommandContext, argv: readonly ByteString[]): Reply {
   const streamIds = context.node.interceptor?.streamIds;
   for (const [index, read] of reads.entries()) {
     streamIds?.onRead(read.key, context.session);
-    // A read of the history switches CLAIM off, for the streams after it too.
+    // Reading pending entries (an ID other than `>`) turns CLAIM off, for the later streams too.
     if (read.after !== null) minIdleMs = null;
     const consumers = read.group?.consumers.size;
     const entries = readOne(context, read, { ...options, minIdleMs }, isServed);
@@ -80,16 +80,16 @@ function runRead(context: CommandContext, argv: readonly ByteString[]): Reply {
   return wait(context, argv, options, options.blockUntilMs, reads);
 }
 
-/** The last id that an XREAD has returned, or else the id that it has named. `$` and `+` name none. */
+/** The last ID that an XREAD returned, or else the ID that it was given. `$` and `+` count as 0-0. */
 function positionAfter(sentId: ByteString, entries: readonly Reply[] | null): StreamId {
   const last = entries?.at(-1) as [id: ByteString, fields: Reply] | undefined;
   return parseStreamId(last?.[0] ?? sentId) ?? MIN_STREAM_ID;
 }
 
-/** Before, a consumer that got no entry was replicated only with NOACK. */
+/** Before Redis 8.8, a new consumer that got no entry was replicated only with NOACK. */
 const replicatesEveryConsumer = since({ redis: '8.8.0' });
 
-/** Replicates a new consumer, unless the claims of its entries create it. */
+/** Replicates the creation of a consumer, unless the XCLAIMs replicated for its entries create it anyway. */
 function propagateConsumer(
   context: CommandContext,
   { key }: StreamRead,
@@ -121,7 +121,7 @@ function parseReads(
   return reads;
 }
 
-/** XREAD takes `+` for the last entry. */
+/** Since Redis 7.4 and Valkey 8, XREAD accepts the ID `+` to read the last entry. */
 const hasLastEntry = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 function parseAfter(
@@ -136,17 +136,17 @@ function parseAfter(
   if (id === '+' && hasLastEntry(version)) {
     if (isGroupRead) return PLUS_IN_XREADGROUP;
     if (stream?.lastId === MIN_STREAM_ID && refusesUnusedStream(version)) return LAST_ID_IS_ZERO;
-    // Valkey begins before the last ID, whose entry may be deleted.
+    // Valkey starts just before the last generated ID, even if that entry was deleted.
     const lastId = inValkey(version) && stream !== null && stream.length > 0 ? stream.lastId : stream?.topId;
     return lastId === undefined || lastId === MIN_STREAM_ID ? MIN_STREAM_ID : lastId - 1n;
   }
   const after = parseStreamId(text);
   if (after === null) return INVALID_STREAM_ID;
-  // The greatest ID is how Redis itself notes the `>`.
+  // Redis represents `>` as the maximum ID, so that ID means the same.
   return isGroupRead && after === MAX_STREAM_ID ? null : after;
 }
 
-/** Null when there is nothing to read. */
+/** Reads one stream; null if there is nothing to read. */
 function readOne(
   context: CommandContext,
   { key, after, group }: StreamRead,
@@ -173,7 +173,7 @@ function readOne(
     noAck && !replicatesEveryConsumer(context.node.version),
   );
   if (!isPendingRead && !hasNew && claimable.length === 0) return null;
-  // Also where nothing is replicated: a read of a group is a change.
+  // A group read counts as a change even if nothing is replicated.
   countChange(context);
   if (isPendingRead) return deliverPending(context, stream, consumer, after + 1n, count);
   if (minIdleMs === null) return deliverNew(context, place, consumer, group.lastId, count, noAck);
@@ -192,7 +192,7 @@ function wait(
   reads: readonly StreamRead[],
 ): Reply {
   const keys = reads.map((read) => read.key);
-  // `$` is the end of the stream as it is now.
+  // Replace `$` by the stream's current last ID, so that the retry sees new entries.
   const waiting = [...argv];
   for (const [index, { after }] of reads.entries()) {
     const position = firstKey + keyCount + index;
@@ -223,7 +223,7 @@ function wait(
   return context.blockOnKeys({ ...request, withoutKey: BLOCKED_STREAM_GONE, retryAtMs });
 }
 
-/** When the first pending entry was left alone for long enough; null: there is none. */
+/** When the first pending entry will have been idle for `minIdleMs`; null if there is none. */
 function nextClaimAtMs(
   context: CommandContext,
   reads: readonly StreamRead[],
@@ -242,7 +242,7 @@ function nextClaimAtMs(
 }
 
 /**
- * Whether a blocked read can be served, without regard to consumers. A deleted group counts too
+ * Whether a blocked read can be served: the stream has new entries, or its group is gone. Consumers do not matter
  * (serveClientsBlockedOnStreamKey in blocked.c, 7.0).
  */
 function hasNews(

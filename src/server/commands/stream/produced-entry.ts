@@ -3,10 +3,10 @@ import { type ByteString, byteStringToBytes, bytesToByteString } from '../../res
 import { sha256 } from '../../structures/sha256.js';
 import type { ProducedEntry } from './trim-arguments.js';
 
-/** The same length as in Redis, with another hash. These ids appear only in RDB files. */
+/** IDMPAUTO ids have Redis's length, but use another hash. They appear only in RDB files. */
 const NAME_BYTES = 16;
 
-/** @param pairs names and values in turn; their order makes no difference. */
+/** @param pairs alternating fields and values. The order of the pairs does not matter. */
 export function nameOf(
   { producer, name }: ProducedEntry,
   pairs: readonly ByteString[],

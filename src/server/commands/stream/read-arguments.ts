@@ -24,7 +24,7 @@ import type { KeySpec, KeySpecFlag } from '../command-facts.js';
 import type { CommandContext } from '../context.js';
 import { parseCount } from './id-arguments.js';
 
-/** Later it does not wait in them, as other commands. */
+/** Before Redis 7.4 and Valkey 8, scripts may not use BLOCK. Since then it returns at once, like other blocking commands. */
 const refusesInScripts = until({ redis: '7.4.0', valkey: '8.0.0' });
 
 const namesCommand = since('7.2');
@@ -35,9 +35,9 @@ export interface GroupAndConsumer {
 }
 
 export interface ReadArguments {
-  /** Unix ms, 0 = for ever; null: does not wait. */
+  /** The BLOCK deadline in Unix ms: 0 for no deadline, null without BLOCK. */
   readonly blockUntilMs: number | null;
-  /** Entries of each stream; 0 = all. */
+  /** COUNT per stream; 0 for all. */
   readonly count: bigint | number;
   readonly group: GroupAndConsumer | null;
   readonly noAck: boolean;
@@ -98,7 +98,10 @@ export function parseReadArguments(
   return SYNTAX_ERROR;
 }
 
-/** Where the keys are: their number follows from where STREAMS is, which may be the name of other things too (xreadGetKeys in db.c). */
+/**
+ * Finds the keys after STREAMS. Options are skipped one by one, as a group or consumer may be named "streams" (xreadGetKeys in
+ * db.c).
+ */
 export function keyPositionsOfRead(argv: readonly ByteString[]): readonly number[] {
   for (let position = 1; position < argv.length; position++) {
     const option = toLowerAscii(asCString(argv[position]!));
@@ -114,7 +117,7 @@ export function keyPositionsOfRead(argv: readonly ByteString[]): readonly number
   return [];
 }
 
-/** The first half of what follows STREAMS. @param startFrom where STREAMS may be. */
+/** The key spec for the first half of the arguments after STREAMS. @param startFrom where the search for STREAMS starts. */
 export function streamKeys(startFrom: number, ...flags: KeySpecFlag[]): KeySpec {
   return {
     flags,
@@ -129,7 +132,7 @@ function parseBlock({ node, nowMs }: CommandContext, text: ByteString): number |
   if (duration < 0) return TIMEOUT_NEGATIVE;
   if (duration === 0) return 0;
   if (duration > INT64_MAX - BigInt(nowMs)) {
-    // Unchecked, the sum wraps around, to long ago.
+    // Before 7.2, the deadline overflows into the past.
     return checksTimeouts(node.version) ? TIMEOUT_OUT_OF_RANGE : nowMs;
   }
   return nowMs + Number(duration);

@@ -1,4 +1,4 @@
-/** XSETID: what a stream knows of the entries it had. https://redis.io/docs/latest/commands/xsetid/ */
+/** XSETID: sets a stream's last ID and counters. https://redis.io/docs/latest/commands/xsetid/ */
 
 import { since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';

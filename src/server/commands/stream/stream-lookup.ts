@@ -20,7 +20,7 @@ export function streamForWrite(context: CommandContext, key: ByteString): Stream
   return asStream(context.db.lookupWrite(key));
 }
 
-/** An empty one, with the settings that new streams have. */
+/** An empty stream with the configured idempotency settings. */
 export function newStream({ node }: CommandContext): StreamValue {
   const stream = new StreamValue();
   if (knowsProducers(node.version)) {
@@ -55,12 +55,15 @@ export function streamLimits(context: CommandContext): StreamLimits {
   };
 }
 
-/** Changes of groups are replicated, but they neither end a WATCH nor invalidate what clients cached. */
+/**
+ * Counts a change, such as one to a consumer group, that is replicated but neither triggers WATCH nor
+ * invalidates client-side caches.
+ */
 export function countChange(context: CommandContext, changes = 1): void {
   context.node.keyspace.dirty += changes;
 }
 
-/** ID, and names and values in turn. */
+/** An entry as `[id, [field, value, ...]]`. */
 export function entryReply({ id, fields, values }: StreamEntry): Reply[] {
   const flat: Reply[] = [];
   for (let index = 0; index < fields.length; index++)
@@ -68,7 +71,7 @@ export function entryReply({ id, fields, values }: StreamEntry): Reply[] {
   return [formatStreamId(id), flat];
 }
 
-/** @param count 0 = all of them. */
+/** @param count 0 for all entries. */
 export function entriesReply(entries: Iterable<StreamEntry>, count: bigint | number): Reply[] {
   const replies: Reply[] = [];
   for (const entry of entries) {

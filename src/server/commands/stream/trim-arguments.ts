@@ -26,11 +26,11 @@ import { type AddedId, parseAddedId, parseStreamId } from './id-arguments.js';
 
 export interface Trim {
   readonly target: TrimTarget;
-  /** Where the length or ID is. */
+  /** The argv position of the MAXLEN or MINID threshold. */
   readonly position: number;
-  /** Only whole nodes go (`~`). */
+  /** `~`: only whole radix tree nodes are trimmed. */
   readonly isApproximate: boolean;
-  /** How many entries at most; 0 = any number. */
+  /** The most entries to trim; 0 for no limit. */
   readonly limit: bigint | number;
   readonly policy: ReferencePolicy;
 }
@@ -38,7 +38,7 @@ export interface Trim {
 /** The producer and idempotent id that keep a repeated entry from being added twice. */
 export interface ProducedEntry {
   readonly producer: ByteString;
-  /** Null: named by its content. */
+  /** The idempotent id; null to derive it from the content (IDMPAUTO). */
   readonly name: ByteString | null;
 }
 
@@ -46,7 +46,7 @@ export interface AddOrTrimArguments {
   readonly trim: Trim | null;
   readonly produced: ProducedEntry | null;
   readonly noMakeStream: boolean;
-  /** XADD: the ID and where it is. */
+  /** For XADD: the ID and its argv position. */
   readonly id: AddedId;
   readonly idPosition: number;
 }
@@ -55,7 +55,7 @@ const generatesSequences = since('7.0');
 export const hasReferencePolicies = since({ redis: '8.2.0' });
 export const knowsProducers = since({ redis: '8.6.0' });
 
-/** Nodes that Redis trims at once unless told otherwise. */
+/** The default LIMIT with `~` is this many times stream-node-max-entries. */
 const NODES_AT_ONCE = 100;
 const LIMIT_WITHOUT_NODE_LIMIT = 10_000;
 const GREATEST_LIMIT = 1_000_000;
@@ -113,7 +113,7 @@ export function parseAddOrTrim(
   if (trim === null) {
     if (limit !== null && limit !== 0) return LIMIT_WITHOUT_STRATEGY;
     if (!isAdd) return XTRIM_WITHOUT_STRATEGY;
-    // LIMIT 0 means no limit, but still needs its `~`.
+    // LIMIT 0 means no limit, but is still refused without `~`.
     if (limit !== null && !isObeyed(context.session)) return LIMIT_WITHOUT_TILDE;
     return { trim: null, produced, noMakeStream, id, idPosition: position };
   }
@@ -147,7 +147,7 @@ export function isReferencePolicy(option: string): option is ReferencePolicy {
   return option === 'keepref' || option === 'delref' || option === 'acked';
 }
 
-/** IDMP producer name, IDMPAUTO producer. */
+/** Parses `IDMP producer-id idempotent-id` or `IDMPAUTO producer-id`. */
 function parseProducedEntry(
   option: 'idmp' | 'idmpauto',
   argv: readonly ByteString[],
@@ -176,7 +176,7 @@ function limitOf(
   isApproximate: boolean,
   given: bigint | number | null,
 ): bigint | number | ErrorReply {
-  // Commands from the master or the AOF are already exact.
+  // Trims from the master or the AOF are already exact, so no limit applies.
   if (isObeyed(context.session)) return 0;
   if (given !== null) return isApproximate ? given : LIMIT_WITHOUT_TILDE;
   if (!isApproximate) return 0;

@@ -17,7 +17,7 @@ export function isAllowedLength(context: CommandContext, bytes: number): boolean
   return isObeyed(context.session) || bytes <= context.node.config.values['proto-max-bulk-len'];
 }
 
-/** The value under the key in a form that can be changed in place: Redis's raw encoding. Expiry stays. */
+/** Converts the value to the raw encoding, which can be changed in place. The TTL is kept. */
 export function rawStringAt(
   context: CommandContext,
   key: ByteString,

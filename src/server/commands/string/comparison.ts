@@ -1,4 +1,6 @@
-/** Conditions on the value that a string has before it is changed: IFEQ, IFNE, and IFDEQ, IFDNE by its digest. https://redis.io/docs/latest/commands/delex/ */
+/**
+ * Conditions on a string's current value (IFEQ, IFNE) or its digest (IFDEQ, IFDNE). https://redis.io/docs/latest/commands/delex/
+ */
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { bulkOfValue } from '../../keyspace/values/string-value.js';
@@ -17,12 +19,12 @@ export interface Comparison {
 
 const DIGEST_CHARS = 16;
 
-/** What DIGEST answers. */
+/** The string's XXH3 hash in hex, as DIGEST returns it. */
 export function digestOfString(text: Bulk): ByteString {
   return xxh3(bulkToBytes(text)).toString(16).padStart(DIGEST_CHARS, '0');
 }
 
-/** Without a key only the negative conditions hold, whatever they compare with. */
+/** For a missing key, IFNE and IFDNE always hold, and the others never do. */
 export function holds(comparison: Comparison, value: StoredValue | undefined): boolean | ErrorReply {
   const { kind, with: expected } = comparison;
   const isNegative = kind === 'ifne' || kind === 'ifdne';

@@ -1,4 +1,4 @@
-/** Deletions under a condition, DELEX in Redis and DELIFEQ in Valkey, and DIGEST, with which strings are compared. https://redis.io/docs/latest/commands/delex/ */
+/** Conditional deletes (DELEX in Redis, DELIFEQ in Valkey), and DIGEST. https://redis.io/docs/latest/commands/delex/ */
 import { isStringValue } from '../../keyspace/values/stored-value.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { DELEX_CONDITION, DELEX_NEEDS_STRING, wrongArity } from '../../resp/errors/index.js';

@@ -24,7 +24,7 @@ function runGetdel(context: CommandContext, argv: readonly ByteString[]): Reply 
   return value;
 }
 
-/** Valkey 9 looks at the time before it looks for the key. */
+/** Valkey 9.1 validates the expiry time before it looks up the key. */
 const checksTimeFirst = since({ valkey: '9.1.0' });
 
 function runGetex(context: CommandContext, argv: readonly ByteString[]): Reply {

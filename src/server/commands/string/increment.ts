@@ -32,7 +32,7 @@ function incrementBy(context: CommandContext, key: ByteString, increment: Int64)
   return sum;
 }
 
-/** The expiry of a key that exists stays. */
+/** Stores the result, and keeps an existing key's TTL. */
 function storeResult(context: CommandContext, key: ByteString, result: StringValue, exists: boolean): void {
   if (exists) context.db.replaceValue(key, result);
   else context.db.set(key, result);
@@ -63,7 +63,7 @@ function runIncrbyfloat(context: CommandContext, argv: readonly ByteString[]): R
   const text = sum.toHumanString();
   storeResult(context, key, textValue(text), value !== undefined);
   context.notify('$', 'incrbyfloat', key);
-  // As a SET, so that no replica comes to another result by its own arithmetic.
+  // Replicated as SET, because a replica's floating-point arithmetic might differ.
   context.propagateAs(['SET', key, text, 'KEEPTTL']);
   return text;
 }

@@ -29,7 +29,7 @@ interface LcsOptions {
   minMatchLength: bigint | number;
 }
 
-/** A run that both strings have; ends are included. */
+/** A substring that both strings share, with inclusive positions. */
 interface Match {
   readonly length: number;
   readonly inFirst: readonly [start: number, end: number];
@@ -112,7 +112,10 @@ function parseOptions(
   return options;
 }
 
-/** Length of the longest common subsequence of the first i bytes of `a` and j bytes of `b`, at i * (b.length + 1) + j. */
+/**
+ * The dynamic programming table. Index i * (b.length + 1) + j holds the LCS length of the first i bytes of `a` and j bytes of
+ * `b`.
+ */
 function lengthTable(a: ByteString, b: ByteString): Uint32Array {
   const width = b.length + 1;
   const table = new Uint32Array((a.length + 1) * width);
@@ -129,7 +132,7 @@ function lengthTable(a: ByteString, b: ByteString): Uint32Array {
   return table;
 }
 
-/** Follows the table from its end: the subsequence itself, and its runs from the last to the first. */
+/** Backtracks through the table. Returns the subsequence, and its matches from last to first. */
 function walkBack(
   a: ByteString,
   b: ByteString,
@@ -142,7 +145,7 @@ function walkBack(
   let j = b.length;
   while (i > 0 && j > 0) {
     if (a.charCodeAt(i - 1) !== b.charCodeAt(j - 1)) {
-      // Of two ways that are equally good Redis goes back in the second string.
+      // On a tie, Redis steps back in the second string.
       if (table[(i - 1) * width + j]! > table[i * width + j - 1]!) i--;
       else j--;
       continue;

@@ -47,7 +47,7 @@ function storeAll(context: CommandContext, argv: readonly ByteString[]): void {
   }
 }
 
-/** `MSETEX numkeys key value ...` and options, which Redis and Valkey take alike but for some errors. */
+/** `MSETEX numkeys key value ... [options]`. Redis and Valkey parse it alike, except for some errors. */
 function runMsetex(context: CommandContext, argv: readonly ByteString[]): Reply {
   const { db, node } = context;
   const isValkey = inValkey(node.version);
@@ -135,7 +135,7 @@ export const msetex = {
   keySpecs: MSETEX_KEYS,
   keyPositions: positionsOfSpecs(MSETEX_KEYS),
   tips: ['request_policy:multi_shard', 'response_policy:all_succeeded'],
-  // There it is sent nowhere: it writes its keys whatever slots they are in.
+  // Valkey never redirects MSETEX: it writes the keys whatever their slots are.
   variants: [[inValkey, { keyPositions: () => [] }]],
   takesLongAt: (position) => position % 2 === 1,
   run: runMsetex,

@@ -13,7 +13,7 @@ import { holds } from './comparison.js';
 import { runGet } from './get.js';
 import { expiryTime, NO_OPTIONS, parseStringOptions, type StringOptions } from './string-options.js';
 
-/** A command that names the time already is replicated as it came, conditions and all. */
+/** Since 7.2, a SET with PXAT is replicated unchanged, including its conditions. */
 const replicatesTimesAsGiven = since('7.2');
 
 function runSet(context: CommandContext, argv: readonly ByteString[]): Reply {
@@ -29,10 +29,13 @@ function runSet(context: CommandContext, argv: readonly ByteString[]): Reply {
   return setWithOptions(context, argv, value, options);
 }
 
-/** Others store the key, and expire it as any other. */
+/**
+ * Since Redis 8.8 and Valkey 8.1, SET with an expiry in the past deletes the key. Before, it stores the key, which then
+ * expires as usual.
+ */
 const deletesPastKeys = since({ redis: '8.8', valkey: '8.1.0' });
 
-/** setGenericCommand with options: the expiry is checked first, then the type for GET, then the condition. */
+/** SET with options. Like setGenericCommand, it checks the expiry first, then the type for GET, then the condition. */
 function setWithOptions(
   context: CommandContext,
   argv: readonly ByteString[],

@@ -1,6 +1,6 @@
 /**
- * The options of SET, GETEX and MSETEX, in Valkey of HSETEX and HGETEX too, and the expiry times of all string commands
- * (parseExtendedStringArgumentsOrReply in t_string.c, parseExtendedCommandArgumentsOrReply of Valkey).
+ * Parses the options and expiry times of SET, GETEX, MSETEX, and Valkey's HSETEX and HGETEX
+ * (parseExtendedStringArgumentsOrReply in t_string.c, parseExtendedCommandArgumentsOrReply in Valkey).
  */
 import type { RedisVersion } from '../../releases/releases.js';
 import { inValkey, type ReleaseTrait, since, until } from '../../releases/since.js';
@@ -13,22 +13,22 @@ import type { CommandContext } from '../context.js';
 import type { Comparison } from './comparison.js';
 
 const refusesNxWithGet = until('7.0');
-/** HSETEX takes NX and XX. */
+/** Since Valkey 9.1, HSETEX accepts NX and XX. */
 const hasKeyConditions = since({ valkey: '9.1.0' });
 
-/** As spelled in a command: seconds or milliseconds, from now on or as a Unix time. */
+/** The expiry option: seconds or milliseconds, relative or as a Unix time. */
 export type ExpiryUnit = 'ex' | 'px' | 'exat' | 'pxat';
 
 export interface ExpiryArgument {
   readonly unit: ExpiryUnit;
   readonly text: ByteString;
-  /** Where the unit stands in the command. */
+  /** The argv position of the unit. */
   readonly position: number;
 }
 
 export interface StringOptions {
   condition: 'nx' | 'xx' | null;
-  /** Of the fields of a hash. */
+  /** The condition on hash fields (HSETEX). */
   fieldCondition: 'fnx' | 'fxx' | null;
   comparison: Comparison | null;
   get: boolean;
@@ -47,7 +47,7 @@ export const NO_OPTIONS: Readonly<StringOptions> = {
   expiry: null,
 };
 
-/** Whose options they are: of commands that read, or that write. */
+/** The kind of command whose options are parsed. */
 export type OptionsOf = 'get' | 'set' | 'mset' | 'hget' | 'hset';
 
 const COMPARISONS: Readonly<Record<Comparison['kind'], ReleaseTrait>> = {
@@ -57,7 +57,7 @@ const COMPARISONS: Readonly<Record<Comparison['kind'], ReleaseTrait>> = {
   ifdne: since({ redis: '8.4.0' }),
 };
 
-/** The options are argv[start..end). */
+/** Parses the options in argv[start..end). */
 export function parseStringOptions(
   argv: readonly ByteString[],
   [start, end]: readonly [start: number, end: number],
@@ -131,7 +131,7 @@ function isOther<T>(given: T | null, option: T): boolean {
   return given !== null && given !== option;
 }
 
-/** When the key is to expire, Unix ms: always later than 0, but maybe in the past. */
+/** The key's expiry in Unix ms: always positive, but possibly in the past. */
 export function expiryTime(context: CommandContext, { unit, text }: ExpiryArgument): Int64 | ErrorReply {
   const given = parseInteger(text);
   if (given === null) return NOT_AN_INTEGER;

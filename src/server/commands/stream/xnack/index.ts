@@ -11,7 +11,7 @@ import { wordAt } from '../../word-at.js';
 import { parseStreamIds } from '../id-arguments.js';
 import { countChange, streamForWrite } from '../stream-lookup.js';
 
-/** What each mode makes of the delivery count. */
+/** How each mode changes the delivery count. */
 const MODES = new Map<string, (deliveries: Int64) => Int64>([
   ['silent', (deliveries) => (deliveries > 0 ? (addInt64(deliveries, -1) ?? 0) : 0)],
   ['fail', (deliveries) => deliveries],

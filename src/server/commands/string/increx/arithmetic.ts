@@ -1,4 +1,4 @@
-/** The two kinds of numbers that INCREX counts with. */
+/** The integer and float arithmetic of INCREX. */
 import { type StringValue, textValue } from '../../../keyspace/values/string-value.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import { parseBigInteger } from '../../../resp/integer.js';

@@ -55,7 +55,7 @@ function takeValue(
   return true;
 }
 
-/** The increment is checked where it stands, the other values after all options. */
+/** Validates BYINT or BYFLOAT during parsing. The other values are validated after all options. */
 function incrementError(word: string, text: ByteString): ErrorReply | null {
   if (word !== 'byint' && word !== 'byfloat') return null;
   const increment = (word === 'byint' ? INTEGERS : FLOATS).parse(text, 'Increment');
