@@ -1,4 +1,7 @@
-/** One Redis node: a synchronous machine. Inputs are client bytes, bus messages, stream bytes and timers; outputs go to the connections, the bus links and the storage it was given. */
+/**
+ * One Redis node, as a synchronous state machine. Inputs are client bytes, bus messages, stream bytes and timers. Outputs go to
+ * its connections, bus links and storage.
+ */
 
 import type { AdvertisedAddresses } from '../cluster/describe/endpoint.js';
 import { createSlotMigrations } from '../cluster/index.js';
@@ -131,11 +134,11 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   loading = false;
   /** A snapshot is being loaded beside the dataset, which is served meanwhile. */
   asyncLoading = false;
-  /** A command of the AOF runs: no key counts as expired. */
+  /** Whether a command from the AOF is running. No key counts as expired then. */
   replaying = false;
   /** The node is in DEBUG SLEEP or shutting down: it handles no input and sends no output. */
   halted = false;
-  /** It has directives, users or scripts that no command has given it. See lifecycle/saved-settings.ts. */
+  /** Whether directives, users or scripts were restored without a command. See lifecycle/saved-settings.ts. */
   hasRestoredSettings = false;
   readonly #host: NodeHost;
   readonly #dispatcher: Dispatcher;
@@ -293,13 +296,13 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     if (this.sentinel === null) this.#start.load(atLeastMs);
   }
 
-  /** Starts the cron at a random phase, as with separate processes. */
+  /** Starts the node. Its cron gets a random phase, as separate processes would have. */
   start(): void {
     this.#host.emit({ kind: 'started' });
     this.#start.begin();
   }
 
-  /** The process ends: nothing more comes in or goes out. */
+  /** Stops the node when its process ends. No input or output follows. */
   stop(): void {
     if (!this.#loop.stop()) return;
     this.cron.stop();
@@ -316,7 +319,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     return this.#host.interceptor ?? null;
   }
 
-  /** By its role in the cluster, if it is in one: replication follows a little later. */
+  /** Whether the node is a replica. In a cluster its role there decides, since replication starts a little later. */
   get isReplica(): boolean {
     if (this.cluster !== null) return this.cluster.state.myself.isReplica;
     return this.replication.isReplica || (!this.#start.isOver && this.config.values.replicaof !== null);
@@ -397,7 +400,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     this.cron.afterInput(isHeartbeat);
   }
 
-  /** A client connected. Give its bytes to receive() of the session, within handle(). */
+  /** Accepts a client. Pass its bytes to the session's receive(), inside handle(). */
   acceptClient(connection: ClientConnection): ClientSession {
     this.cron.wake();
     return this.clients.accept(connection);
@@ -415,7 +418,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     return this.#host.clock.scheduleAfter(durationMs, run);
   }
 
-  /** Also sends a write to the target of its slot's atomic migration. */
+  /** Sends a write to the target of its slot's atomic migration, if any. */
   #feedMigrations(dbIndex: number, argv: readonly ByteString[]): void {
     const command = this.commands.resolve(argv);
     const slot = command === undefined ? null : slotOfCommand(command, argv);
@@ -439,7 +442,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     return own === undefined ? false : this.limits.refusesReply(own, bytes);
   }
 
-  // Execution and dispatch host
+  // The methods of ExecutionHost and DispatchHost.
 
   notify(
     eventClass: NotificationClass,

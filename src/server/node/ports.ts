@@ -1,4 +1,4 @@
-/** What a node needs of the process it lives in. Everything impure comes through here: connections, storage, time, randomness, logs. */
+/** What a node needs from its process. All side effects go through here: connections, storage, time, randomness, logs. */
 import type { BusLink } from '../cluster/bus/bus-link.js';
 import type { AdvertisedAddresses } from '../cluster/describe/endpoint.js';
 import type { ClusterEvent } from '../cluster/events.js';
@@ -37,36 +37,36 @@ export interface SentinelPart<OtherNode = never> {
   readonly settings: { readonly announcePort: number };
   start(): void;
   stop(): void;
-  /** Stops its heartbeats, and keeps its connections. */
+  /** Stops the Sentinel's heartbeats, but keeps its connections. */
   suspend(): void;
   shiftTime(byMs: number): void;
-  /** Does to the nodes what its heartbeats would have done in skipped time. Comes before onSkipped(). */
+  /** Applies to the nodes the effects of the Sentinel's heartbeats in skipped time. Called before onSkipped(). */
   passHeartbeats(nodes: readonly OtherNode[], durationMs: number): void;
-  /** Idle time was skipped, and the clock has postponed the timers. */
+  /** Called after idle time was skipped. The clock has already postponed the timers. */
   onSkipped(durationMs: number): void;
   restartTiming(startedAtMs: number): void;
   /** Forgets the failed attempts to replace primaries that are up again, which would delay their next failover. */
   endFailoverDelays(): void;
-  /** Whether it is in TILT mode, or will enter it at its next tick. */
+  /** Whether the Sentinel is in TILT mode, or will enter it at its next tick. */
   readonly isTilting: boolean;
   endTilt(): void;
 }
 
-/** In memory by default; a directory when a process asks for one. */
+/** A node's files: in memory by default, or in a directory on request. */
 export type NodeStorage = Storage;
 
-/** The Lua interpreter, and real time: a script keeps the node busy however virtual the time of the cluster is. */
+/** Provides the Lua interpreter and real time, since a script keeps the node busy even under virtual time. */
 export interface ScriptingHost {
   /** The interpreter of this process, replaced if it has crashed. */
   engine(): LuaEngine;
-  /** Milliseconds of a clock that runs while a script does. */
+  /** Real time in milliseconds, which advances while a script runs. */
   realNowMs(): number;
   /** Schedules the next slice of a script, after other work. Null if scripts never yield. */
   readonly later: ((run: () => void) => void) | null;
 }
 
 export interface NodeHost {
-  /** Null: this node runs no scripts. */
+  /** Null if this node cannot run scripts. */
   readonly scripting: ScriptingHost | null;
   readonly clock: Clock;
   readonly random: Random;
@@ -74,31 +74,34 @@ export interface NodeHost {
   readonly hashSeed?: number | null;
   /** Gives each start of the node its own scan order. Default: all nodes have the same one. */
   readonly hasOwnScanOrder?: boolean;
-  /** As in `KeyspaceHost`. */
+  /** The seed for expiry sampling and SCAN page sizes; see `KeyspaceHost`. */
   readonly samplingSeed?: number | null;
-  /** For heartbeats and elections, so that they and commands such as SPOP do not change each other. Default: `random`. */
+  /**
+   * A separate generator for heartbeats and elections, so they and commands such as SPOP do not affect each other. Default:
+   * `random`.
+   */
   readonly timing?: Random;
   /** The IP address of a node that has a machine of its own. */
   readonly ownIp?: string | null;
   readonly storage: NodeStorage;
-  /** Without one, commands are not intercepted. */
+  /** Sees client commands and injects faults. Optional. */
   readonly interceptor?: CommandInterceptor | null;
   /** The addresses announced to clients, if they differ from the nodes' own. */
   readonly advertisedAddresses?: AdvertisedAddresses | null;
-  /** What CONFIG REWRITE writes; null: the node was started without a file. */
+  /** The file that CONFIG REWRITE writes; null if the node was started without one. */
   readonly configFile: ConfigFile | null;
   /** A preconfigured cluster state to use instead of nodes.conf, on the first start only. */
   takePreconfiguredState?(): PreconfiguredState | null;
   /** True when a bus connection to that address would be refused at once. */
   isBusRefused?(ip: string, busPort: number): boolean;
-  /** Opens a bus link; the callbacks of links go to the node's bus methods. Null = failed on the spot. */
+  /** Opens a bus link, whose callbacks go to the node's bus methods. Returns null if it fails at once. */
   connectBus(ip: string, busPort: number): BusLink | null;
   /**
    * The IP address of a name in the deployment's table: null if it does not resolve, undefined if it is not listed.
-   * @param blocks as getaddrinfo() does, a lookup that hangs keeps the node from its next input.
+   * @param blocks whether a hanging lookup delays the node's next input, as getaddrinfo() does.
    */
   lookUp?(name: string, blocks: boolean): string | null | undefined;
-  /** Whether two different ports of a made-up IP address are one client port, as 6379 and a node's own port are. */
+  /** Whether two ports of a made-up IP address reach the same node, as 6379 and the node's own port do. */
   isSamePort?(ip: string, one: number, other: number): boolean;
   /** Opens a byte stream to a master's client port. */
   connectStream(host: string, port: number, handlers: ByteStreamHandlers): ByteStream | null;
@@ -109,13 +112,13 @@ export interface NodeHost {
     timeoutMs: number,
     spend: (durationMs: number) => void,
   ): BlockingConnection | ConnectFailure;
-  /** A pause of its clients has ended, for which another node's MIGRATE may be waiting. */
+  /** Called when a client pause ends. Another node's MIGRATE may be waiting for that. */
   onUnpaused?(): void;
   /** Freezes the node while the target of a MIGRATE is silent, and then calls `onEnd` as an input. @returns false if there is nothing to wait for. */
   awaitTarget?(target: MigrationTarget, onEnd: (wait: TargetWait) => void): boolean;
   log(level: LogLevel, text: string): void;
   emit(event: NodeEvent): void;
-  /** The node handles nothing for that long (DEBUG SLEEP). */
+  /** Makes the node handle nothing for `durationMs` (DEBUG SLEEP). */
   freeze(durationMs: number): void;
   /** The pid. In-process nodes have made-up ones. */
   readonly processId: number;
@@ -132,7 +135,7 @@ export interface NodeHost {
    */
   continueScript(step: () => void, busy: boolean): void;
   endScript(): void;
-  /** The process ends (SHUTDOWN, a fatal error). @param reason for the log; '' = it is there already. */
+  /** Ends the process (SHUTDOWN, a fatal error). @param reason the text to log; '' if it is already logged. */
   exit(reason: string, code?: number): void;
   /** The process is started again after the delay (DEBUG RESTART). */
   restart(delayMs: number): void;
@@ -152,7 +155,7 @@ export interface ClientConnection {
   readonly pendingBytes?: number;
   /** Bytes written that faults have held or lost. Default: none. */
   readonly undeliveredBytes?: number;
-  /** A replica of the same cluster or the test kit itself, which is never intercepted. */
+  /** Whether the client is a replica of the same cluster or the test kit. Those are never intercepted. */
   readonly isOurs?: boolean;
   /** Writes bytes; called at most once for each input the node handles, and for each reply with a mark. */
   write(bytes: ByteString | Uint8Array, mark?: object): void;
@@ -160,6 +163,6 @@ export interface ClientConnection {
   end(): void;
   /** Closes at once. */
   destroy(): void;
-  /** Closes with a reset, after what was written before. Absent: as destroy(). */
+  /** Closes with a TCP reset, after earlier writes. If absent, destroy() is used. */
   reset?(): void;
 }

@@ -3,7 +3,7 @@
  * `context.blockOnKeys(...)`, or the timeout reply if `context.mayBlock` is false. A key becomes ready when it is created
  * with the awaited type, or through `signalReady`. After the current command, transaction or script, the waiting sessions
  * are served in the order in which they blocked: their command runs again with all checks (7.2), or for the ready key only
- * (7.0). One that still finds nothing blocks again at the end of the queue.
+ * (7.0). A session that still finds nothing blocks again at the end of the queue.
  */
 import type { AwaitedType, KeyWait, KeyWaiters } from '../../commands/context.js';
 import type { KnownCommand } from '../../commands/known-command.js';
@@ -20,7 +20,7 @@ export interface Waiter {
   readonly wait: KeyWait;
 }
 
-/** What serving needs of the node. */
+/** What BlockedOnKeys needs from the node. */
 export interface BlockedOnKeysHost {
   readonly keyspace: Keyspace;
   /** Ends the block and runs the command of the waiter for a key that is ready. */
@@ -32,16 +32,16 @@ interface ReadyKey {
   readonly key: ByteString;
 }
 
-/** In the order in which they blocked. */
+/** The waiters of one key, in the order in which they blocked. */
 type Queue = Set<Waiter>;
 
 export class BlockedOnKeys implements KeyWaiters {
   readonly #host: BlockedOnKeysHost;
-  /** By database, then by key. */
+  /** The queues by database index, then by key. */
   readonly #queues = new Map<number, Map<ByteString, Queue>>();
   readonly #counts: Record<AwaitedType, number> = { list: 0, zset: 0, stream: 0 };
   #waiters = 0;
-  /** Waiters that a deletion wakes. */
+  /** How many waiters are woken if their key is deleted. */
   #deletionWaiters = 0;
   #ready: ReadyKey[] = [];
   #isServing = false;
@@ -115,7 +115,7 @@ export class BlockedOnKeys implements KeyWaiters {
     this.#addReady(dbIndex, key);
   }
 
-  /** A key was deleted or overwritten. */
+  /** Called when a key was deleted or overwritten. Wakes the waiters that care about deletions. */
   signalRemoved(dbIndex: number, key: ByteString): void {
     const queue = this.#queues.get(dbIndex)?.get(key);
     if (queue !== undefined && [...queue].some(awaitsDeletion)) this.#addReady(dbIndex, key);
@@ -144,7 +144,7 @@ export class BlockedOnKeys implements KeyWaiters {
     this.#host.serve(waiter, waiter.wait.keys[0] as ByteString);
   }
 
-  /** At most as many as wait now: one that blocks again comes to the end of the queue. */
+  /** Serves each current waiter at most once. One that blocks again moves to the end of the queue. */
   #serveKey(dbIndex: number, key: ByteString): void {
     const queue = this.#queues.get(dbIndex)?.get(key);
     if (queue === undefined) return;

@@ -7,19 +7,19 @@ import { queryRoomFor, roomOf } from '../../commands/client-memory.js';
 import type { RedisVersion } from '../../releases/releases.js';
 
 const IDLE_S = 2;
-/** The query buffer shrinks only if more than this is unused. */
+/** The query buffer shrinks only if more bytes than this are unused. */
 const WORTH_SHRINKING = 4096;
-/** Larger query buffers shrink to their recent peak. */
+/** A query buffer larger than this shrinks to its recent peak. */
 const RESIZE_THRESHOLD = 32 * 1024;
 
 export interface BufferPolicy {
-  /** DEBUG REPLYBUFFER RESIZING */
+  /** Set by DEBUG REPLYBUFFER RESIZING. */
   readonly resizesReplies: boolean;
-  /** DEBUG REPLYBUFFER PEAK-RESET-TIME; negative = never. */
+  /** Set by DEBUG REPLYBUFFER PEAK-RESET-TIME. If negative, the peak is never reset. */
   readonly peakResetMs: number;
 }
 
-/** What changed of the reply buffer. */
+/** How the reply buffer was resized; null if it was not. */
 export type Resized = 'shrunk' | 'expanded' | null;
 
 export class ClientBuffers {
@@ -29,7 +29,7 @@ export class ClientBuffers {
   /** Set by the cron when the buffers cannot shrink further. Any input or output clears it. */
   areSettled = false;
   #queryPeak = 0;
-  /** The first cron resets the peak. */
+  /** Starts at 0, so that the first cron run resets the peak. */
   #peakResetAtMs = 0;
   readonly #version: RedisVersion;
 
@@ -39,7 +39,7 @@ export class ClientBuffers {
     this.replyPeak = this.replyRoom;
   }
 
-  /** For reset(): the sizes of a new connection that has sent a short command. @param queryBytes that wait. */
+  /** For reset(): restores a new connection's buffer sizes. @param queryBytes unprocessed input. */
   restart(queryBytes: number): void {
     this.replyRoom = roomOf(this.#version).reply;
     this.replyPeak = this.replyRoom;
@@ -57,7 +57,7 @@ export class ClientBuffers {
     if (needed > this.queryRoom) this.queryRoom = needed;
   }
 
-  /** @param bytes the replies waiting to be written. */
+  /** @param bytes the size of the replies waiting to be written. */
   onOutput(bytes: number): void {
     this.areSettled = false;
     const inBuffer = Math.min(bytes, this.replyRoom);
@@ -91,7 +91,7 @@ export class ClientBuffers {
     return resized;
   }
 
-  /** All that cron() does to settled buffers. */
+  /** Resets the reply buffer's peak, the only cron work that settled buffers need. */
   resetPeakIfDue(nowMs: number, { resizesReplies, peakResetMs }: BufferPolicy): void {
     if (!resizesReplies || peakResetMs < 0 || nowMs - this.#peakResetAtMs < peakResetMs) return;
     this.replyPeak = 0;
@@ -99,5 +99,5 @@ export class ClientBuffers {
   }
 }
 
-/** The smallest buffer is allocated with some bytes to spare. */
+/** The smallest reply buffer is allocated with up to this many spare bytes. */
 const ROUNDING = 8;

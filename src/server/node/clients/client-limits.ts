@@ -1,4 +1,8 @@
-/** Limits on what clients take of memory: client-output-buffer-limit, client-query-buffer-limit and maxmemory-clients (networking.c). https://redis.io/docs/latest/develop/reference/clients/ */
+/**
+ * Enforces the limits on client memory: client-output-buffer-limit, client-query-buffer-limit and maxmemory-clients
+ * (networking.c).
+ * https://redis.io/docs/latest/develop/reference/clients/
+ */
 
 import { clientMemoryOf, type OutputBytes, outputBytesOf } from '../../commands/client-memory.js';
 import { type ClientType, clientTypeOf, isSubscriber } from '../../commands/connection/client-type.js';
@@ -18,11 +22,11 @@ export interface ClientLimitsHost {
   readonly stats: ServerStats;
   nowMs(): number;
   log(level: LogLevel, text: string): void;
-  /** The session must be closed after the current input. */
+  /** Called for a session that must be closed after the current input. */
   onDoomed(session: ClientSession): void;
 }
 
-/** maxmemory-clients counts as at least that much. */
+/** A lower nonzero maxmemory-clients is raised to this many bytes. */
 const SMALLEST_LIMIT = 128 * 1024;
 /** Clients are grouped by memory in powers of two, from 32 KB to 8 GB. */
 const FIRST_BUCKET = 15;
@@ -54,7 +58,7 @@ export class ClientLimits {
     this.checkOutput(session, false, output);
   }
 
-  /** Recounts the client's memory. @param output if already known. */
+  /** Recounts the client's memory. @param output its output size, if already known. */
   account(session: ClientSession, output?: OutputBytes): void {
     const type = clientTypeOf(session);
     const bytes = clientMemoryOf(session, this.#host.version, output);
@@ -64,11 +68,11 @@ export class ClientLimits {
     session.countedBytes = bytes;
   }
 
-  /** Keeps the greatest buffers of the last seconds (clientsCronTrackExpansiveClients). */
+  /** Records the largest buffer sizes of the last seconds (clientsCronTrackExpansiveClients). */
   #noteBuffers(session: ClientSession, output: OutputBytes): void {
     const second = Math.floor(this.#host.nowMs() / 1000);
     if (second !== this.#notedSecond) {
-      // Skipped seconds count too.
+      // Seconds without a cron run get empty entries.
       const missed = Math.min(SECONDS_NOTED, second - this.#notedSecond - 1);
       for (let count = 0; count < missed; count++) this.#recentBuffers.push({ input: 0, output: 0 });
       this.#notedSecond = second;
@@ -113,7 +117,7 @@ export class ClientLimits {
     }
   }
 
-  /** Closes the client if a reply of so many bytes would be too much, before it is made. */
+  /** Closes the client if a reply of this size would exceed its limit. Call before building the reply. */
   refusesReply(session: ClientSession, bytes: number): boolean {
     const { hard } =
       this.#host.config.values['client-output-buffer-limit'][isSubscriber(session) ? 'pubsub' : 'normal'];
@@ -158,7 +162,7 @@ export class ClientLimits {
     }
   }
 
-  /** What may be evicted, smallest bucket first. */
+  /** The memory and number of evictable clients per size bucket, smallest first. */
   buckets(): { readonly bytes: number; readonly clients: number }[] {
     const buckets = Array.from({ length: LAST_BUCKET - FIRST_BUCKET + 1 }, () => ({ bytes: 0, clients: 0 }));
     for (const session of this.#host.sessions.values()) {
@@ -210,7 +214,7 @@ export class ClientLimits {
     return isOverSoft || (hard !== 0 && bytes >= hardest);
   }
 
-  /** Whole seconds count, as everywhere in Redis. */
+  /** Compares whole seconds, as Redis does. */
   #isOverSoftLimitFor(session: ClientSession, seconds: number): boolean {
     const now = Math.floor(this.#host.nowMs() / 1000);
     session.overSoftLimitSinceMs ??= now * 1000;

@@ -27,13 +27,12 @@ import { OutputQueue } from './output-queue.js';
 import { isScriptOfIoredis, SentScripts } from './sent-scripts.js';
 import type { UnreadClients } from './unread-clients.js';
 
-/** What a session needs of its node. */
 export interface SessionOwner {
   readonly version: RedisVersion;
-  /** Error messages say Valkey instead of Redis. */
+  /** Whether error messages say Valkey instead of Redis. */
   readonly saysValkey: boolean;
   nowMs(): number;
-  /** The client has to log in before it may do anything. */
+  /** Whether the client must still authenticate. */
   authRequired(session: ClientSession): boolean;
   schedule(dueAtMs: number, run: () => void): Timer;
   /** The node is in DEBUG SLEEP or shutting down, so input waits. */
@@ -43,7 +42,7 @@ export interface SessionOwner {
   dispatch(session: ClientSession, argv: readonly ByteString[]): void;
   /** The redirect for a blocked session whose slot has moved; null if it may keep waiting. */
   redirectOfBlocked(session: ClientSession): ErrorReply | null;
-  /** A blocked command got this reply without running again. */
+  /** Called when a blocked command gets its reply without running again. */
   onUnblocked(session: ClientSession, reply: Reply, by?: 'client-unblock'): void;
   /** The session can process more input after the current event. */
   onInputReady(session: ClientSession): void;
@@ -58,7 +57,7 @@ export interface SessionOwner {
   onErrorReply(session: ClientSession, error: ErrorReply): void;
   /** Takes over reporting the error and closing, for an owner that still has earlier replies to send. */
   onProtocolError?(session: ClientSession, error: ErrorReply): void;
-  /** The reply to a command that the interceptor saw. */
+  /** Called with the reply to a command that the interceptor saw. */
   onReply?(argv: readonly ByteString[], reply: Reply): void;
   countInput(bytes: number): void;
   /** The pending output exceeds the static reply buffer. */
@@ -90,7 +89,7 @@ export class ClientSession implements Session {
   dbIndex = 0;
   user: User | null = null;
   authenticated = true;
-  /** Ignores rename-command, including commands that it disabled. */
+  /** Whether the session ignores rename-command, and so may also run disabled commands. */
   usesOriginalNames = false;
   readonlyMode = false;
   asking = false;
@@ -108,7 +107,7 @@ export class ClientSession implements Session {
   reads = 0;
   requests = 0;
   isReplica = false;
-  /** Replication stream held for a replica that is still syncing. */
+  /** The bytes of the replication stream held for a replica that is still syncing. */
   heldBytes = 0;
   isMonitor = false;
   subscriptions: Subscriptions | null = null;
@@ -123,7 +122,7 @@ export class ClientSession implements Session {
   bytesOut = 0;
   /** A command that a pause holds back; it runs again when the pause ends. */
   postponed: readonly ByteString[] | null = null;
-  /** A fault holds or delays its next command. The client's close waits behind that command. */
+  /** Whether a fault holds or delays the next command. If the client closes, that is handled afterwards. */
   isHeld = false;
   /** For a script's session: whether its caller uses TLS, which decides the ports in replies. */
   callerTls = false;
@@ -135,7 +134,7 @@ export class ClientSession implements Session {
   sentScripts: SentScripts | null = null;
   readonly decoder: RequestDecoder;
   readonly buffers: ClientBuffers;
-  /** Unix ms since when its output is over the soft limit; null = it is not. */
+  /** When the output first exceeded the soft limit, in Unix ms; null if it is within it. */
   overSoftLimitSinceMs: number | null = null;
   /** The memory and client type that were last counted. */
   countedBytes = 0;
@@ -158,9 +157,9 @@ export class ClientSession implements Session {
   #fate: ReplyAction | null = null;
   /** How the connection ends after the queued output. */
   #ending: Ending | null = null;
-  /** The position of a reply that a fault has cut short. */
+  /** The output position of the reply that a fault has cut short. */
   #cutAt = Number.POSITIVE_INFINITY;
-  /** The rest of the reply at which the connection stalled. */
+  /** The unsent rest of a reply, withheld while a fault stalls the connection. */
   readonly #withheld: ByteString[] = [];
 
   constructor(owner: SessionOwner, id: number, kind: Session['kind'], connection: ClientConnection | null) {
@@ -175,7 +174,7 @@ export class ClientSession implements Session {
     this.sharesInput = sharesInput(owner.version);
   }
 
-  /** The master link has reconnected, and appears as a new client. */
+  /** Renews the master's session after a reconnect, so that it appears as a new client. */
   startLink(id: number, address: string): void {
     this.id = id;
     this.#linkAddress = address;
@@ -184,7 +183,7 @@ export class ClientSession implements Session {
     this.buffers.onInput(0);
   }
 
-  /** Its node was replaced. See lifecycle/client-handover.ts. */
+  /** Moves the session to the node that replaces its own. See lifecycle/client-handover.ts. */
   moveTo(owner: SessionOwner): void {
     this.#owner = owner;
   }
@@ -209,7 +208,7 @@ export class ClientSession implements Session {
     return this.#closed;
   }
 
-  /** An external client, whose commands the interceptor sees. */
+  /** Whether this is an external client, whose commands the interceptor sees. */
   get isIntercepted(): boolean {
     return this.#connection !== null && this.#connection.isOurs !== true;
   }
@@ -254,7 +253,7 @@ export class ClientSession implements Session {
     return this.#connection !== null && !this.#closed;
   }
 
-  /** Bytes that arrived from the client. */
+  /** Handles bytes that arrived from the client. */
   receive(chunk: Uint8Array): void {
     if (this.#closed) return;
     this.lastInteractionMs = this.#owner.nowMs();
@@ -278,12 +277,12 @@ export class ClientSession implements Session {
     if (this.decoder.queryBufferBytes === 0) this.sharesInput = sharesInput(this.#owner.version);
   }
 
-  /** The clock was shifted. */
+  /** Moves the session's timestamps after the clock was shifted. */
   shiftTime(byMs: number): void {
     this.createdAtMs += byMs;
     this.lastInteractionMs += byMs;
     const blocked = this.#blocked;
-    // In place: the timer knows the wait by its identity.
+    // Changed in place, because the timer compares the blocked state by identity.
     if (blocked !== null && blocked.timeoutAtMs > 0)
       Object.assign(blocked, { timeoutAtMs: blocked.timeoutAtMs + byMs });
   }
@@ -399,7 +398,7 @@ export class ClientSession implements Session {
       this.bytesOut += count;
       this.#owner.countOutput(this, count);
       this.#output.moveTo(this.#connection);
-      // What the client does not take waits in the connection.
+      // Output that the client has not read piles up in the connection.
       if ((this.#connection?.pendingBytes ?? 0) > this.buffers.replyRoom) this.#owner.onOutputGrew(this);
       this.#owner.onBuffersChanged(this);
     }
@@ -413,7 +412,7 @@ export class ClientSession implements Session {
     }
   }
 
-  /** Runs a command whose reply is subject to an action. The reply may come much later. */
+  /** Runs a command and applies an interceptor's action to its reply, which may come much later. */
   runUnder(fate: ReplyAction, run: () => void): void {
     this.#fate = fate;
     this.#replyingWithAction(run);
@@ -430,7 +429,7 @@ export class ClientSession implements Session {
     return this.#ending === 'stall' && !this.#closed;
   }
 
-  /** It is stalled, or a fault will apply to the reply that it is waiting for. */
+  /** Whether the connection is stalled, or a fault will apply to its pending reply. */
   get hasFault(): boolean {
     return this.#ending === 'stall' || this.#fate !== null;
   }
@@ -444,17 +443,17 @@ export class ClientSession implements Session {
       for (const piece of this.#withheld.splice(0)) this.sendRaw(piece);
       this.resume();
     } else if (this.#blocked?.kind === 'pause' && this.postponed === null && !this.closeAfterReply) {
-      // A relay has stopped reading, and will end the connection when its server replies.
+      // A relay to a real server has stopped reading for a fault, and would end the connection when the server replies.
       this.close('a fault is pending');
     }
   }
 
-  /** Nothing more is read or queued. */
+  /** Whether the session has stopped reading requests and queuing replies. */
   get #isSilent(): boolean {
     return this.isEnding || this.#ending !== null;
   }
 
-  /** It is closed, or will be before any more output is sent. */
+  /** Whether the session is closed, or will be before any more output is sent. */
   get isEnding(): boolean {
     return this.#closed || this.#isDoomed;
   }
@@ -512,7 +511,7 @@ export class ClientSession implements Session {
     if (this.#blocked === null && !this.#closed) this.#owner.onInputReady(this);
   }
 
-  /** Ends a pause without an answer: the postponed command runs. */
+  /** Unblocks a paused session without a reply, so that its postponed command runs. */
   resume(): void {
     this.#endBlock();
     this.#owner.onInputReady(this);
@@ -554,7 +553,7 @@ export class ClientSession implements Session {
         this.#withheld.push(piece.slice(Math.max(0, room)));
       if (room <= 0) continue;
       if (this.queuedBytes === 0) this.#owner.onOutput(this);
-      // The connection keeps the order: what follows a marked piece waits behind it.
+      // The connection preserves order, so later output waits behind a marked piece.
       this.#output.addApart(
         piece.slice(0, room),
         fate.kind === 'mark' && index === 0 ? fate.mark : undefined,

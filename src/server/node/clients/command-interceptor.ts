@@ -14,20 +14,20 @@ export type Ending = 'close' | 'reset' | 'stall';
 
 /** What to do with a reply. */
 export type ReplyAction =
-  /** Send it with a mark that fault rules can match. */
+  /** Send the reply with a mark that fault rules can match. */
   | { readonly kind: 'mark'; readonly mark: object }
-  /** Send its first bytes, then end the connection. */
+  /** Send the reply's first bytes, then end the connection. */
   | { readonly kind: 'cut'; readonly bytes: number; readonly ending: Ending }
-  /** Send it, then end the connection. */
+  /** Send the reply, then end the connection. */
   | { readonly kind: 'last'; readonly ending: Ending };
 
 /** What to do with a command. */
 export type CommandAction =
-  /** Send this reply instead of running it. */
+  /** Send this reply instead of running the command. */
   | { readonly kind: 'answer'; readonly reply: Reply }
-  /** It is run when `resume` is called, within the node's handle(). */
+  /** Postpone the command until `resume` is called, inside the node's handle(). */
   | { readonly kind: 'wait'; start(resume: () => void): void }
-  /** It is neither run nor answered. */
+  /** End the connection without running or answering the command. */
   | { readonly kind: 'end'; readonly how: Ending }
   | { readonly kind: 'run'; readonly reply: ReplyAction };
 
@@ -40,24 +40,24 @@ export interface ScriptCommand extends QueuedCommand {
   isRefused(slot: number): boolean;
 }
 
-/** What happens to the dataset as a whole. */
+/** An event that affects the whole dataset or whole slots. */
 export type DatasetChange =
-  /** `saved`: it was written as this RDB file. `synced`: it was replaced by this snapshot of its master. */
+  /** `saved`: the dataset was written as this RDB file. `synced`: it was replaced by this snapshot of the master. */
   | { readonly kind: 'saved' | 'synced'; readonly rdb: Uint8Array }
-  /** It is about to be replaced by a snapshot of its master. */
+  /** The dataset is about to be replaced by a snapshot of the master. */
   | { readonly kind: 'syncing' }
-  /** It is about to lose the keys of these slots, which another master has taken. */
+  /** The node is about to lose the keys of these slots, which another master has taken. */
   | { readonly kind: 'slots-lost'; readonly slots: readonly number[]; readonly ownerId: string }
-  /** CLUSTER SETSLOT has been applied to this slot on the node, or its migration has got another target. */
+  /** CLUSTER SETSLOT has been applied to this slot on the node, or its migration has a new target. */
   | { readonly kind: 'slot-set'; readonly slot: number }
   /** The node has stopped replicating. */
   | { readonly kind: 'promoted' };
 
 /** How a command that changed data ended. */
 export interface WriteOutcome {
-  /** A script can fail after it has written. Null too if a script has yielded. */
+  /** The reply: an error if a script failed after writing, and null if a script has yielded. */
   readonly reply: Reply;
-  /** It added a key. */
+  /** Whether the command added a key. */
   readonly created: boolean;
 }
 
@@ -66,9 +66,9 @@ export interface CommandInterceptor {
   readonly onScriptCall?: ((call: ScriptCommand) => void) | undefined;
   /** Called before a client's command is processed. @returns null to run it normally. */
   onCommand(session: Session, argv: readonly ByteString[]): CommandAction | null;
-  /** The reply to a command that onCommand() saw. A RawReply may be only its start. */
+  /** Called with the reply to a command that onCommand() saw. A RawReply may hold only the reply's start. */
   onReply(argv: readonly ByteString[], reply: Reply): void;
-  /** A client is answered with an error, whatever the reason. */
+  /** Called for every error reply to a client. */
   onErrorReply(session: Session, error: ErrorReply): void;
   /** A client's connection ended. */
   onClosed(session: Session): void;
@@ -77,7 +77,7 @@ export interface CommandInterceptor {
   onDataset?(change: DatasetChange): void;
 }
 
-/** What an action needs of the node. */
+/** What carryOut() needs from the node. */
 export interface ActionHost {
   run(session: InterceptedSession, argv: readonly ByteString[]): void;
   refuse(session: InterceptedSession, argv: readonly ByteString[], error: ErrorReply): void;

@@ -1,3 +1,4 @@
+/** Connects client sessions to the node: accepts them, dispatches their commands and counts their traffic. */
 import { logInByCertificate } from '../../commands/acl/refusals.js';
 import type { NodeContext } from '../../commands/context.js';
 import type { Session } from '../../commands/session.js';
@@ -95,7 +96,7 @@ export class NodeClients implements SessionOwner {
     return this.#nextId++;
   }
 
-  /** Continues with this id, or after the highest one in use. */
+  /** Restarts client ids at `first`, or after the highest id in use if that is greater. */
   restartIds(first: number): void {
     this.#nextId = first;
     for (const id of this.#node.sessions.keys()) this.#nextId = Math.max(this.#nextId, id + 1);
@@ -148,7 +149,7 @@ export class NodeClients implements SessionOwner {
     } catch (error) {
       this.#onDispatchError(session, argv, error);
     }
-    // After DEBUG SLEEP in a transaction the key may have expired when the node wakes.
+    // After DEBUG SLEEP in a transaction, serving waits: the key may have expired when the node wakes.
     if (this.#node.blockedOnKeys.hasReadyKeys && !this.#node.isInScript && !this.#node.halted)
       this.#node.blockedOnKeys.serve();
   }
@@ -243,7 +244,9 @@ export class NodeClients implements SessionOwner {
     );
   }
 
-  /** A command that blocked comes here again, and is not intercepted twice. */
+  /**
+   * Asks the interceptor what to do with a command, but only once, even if the command is dispatched again.
+   */
   #actionOf(session: ClientSession, argv: readonly ByteString[]): CommandAction | null {
     const { interceptor } = this.#host;
     if (interceptor == null || session.admitted === argv) return null;
@@ -251,7 +254,10 @@ export class NodeClients implements SessionOwner {
     return interceptor.onCommand(session, argv);
   }
 
-  /** An internal error outside a handler. Without a reply the client would wait forever. */
+  /**
+   * Answers and closes after an internal error outside a command handler, so the client does not wait
+   * forever.
+   */
   #onDispatchError(session: ClientSession, argv: readonly ByteString[], error: unknown): void {
     this.#node.onInternalError(error, argv[0] ?? 'a command');
     session.reply(

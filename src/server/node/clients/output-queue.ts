@@ -12,7 +12,7 @@ export const LONG_VALUE = 512 * 1024;
 
 interface Chunk {
   readonly bytes: ByteString | Uint8Array;
-  /** Passed to the connection, for fault rules. */
+  /** A mark that fault rules can match, passed on to the connection. */
   readonly mark?: object | undefined;
 }
 
@@ -23,7 +23,7 @@ interface Outlet {
 export class OutputQueue {
   #chunks: Chunk[] = [];
   #chunkBytes = 0;
-  /** It follows the chunks. */
+  /** Joined short strings, which are sent after the chunks. */
   #text = '';
 
   get length(): number {
@@ -61,7 +61,7 @@ export class OutputQueue {
     return this.#chunks.length;
   }
 
-  /** Takes back what was added since a `seal`. */
+  /** Removes and returns the output added since `seal()` returned this position. */
   takeFrom(place: number): ByteString[] {
     this.seal();
     const pieces: ByteString[] = [];
@@ -88,7 +88,7 @@ export class OutputQueue {
   }
 }
 
-/** Null if the reply is too long for one string. */
+/** Encodes a reply; null if it is too long for one string. */
 function inOnePiece(reply: Reply, protocol: Protocol, version: RedisVersion): ByteString | null {
   if (typeof reply === 'string' && reply.length >= LONG_VALUE) return null;
   try {

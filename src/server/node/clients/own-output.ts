@@ -15,7 +15,7 @@ import type { ClientSession } from './client-session.js';
 
 const reportsAfterReply = since('7.2');
 
-/** The command that runs now; inside of EXEC the queued one. */
+/** The running command. Inside EXEC, this is the queued command. */
 export interface RunningCommand {
   readonly runsFor: Session | null;
   readonly command: KnownCommand | null;
@@ -34,7 +34,7 @@ export class OwnOutput {
   #inside = '';
   #elementsBeforeInside = 0;
   #after = '';
-  /** After the reply of the outermost command. */
+  /** Output that follows the reply of the outermost command. */
   #late = '';
 
   constructor(version: RedisVersion, running: () => RunningCommand) {
@@ -42,7 +42,7 @@ export class OwnOutput {
     this.#running = running;
   }
 
-  /** Sends a message to any session: at once, unless it is the one whose command runs. */
+  /** Sends a push message. It is held only if its receiver is the session whose command is running. */
   push(session: Session, bytes: ByteString): void {
     const { runsFor, command, argv, event } = this.#running();
     if (session !== runsFor) {
@@ -72,7 +72,7 @@ export class OwnOutput {
     if (session.replyMode !== 'on') return;
     const { runsFor, command } = this.#running();
     if (session !== runsFor) {
-      // A script is shown before it runs, and other commands after their reply.
+      // MONITOR shows a script before it runs, and other commands after their reply.
       if (command !== null && !/^(?:eval|fcall)/.test(command.fullName)) runsFor?.beginReply();
       session.sendRaw(bytes);
       return;
@@ -81,7 +81,7 @@ export class OwnOutput {
     this.#after += bytes;
   }
 
-  /** The reply of a command inside of EXEC, with what belongs around it. */
+  /** Adds the held pushes and MONITOR lines to the reply of a command inside EXEC. */
   surround(session: Session, reply: Reply): Reply {
     if (this.#before === '' && this.#inside === '' && this.#after === '') return reply;
     const bytes = this.#before + this.#withInside(session, reply) + this.#after;
@@ -90,7 +90,7 @@ export class OwnOutput {
     return new RawReply(bytes);
   }
 
-  /** Sends the reply of the outermost command with all that belongs around it. */
+  /** Sends the reply of the outermost command, with the held pushes and MONITOR lines. */
   reply(session: ClientSession, reply: Reply): void {
     const before = this.#before;
     const after = this.#after + this.#late;
@@ -114,7 +114,7 @@ export class OwnOutput {
   }
 }
 
-/** The offset behind the first elements: a header, or a bulk string with its bytes. */
+/** The offset after the first `count` RESP elements. Each is one line, or a whole bulk string. */
 function endOfElements(bytes: ByteString, count: number): number {
   let end = 0;
   for (let element = 0; element < count; element++) {

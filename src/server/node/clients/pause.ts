@@ -1,4 +1,7 @@
-/** CLIENT PAUSE and the pause of a manual failover: each purpose has its own end, the stricter mode wins (pauseActions of networking.c). */
+/**
+ * Pauses clients for CLIENT PAUSE, failover, slot migration or shutdown. Each purpose has its own deadline, and the stricter mode
+ * wins (pauseActions in networking.c).
+ */
 import type { PauseControl } from '../../commands/context.js';
 import type { Clock, Timer } from '../../time/clock.js';
 
@@ -22,13 +25,13 @@ export class PauseState implements PauseControl {
   readonly #pauses = new Map<Purpose, Pause>();
   #timer: Timer | null = null;
 
-  /** @param onEnd called when a pause ends, unless another one is as strict. */
+  /** @param onEnd called when a pause ends, unless an equally strict one remains. */
   constructor(clock: Clock, onEnd: () => void) {
     this.#clock = clock;
     this.#onEnd = onEnd;
   }
 
-  /** A purpose that is paused already keeps its later end and its stricter mode. */
+  /** Starts or extends a pause. For the same purpose, the later deadline and the stricter mode win. */
   pause(purpose: Purpose, mode: 'write' | 'all', untilMs: number): void {
     const current = this.#pauses.get(purpose);
     if (current === undefined) {
@@ -47,7 +50,7 @@ export class PauseState implements PauseControl {
     if (this.#strictest !== before) this.#onEnd();
   }
 
-  /** Null if that purpose has no pause. */
+  /** The pause for this purpose; null if there is none. */
   of(purpose: Purpose): Readonly<Pause> | null {
     const pause = this.#pauses.get(purpose);
     return pause === undefined ? null : { ...pause };
@@ -76,7 +79,7 @@ export class PauseState implements PauseControl {
     return { reason: REASONS[purpose], mode, leftMs: untilMs - this.#clock.nowMs() };
   }
 
-  /** Unlike `active`, it includes pauses whose timer is due but has not run. */
+  /** The strictest mode. Unlike `active`, it includes pauses whose timer is due but has not run. */
   get #strictest(): 'write' | 'all' | null {
     if (this.#pauses.size === 0) return null;
     return [...this.#pauses.values()].some(({ mode }) => mode === 'all') ? 'all' : 'write';

@@ -6,7 +6,7 @@
 import type { ByteString } from '../../resp/byte-string.js';
 import { sha1Hex } from '../../scripting/script-digest.js';
 
-/** Per connection. The scripts that were sent first are dropped first. */
+/** Limits per connection. The oldest scripts are dropped first. */
 const MAX_SCRIPTS = 1000;
 const MAX_BYTES = 8 * 1024 * 1024;
 
@@ -16,9 +16,9 @@ export function isScriptOfIoredis([name]: readonly ByteString[], libName: string
 }
 
 export class SentScripts {
-  /** Their sources, and their SHA1 once it was needed. */
+  /** Maps each sent script's source to its SHA1, which is null until needed. */
   readonly #sent = new Map<ByteString, string | null>();
-  /** By SHA1: those that the server has lost and the client has not used since. */
+  /** The scripts that the server has lost and the client has not used since, by SHA1. */
   readonly #lost = new Map<string, ByteString>();
   #bytes = 0;
 
@@ -36,7 +36,7 @@ export class SentScripts {
     return ['eval', source, ...argv.slice(2)];
   }
 
-  /** reset() has emptied the script cache. */
+  /** Called when reset() has emptied the script cache. */
   markLost(): void {
     for (const [source, known] of this.#sent) {
       const sha = known ?? sha1Hex(source);

@@ -18,7 +18,10 @@ import type { Executor } from '../execution/execution.js';
 import type { Waiter } from './blocked-on-keys.js';
 import type { ClientSession } from './client-session.js';
 
-/** Later releases check the current client instead, and there is none at that point. */
+/**
+ * Whether the blocked client's use of TLS decides the port in its redirect. Later releases check the current client, and there is
+ * none then.
+ */
 const checksBlockedClient = until('7.2');
 
 interface WaitingOwner {
@@ -40,7 +43,7 @@ const sendsBlockedOn = since({ valkey: '9.0.0' });
 export class WaitingClients {
   readonly #node: WaitingOwner;
   readonly #dispatcher: Dispatcher;
-  /** A pause holds their command back. */
+  /** Sessions whose command is postponed by a pause. */
   readonly #postponed = new Set<ClientSession>();
   /** Sessions whose wait has ended. They resume after the current input. */
   readonly #unblocked = new Set<ClientSession>();
@@ -61,7 +64,7 @@ export class WaitingClients {
     });
   }
 
-  /** The pause is over. */
+  /** Resumes the postponed sessions when a pause ends. */
   resumePostponed(): void {
     const sessions = [...this.#postponed];
     this.#postponed.clear();
@@ -70,7 +73,7 @@ export class WaitingClients {
     }
   }
 
-  /** Since 7.2 the whole command runs again with all checks; before, it took what the ready key has. */
+  /** Serves a waiter. Since 7.2 its whole command runs again with all checks; before, only for the ready key. */
   serve({ session: waiting, command, wait }: Waiter, key: ByteString): void {
     const node = this.#node;
     const session = node.sessions.get(waiting.id);
@@ -85,7 +88,7 @@ export class WaitingClients {
     node.executor.isRetry = false;
   }
 
-  /** A client that was blocked on the node which this one replaces waits here, until its original deadline. */
+  /** Blocks a client that was blocked on the node which this one replaces. The deadline stays the same. */
   blockAgain({ session: waiting, command, wait }: Waiter): void {
     const session = this.#node.sessions.get(waiting.id);
     this.#node.executor.isRetry = true;
@@ -93,7 +96,10 @@ export class WaitingClients {
     this.#node.executor.isRetry = false;
   }
 
-  /** The error for a client that waits for a key in a slot which this node does not serve any more; null = it may wait (clusterRedirectBlockedClientIfNeeded of cluster.c). */
+  /**
+   * The error for a client blocked on a slot that this node no longer serves; null if it may keep waiting
+   * (clusterRedirectBlockedClientIfNeeded in cluster.c).
+   */
   redirectOf(session: ClientSession): ErrorReply | null {
     const { cluster, config, version } = this.#node;
     const keyed = session.blocked?.keyed;

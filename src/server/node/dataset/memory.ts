@@ -1,4 +1,7 @@
-/** How much memory the node would use, and what happens when that is more than maxmemory (evict.c). https://redis.io/docs/latest/develop/reference/eviction/ */
+/**
+ * Estimates the node's memory usage, and evicts keys when it exceeds maxmemory (evict.c).
+ * https://redis.io/docs/latest/develop/reference/eviction/
+ */
 import type { MemoryPort } from '../../commands/context.js';
 import type { Config } from '../../config/config.js';
 import { Eviction } from '../../keyspace/eviction.js';
@@ -18,13 +21,13 @@ export interface MemoryHost {
   backlogBytes(): number;
   /** The pending output of the slowest replica. */
   slowestReplicaBytes(): number;
-  /** The same for the cluster bus, whose links share the messages that go to all nodes. */
+  /** The pending output of the slowest cluster bus link. The links share broadcast messages. */
   slowestPeerBytes(): number;
   nowUs(): number;
   log(level: LogLevel, text: string): void;
 }
 
-/** What a server uses before it has any key. */
+/** The memory usage of a server without keys. */
 const STARTUP_BYTES = 956_936;
 
 export class Memory implements MemoryPort {

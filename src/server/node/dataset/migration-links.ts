@@ -11,10 +11,9 @@ import type { ByteString } from '../../resp/byte-string.js';
 import type { Random } from '../../time/random.js';
 
 const MAX_LINKS = 64;
-/** Unused for longer than this, they are closed. */
+/** A connection that is unused for longer than this is closed. */
 const LIFE_SECONDS = 10;
 
-/** What the links need of the node. */
 export interface MigrationLinksHost {
   readonly clock: { nowMs(): number };
   readonly random: Random;
@@ -25,9 +24,9 @@ export interface MigrationLinksHost {
     spend: (durationMs: number) => void,
   ): BlockingConnection | ConnectFailure;
   awaitTarget(target: MigrationTarget, onEnd: (wait: TargetWait) => void): boolean;
-  /** The running command blocks the node for that long. */
+  /** Blocks the node for this long, on behalf of the running command. */
   freeze(durationMs: number): void;
-  /** The running command has already blocked the node for that long. */
+  /** Counts time for which the running command has already blocked the node. */
   countWait(durationMs: number): void;
 }
 
@@ -37,23 +36,26 @@ interface KeptLink extends MigrationLink {
 
 export class KeptMigrationLinks implements MigrationLinks {
   readonly #host: MigrationLinksHost;
-  /** By host and port as they were given. */
+  /** The connections by `host:port`, as given to MIGRATE. */
   readonly #links = new Map<string, KeptLink>();
-  /** The wait that has preceded the next MIGRATE. */
+  /** The finished wait for the target of the MIGRATE that runs next. */
   #wait: TargetWait | null = null;
-  /** The part of the running MIGRATE's timeouts that has passed in that wait. */
+  /** How much of the running MIGRATE's timeouts has already passed while waiting for its target. */
   #creditMs = 0;
 
   constructor(host: MigrationLinksHost) {
     this.#host = host;
   }
 
-  /** For INFO. */
+  /** The number of cached connections, for INFO. */
   get count(): number {
     return this.#links.size;
   }
 
-  /** Runs a MIGRATE, unless its target is silent. @param postpone holds the command back, and returns what brings it here again. */
+  /**
+   * Runs a MIGRATE, first waiting if its target is silent.
+   * @param postpone holds the command back, and returns a function that retries it.
+   */
   whenAnswering(target: MigrationTarget | null, run: () => void, postpone: () => () => void): void {
     if (this.#wait === null && target !== null) {
       const kept = this.#links.get(nameOf(target.host, String(target.port)))?.connection;

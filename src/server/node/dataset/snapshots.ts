@@ -1,4 +1,4 @@
-/** The dataset as an RDB file, for replicas and for the disk: written from the keyspace, read into it. */
+/** Writes the dataset in RDB format and loads it, for replication and persistence. */
 
 import { openSlotsText, takeOpenSlots } from '../../cluster/index.js';
 import type { ValkeyMigrations } from '../../cluster/slot-migration/valkey-migrations.js';
@@ -20,7 +20,7 @@ import type { Functions } from '../scripts/functions.js';
 const dropsExpiredFields = since({ valkey: '9.1.0' });
 
 export interface SnapshotContext extends NodeContext {
-  /** The role in the cluster, which may be set before replication starts. */
+  /** Whether the node is a replica. In a cluster, this may be true before replication starts. */
   readonly isReplica: boolean;
   readonly functions: Functions | null;
   readonly modules: NodeModules;
@@ -34,20 +34,20 @@ export class Snapshots {
     this.#context = context;
   }
 
-  /** For replicas. */
+  /** Creates the RDB data for a full sync. */
   create(request: SnapshotRequest): Uint8Array {
     const { cluster } = this.#context;
     const openSlots = cluster === null ? null : openSlotsText(cluster.state);
     return this.#write({ ...request, replication: request, isAofBase: false, openSlots });
   }
 
-  /** For the disk. An RDB file records the replication offset; the base of an AOF does not. */
+  /** Creates a file for the disk. An RDB file records the replication offset; the base of an AOF does not. */
   createFile({ isAofBase }: RdbToWrite): Uint8Array {
     const replication = isAofBase ? undefined : (this.#context.replication.point ?? undefined);
     return this.#write({ replication, excludeData: false, excludeFunctions: false, isAofBase });
   }
 
-  /** Keys of a snapshot. Throws RdbFormatError. */
+  /** Counts the keys in a snapshot. Throws RdbFormatError. */
   countKeys(rdb: Uint8Array): number {
     return this.#read(rdb, { onKey: () => true }).keys;
   }
@@ -90,7 +90,7 @@ export class Snapshots {
     }
   }
 
-  /** Adds a file of the disk to the dataset. Throws RdbFormatError. */
+  /** Adds the contents of an RDB file to the dataset. Throws RdbFormatError. */
   loadFile(rdb: Uint8Array, { isAofBase, mayReplace }: LoadRdbOptions): LoadedRdb {
     const { keyspace, clock, isReplica, functions } = this.#context;
     const nowMs = clock.nowMs();

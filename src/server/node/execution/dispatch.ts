@@ -60,7 +60,7 @@ export interface DispatchHost {
   discardTransaction(session: ClientSession): void;
 }
 
-/** Commands that run at once inside MULTI. */
+/** Commands that are not queued inside MULTI, but run at once. */
 const NOT_QUEUED = new Set(['exec', 'discard', 'multi', 'watch', 'quit', 'reset']);
 /** Commands that are allowed in a transaction when out of memory. EXEC is judged by its queue. */
 const ALLOWED_WITHOUT_MEMORY = new Set(['exec', 'discard', 'quit', 'reset']);
@@ -84,16 +84,16 @@ const HTTP_WORDS = new Set(['host:', 'post']);
 
 /** Authentication is checked before the command is looked up. */
 const checksAuthBeforeLookup = since({ valkey: '9.0.0' });
-/** Later releases refuse only commands with the denyoom flag. */
+/** Whether MULTI refuses to queue any command when out of memory. Later releases refuse only `denyoom` commands. */
 const queuesNothingWithoutMemory = until({ redis: '7.4.0', valkey: '8.0.0' });
 
 /** Replicas also serve an EXEC that has only shard channel commands. */
 const publishesInExec = since({ redis: '7.4.0', valkey: '8.0.0' });
 
-/** A background thread empties the database. */
+/** FLUSHALL and FLUSHDB empty the database in a background thread. */
 const flushesApart = since({ redis: '7.4.0' });
 
-/** The client is blocked until the background flush has finished. */
+/** Whether the command is a flush that blocks its client until a background thread has finished. */
 function answersLater(version: RedisVersion, command: KnownCommand, argv: readonly ByteString[]): boolean {
   const isFlush = command.fullName === 'flushall' || command.fullName === 'flushdb';
   return isFlush && flushesApart(version) && wordAt(argv, 1) !== 'async';
@@ -169,7 +169,10 @@ export class Dispatcher {
     else this.#run(session, command, argv, traits);
   }
 
-  /** In a transaction or a script, MIGRATE cannot be held back, and so does not notice that a silent target returns. */
+  /**
+   * Runs MIGRATE, postponing it while its target is silent. In a transaction or script that is impossible, so MIGRATE does not
+   * notice if the target recovers.
+   */
   #runMigrate(session: ClientSession, command: KnownCommand, argv: readonly ByteString[]): void {
     const host = this.#host;
     host.migrationLinks.whenAnswering(
@@ -239,7 +242,7 @@ export class Dispatcher {
       const reply = executor.execute(session, command, argv);
       if (tracking.isPending && answersLater(this.#host.context.version, command, argv))
         tracking.sendPending(session);
-      // A command that has to wait answers later, by session.unblock().
+      // A blocked command gets its reply later, through session.unblock().
       if (ownOutput.isPending) ownOutput.reply(session, reply);
       else if (reply !== NO_REPLY) session.reply(reply);
       const replyBytes = Math.max(0, session.queuedBytes - queuedBefore);
@@ -318,7 +321,7 @@ export class Dispatcher {
     return user === null || user.isUnrestricted ? null : refusalOf(context, session, command, argv);
   }
 
-  /** @returns null when the command runs here. */
+  /** Routes the command in a cluster. @returns null if it runs on this node. */
   #redirectOf(
     session: ClientSession,
     cluster: ClusterStateMachine,
@@ -361,7 +364,10 @@ export class Dispatcher {
     return result.kind === 'local' ? null : result;
   }
 
-  /** CLIENT CAPA redirect, without a cluster. @returns false when the command runs here. */
+  /**
+   * Redirects a client that sent `CLIENT CAPA redirect` to the master, outside cluster mode.
+   * @returns false if the command runs here.
+   */
   #sendToMaster(
     session: ClientSession,
     command: KnownCommand,
@@ -374,7 +380,7 @@ export class Dispatcher {
     const all = command.fullName === 'exec' ? (session.transaction?.queue ?? []).map(traitsOf) : [traits];
     if (!all.some(({ isWrite, isReadonly }) => isWrite || (isReadonly && !session.readonlyMode)))
       return false;
-    // The target has not been promoted yet, and would redirect the client back.
+    // The failover's target has not been promoted yet, and would redirect the client back.
     if (replication.failover.state === 'failover-in-progress') this.#host.postpone(session, argv);
     else this.#redirect(session, command, errors.redirectToMaster(master.host, master.port));
     return true;
@@ -456,7 +462,10 @@ export class Dispatcher {
     return traits.flags.has('denyoom') || queue.some((queued) => traitsOf(queued).flags.has('denyoom'));
   }
 
-  /** A pause also holds commands from our master. Only replicas are never paused (processCommand in server.c). */
+  /**
+   * Whether a pause holds back this command from our master. Only replica clients are never paused (processCommand in
+   * server.c).
+   */
   holdsBackOfMaster(session: ClientSession, argv: readonly ByteString[]): boolean {
     if (this.#host.pause.active === null) return false;
     const command = this.#commandOf(session, argv);

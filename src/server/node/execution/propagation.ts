@@ -1,7 +1,10 @@
-/** Collects what one execution changed and hands it to replication when the execution is over, as a transaction when it is more than one command (propagatePendingCommands of server.c). */
+/**
+ * Collects the changes of one execution and propagates them when it ends, as a transaction if there are several
+ * (propagatePendingCommands in server.c).
+ */
 import type { ByteString } from '../../resp/byte-string.js';
 
-/** To both the replicas and the AOF, or to one of them. */
+/** Where a command is propagated: to the replicas, the AOF, or both. */
 export type PropagationTarget = 'all' | 'replicas' | 'aof';
 
 export type PropagationSink = (
@@ -37,7 +40,7 @@ export class Propagation {
     this.#sink = sink;
   }
 
-  /** How many executions are running inside each other. */
+  /** The nesting depth of executions, as with a command inside EXEC. */
   get depth(): number {
     return this.#depth;
   }
@@ -55,7 +58,7 @@ export class Propagation {
     this.isOfExecution = false;
   }
 
-  /** Outside of any execution (active expiry) the command goes out at once. */
+  /** Queues a command. Outside any execution, as in active expiry, it is propagated at once. */
   add(dbIndex: number, argv: readonly ByteString[], target: PropagationTarget = 'all'): void {
     if (this.#depth === 0) {
       this.#sink(dbIndex, argv, target);

@@ -1,3 +1,4 @@
+/** Finds the hash slot of a command or transaction. */
 import { hashSlotOfBytes } from '../../../../fixtures/key-slot.js';
 import type { KnownCommand } from '../../commands/known-command.js';
 import type { Transaction } from '../../commands/session.js';

@@ -12,7 +12,7 @@ export class UnstoredWrites {
     this.#context = context;
   }
 
-  /** @returns false: the process has ended. */
+  /** Applies replica-ignore-disk-write-errors. @returns false if the node has panicked. */
   accept(isPing: boolean): boolean {
     const context = this.#context;
     if (!context.config.values['replica-ignore-disk-write-errors'] && !isPing) {

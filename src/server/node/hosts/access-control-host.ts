@@ -1,4 +1,4 @@
-/** Ties the users of a node to its files and to the connections they have. */
+/** Connects a node's ACL to its files and client sessions. */
 import { AccessControl } from '../../commands/acl/access-control.js';
 import { allowsChannel } from '../../commands/acl/permission.js';
 import type { User } from '../../commands/acl/user.js';
@@ -60,7 +60,7 @@ function isAllowed(
   );
 }
 
-/** The client that runs the command gets its reply before it is closed. */
+/** Closes a session. If its own command is running, it gets the reply first. */
 function end(node: AccessControlOwner, session: ClientSession): void {
   if (node.executor.runsFor === session) session.closeAfterReply = true;
   else session.close('ACL');

@@ -1,4 +1,4 @@
-/** Gives the cluster state machine what it needs of its node (cluster/ports.ts). */
+/** Gives the cluster state machine what it needs from its node (cluster/ports.ts). */
 
 import type { BusLink } from '../../cluster/bus/bus-link.js';
 import { ClusterStateMachine } from '../../cluster/index.js';
@@ -67,7 +67,7 @@ function createClusterHost(parts: ClusterHostParts): ClusterHost {
   };
 }
 
-/** The state machine of a node, with what its nodes.conf says. */
+/** Creates a node's cluster state machine, from a preconfigured state or nodes.conf. */
 export function createStateMachine(node: StateMachineOwner, host: NodeHost): ClusterStateMachine {
   const clusterHost = createClusterHost({
     host,

@@ -1,4 +1,4 @@
-/** Gives the keyspace of a node what it needs of it. */
+/** Gives the keyspace what it needs from its node. */
 
 import type { Session } from '../../commands/session.js';
 import type { Config } from '../../config/config.js';
@@ -65,7 +65,7 @@ export function createKeyspaceHost(
     isMasterLink: () =>
       runsForMaster() || isReplayed() || (isImporting() && node.executor.runsFor?.isImportSource === true),
     expiryPaused: () => node.pause.active !== null,
-    // Replicas never delete such keys themselves, so the deletion is propagated.
+    // Replicas do not expire or evict these keys themselves, so the deletion is propagated.
     propagateDeletion: (dbIndex, key, reason) => {
       const lazily = node.config.values[LAZY_DELETION_DIRECTIVES[reason]];
       node.propagation.add(dbIndex, [lazily ? 'UNLINK' : 'DEL', key]);

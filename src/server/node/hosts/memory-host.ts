@@ -1,4 +1,4 @@
-/** Gives the memory of a node what it needs of it. */
+/** Gives the memory accounting what it needs from its node. */
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import type { Replication } from '../../replication/replication.js';
 import type { MemoryHost } from '../dataset/memory.js';

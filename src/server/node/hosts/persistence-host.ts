@@ -1,4 +1,4 @@
-/** Gives persistence what it needs of its node (persistence/ports.ts). */
+/** Gives persistence what it needs from its node (persistence/ports.ts). */
 
 import { hasTooLongArgument } from '../../commands/long-arguments.js';
 import type { CommandTable, ResolvedCommand } from '../../commands/table.js';
@@ -85,7 +85,7 @@ export function createPersistenceHost(
       // A database that does not exist is not selected (selectDb of db.c).
       const selected = streamDbIndex < node.keyspace.databases.length ? streamDbIndex : 0;
       node.adoptReplicationPoint({ streamDbIndex: selected, replicationId, replicationOffset });
-      // Replicas that resync partially still have these keys.
+      // Replicas that resync partially still have the keys that expired while loading.
       const deletion = node.config.values['lazyfree-lazy-expire'] ? 'UNLINK' : 'DEL';
       for (const { dbIndex, key, field } of [...(loaded.expiredFields ?? []), ...expired])
         node.replication.propagate(dbIndex, field === undefined ? [deletion, key] : ['HDEL', key, field]);
@@ -96,7 +96,10 @@ export function createPersistenceHost(
   };
 }
 
-/** The AOF may have commands and arguments of a later release. A command that was renamed away stays unknown. */
+/**
+ * Resolves a command from the AOF, which a later release may have written. A command removed by rename-command
+ * stays unknown.
+ */
 function replayedCommand(commands: CommandTable, argv: readonly ByteString[]): ResolvedCommand | undefined {
   const own = commands.resolve(argv);
   if ((own ?? commands.original.resolve(argv))?.acceptsArgumentCount(argv.length)) return own;

@@ -1,4 +1,4 @@
-/** Gives replication what it needs of its node (replication/ports.ts). */
+/** Gives replication what it needs from its node (replication/ports.ts). */
 
 import type { Config } from '../../config/config.js';
 import { keyDelayMs } from '../../persistence/child.js';
@@ -24,17 +24,17 @@ export interface ReplicationHostParts {
   readonly snapshots: Snapshots;
   persistence(): Persistence;
   readonly pause: PauseState;
-  /** The session that the master's stream runs in. */
+  /** The session that runs the commands from the master. */
   masterSession(): ClientSession;
   /** The master link is up, and is listed as a client from now on. */
   onMasterLinkUp(): void;
-  /** Null: the node is in no cluster. */
+  /** The node's cluster id; null outside cluster mode. */
   clusterNodeId(): string | null;
   isManualFailoverInProgress(): boolean;
   dispatch(session: ClientSession, argv: readonly ByteString[]): void;
   isHeldBack(session: ClientSession, argv: readonly ByteString[]): boolean;
   disconnectBlockedClients(master: MasterAddress): void;
-  /** A snapshot is being loaded: nothing is served meanwhile, or the old data. */
+  /** Sets how a snapshot is being loaded: `async` serves the old data meanwhile, and `blocking` does not. */
   setLoading(mode: 'blocking' | 'async' | null): void;
   readClients(when: ClientReading): void;
 }

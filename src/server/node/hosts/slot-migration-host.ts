@@ -1,4 +1,4 @@
-/** Gives atomic slot migrations what they need of their node (cluster/slot-migration/ports.ts). */
+/** Gives atomic slot migrations what they need from their node (cluster/slot-migration/ports.ts). */
 
 import type { Importer, MigrationHost } from '../../cluster/slot-migration/ports.js';
 import { type SlotRange, slotsOf } from '../../cluster/slot-migration/slot-ranges.js';
@@ -97,7 +97,7 @@ export function createSlotMigrationHost(node: MigratingNode, host: NodeHost): Mi
   };
 }
 
-/** Routing and permissions were checked at the source. */
+/** Runs imported commands without checking routing or permissions, which the source has done. */
 function createImporter(node: MigratingNode, keepsMaxmemory: boolean): Importer {
   const session = new ClientSession(node.clients, 0, 'import', null);
   return (argv) => {

@@ -1,6 +1,6 @@
 /**
- * The shortcut of reset() for a node that has only served data: it is emptied and its counters are set back. Everything here is an
- * allow list, and a node that has done anything else is replaced. So forgetting a new command or new state costs time, not correctness.
+ * The fast path of reset(): a node that has only served data is emptied, and its counters are restored. The checks are an allow
+ * list, and a node that has done anything else is replaced. So forgetting a new command or new state costs time, not correctness.
  */
 import type { CommandStats } from '../../commands/context.js';
 import { LatencyHistogram } from '../../structures/latency-histogram.js';
@@ -14,7 +14,7 @@ const DATA_GROUPS = new Set(
     ' ',
   ),
 );
-/** What replicas and client libraries send besides. */
+/** Other harmless commands that replicas and client libraries send. */
 const ROUTINE_COMMANDS = new Set(
   'psync replconf info time dbsize flushall flushdb command asking readonly readwrite cluster|slots cluster|shards cluster|nodes cluster|info'.split(
     ' ',
@@ -25,7 +25,7 @@ type Part = {
   [Name in keyof Node]: Node[Name] extends (...args: never[]) => unknown ? never : Name;
 }[keyof Node];
 
-/** The parts of a node in which those commands leave nothing, or only what belongs to a connected client. */
+/** The parts of a node where data and routine commands leave no state, except that of connected clients. */
 type Unaffected =
   | (
       | 'version'
@@ -71,7 +71,7 @@ type Unaffected =
       | 'unread'
       | 'limits'
     );
-/** Those that rewind() sets back, or restartTiming() after it. */
+/** The parts of a node that rewind() or the following restartTiming() resets. */
 type Rewound =
   | 'cron'
   | 'keyspace'
@@ -82,21 +82,24 @@ type Rewound =
   | 'clients'
   | 'nextSessionId';
 
-/** Every other part must pass a check. A new part of Node does not compile until it is here or in one of the two lists above. */
+/**
+ * Every other part of a node must pass a check. A new part of Node does not compile until it is here or in one of the two lists
+ * above.
+ */
 const IS_CLEAN: Readonly<Record<Exclude<Part, Unaffected | Rewound>, (node: Node) => boolean>> = {
   sentinel: ({ sentinel }) => sentinel === null,
   hasRestoredSettings: ({ hasRestoredSettings }) => !hasRestoredSettings,
   stats: (node) => [...node.stats.commands.keys()].every((name) => isDataCommand(node, name)),
   acl: ({ stats }) => Object.values(stats.aclDenied).every((count) => count === 0),
   modules: ({ modules }) => !modules.hasState,
-  // A reader of a stream's end must look for it again.
+  // A client blocked in XREAD with `$` must resolve that ID again.
   blockedOnKeys: ({ blockedOnKeys }) =>
     blockedOnKeys.waiters.every(({ wait }) => wait.sentArgv === undefined),
   slowLog: ({ slowLog }) => slowLog.length === 0,
   commandLogs: ({ commandLogs }) => Object.values(commandLogs).every(({ length }) => length === 0),
   latency: ({ config }) => config.values['latency-monitor-threshold'] === 0,
   persistence: ({ config }) => !config.values.appendonly && config.values.save.length === 0,
-  // The offset stays. Heartbeats advance it too.
+  // The replication offset is not reset, since heartbeats advance it too.
   replication: ({ replication }) => !replication.isReplica || replication.isMasterLinkUp(),
 };
 
@@ -123,7 +126,10 @@ export class Checkpoint {
     return this.#wasEmpty && Object.values(IS_CLEAN).every((isClean) => isClean(this.#node));
   }
 
-  /** Call it within an input. Nothing is replicated: replicas are rewound at the same instant. */
+  /**
+   * Empties the node and restores its counters. Call it inside Node.handle(). Nothing is replicated: replicas are rewound at the
+   * same instant.
+   */
   rewind(): void {
     const node = this.#node;
     const { keyspace, stats } = node;
@@ -156,7 +162,7 @@ function numbersOf(part: object): object {
   return Object.fromEntries(Object.entries(part).filter(([, value]) => typeof value === 'number'));
 }
 
-/** The commands of a start take no virtual time. */
+/** Copies a command's counters. Startup commands take no virtual time, so the histogram holds only zeros. */
 function copyOf(counters: CommandStats): CommandStats {
   const histogram = counters.histogram && new LatencyHistogram();
   for (let call = 0; call < counters.calls; call++) histogram?.record(0);

@@ -12,7 +12,7 @@ export interface DetachedClients {
   readonly providedUsers: Node['acl']['providedUsers'];
 }
 
-/** Takes the clients out of a node that is about to stop. They see what they would see of CLIENT UNPAUSE and FLUSHALL. */
+/** Takes the clients out of a node that is about to stop. To them, it looks like CLIENT UNPAUSE and FLUSHALL. */
 export function detachClients(node: Node): DetachedClients {
   endWaits(node);
   node.handle(() => node.keyspace.flush(null));
@@ -27,7 +27,7 @@ export function detachClients(node: Node): DetachedClients {
   return { sessions, waiters: node.blockedOnKeys.waiters, providedUsers: node.acl.providedUsers };
 }
 
-/** Call it within an input, before any other client connects. */
+/** Attaches detached clients to the new node. Call it inside Node.handle(), before any other client connects. */
 export function attachClients(node: Node, { sessions, waiters, providedUsers }: DetachedClients): void {
   for (const [name, rules] of providedUsers) {
     if (node.acl.userOf(name) || !sessions.some(({ user }) => user?.name === name)) continue;
@@ -41,23 +41,24 @@ export function attachClients(node: Node, { sessions, waiters, providedUsers }: 
 
 /**
  * Keeps the clients from seeing the empty node between a reset and the data that follows it: their commands are not read, and
- * blocked ones are not woken. @returns the blocked ones.
+ * blocked ones are not woken.
+ * @returns the blocked clients.
  */
 export function holdClients(node: Node): readonly Waiter[] {
-  // Such a node is replaced, and loses its clients.
+  // A halted node, or one in a script, is replaced and loses its clients.
   if (node.halted || node.isInScript) return [];
   endWaits(node);
   node.unread.areHeld = true;
   const { waiters } = node.blockedOnKeys;
   for (const waiter of waiters) {
     const session = node.sessions.get(waiter.session.id);
-    // It waits for no key, and retry() keeps its deadline.
+    // Blocks the client again without any key. retry() keeps its deadline.
     session?.retry(() => session.block({ kind: 'keys', timeoutAtMs: 0, onTimeout: () => NULL_ARRAY }));
   }
   return waiters;
 }
 
-/** Call it within an input, on that node or on the one that has replaced it. */
+/** Undoes holdClients(). Call it inside Node.handle() of the same node or its replacement. */
 export function releaseClients(node: Node, waiters: readonly Waiter[]): void {
   node.unread.areHeld = false;
   for (const session of [...node.sessions.values()].filter(({ isIntercepted }) => isIntercepted)) {
@@ -67,7 +68,7 @@ export function releaseClients(node: Node, waiters: readonly Waiter[]): void {
   for (const waiter of waiters) if (waiter.session.blocked !== null) node.waiting.blockAgain(waiter);
 }
 
-/** The idle time and the buffers of the last test must not count towards `timeout` and `maxmemory` in the next. */
+/** Resets a client's idle time and buffers, so the last test's do not count towards `timeout` and `maxmemory`. */
 export function renewSession(node: Node, session: ClientSession): void {
   session.lastInteractionMs = node.clock.nowMs();
   session.buffers.restart(session.queryBytes);
@@ -91,7 +92,7 @@ function attach(node: Node, session: ClientSession): void {
     node.pubSub.subscribe(session, 'shard-channel', name);
   if (tracking !== null) node.tracking.enable(session, tracking);
   if (session.isMonitor) node.monitors.add(session);
-  // The user of a held client may have yet to be restored.
+  // While clients are held, their ACL users may not be restored yet.
   if (!node.unread.areHeld) findUser(node, session);
 }
 

@@ -21,14 +21,14 @@ export interface ClientsCronOwner {
   readonly stats: ServerStats;
 }
 
-/** A client that was idle for longer gives its private query buffer back. */
+/** After more idle seconds than this, a client gives up its private query buffer. */
 const IDLE_S = 2;
 const MIN_VISITS_PER_TICK = 5;
 
 export class ClientsCron {
   readonly #node: ClientsCronOwner;
   readonly #host: NodeHost;
-  /** Clients that wait for their visit, the next one last. */
+  /** The clients still to visit in this round, in reverse order. */
   #clients: ClientSession[] = [];
 
   constructor(node: ClientsCronOwner, host: NodeHost) {
@@ -36,7 +36,7 @@ export class ClientsCron {
     this.#host = host;
   }
 
-  /** The next visit is to the oldest client, as in a new node. */
+  /** Restarts the round at the oldest client, as in a new node. */
   restart(): void {
     this.#clients = [];
   }
@@ -47,7 +47,7 @@ export class ClientsCron {
     const nowMs = clock.nowMs();
     const policy = this.#policy;
     const mayEndWaits = cluster !== null || config.values.timeout > 0;
-    // One full visit per tick ages the recent buffer sizes in INFO.
+    // At least one client per tick gets a full visit, which ages the recent buffer sizes in INFO.
     let hasVisited = false;
     for (let visits = this.#visitsPerTick; visits > 0; visits--) {
       const session = this.#nextClient();
@@ -67,7 +67,10 @@ export class ClientsCron {
     }
   }
 
-  /** Makes up for ticks before `deadlineMs`, on which only buffers shrink. Two rounds shrink them as far as more would. */
+  /**
+   * Catches up on skipped ticks before `deadlineMs`, which would only shrink buffers. Two rounds of visits suffice for
+   * that.
+   */
   pass(ticks: number, lastTickMs: number): void {
     const { sessions, limits } = this.#node;
     if (sessions.size === 0) return;
@@ -85,7 +88,7 @@ export class ClientsCron {
     }
   }
 
-  /** No visit before this time closes or unblocks a client. */
+  /** The earliest time at which the cron may close or unblock a client. */
   get deadlineMs(): number {
     const { config, sessions, waiting } = this.#node;
     const timeoutMs = config.values.timeout * 1000;
@@ -101,7 +104,7 @@ export class ClientsCron {
     return deadlineMs;
   }
 
-  /** Each client is visited once a second, and on every tick where there are at most five. */
+  /** Each client is visited about once a second, or on every tick if there are at most five. */
   get #visitsPerTick(): number {
     const { size } = this.#node.sessions;
     return Math.min(size, Math.max(MIN_VISITS_PER_TICK, Math.floor((size * CRON_PERIOD_MS) / 1000)));
@@ -112,7 +115,7 @@ export class ClientsCron {
     return { resizesReplies: resizesReplyBuffers, peakResetMs: replyPeakResetMs };
   }
 
-  /** Round-robin. */
+  /** The next client to visit, round-robin. */
   #nextClient(): ClientSession | null {
     for (;;) {
       if (this.#clients.length === 0) this.#clients = [...this.#node.sessions.values()].reverse();
@@ -157,7 +160,7 @@ function mayTimeOut({ isReplica, isMonitor, subscriptions }: ClientSession): boo
   return !isReplica && !isMonitor && subscriptions === null;
 }
 
-/** Only its own input or output can change the client's memory usage. */
+/** Whether the client's memory usage can change only through its own input or output. */
 function keepsItsMemory(session: ClientSession): boolean {
   return (
     !session.isReplica &&

@@ -30,7 +30,7 @@ interface LoopNode {
 
 /**
  * Redis writes last to the client that had output first (putClientInPendingWriteQueue in networking.c), so PUBLISH returns
- * before the subscriber has its message. Links between nodes keep their places: their order decides the draws of a seeded run.
+ * before the subscriber has its message. Links between nodes are not reordered, because seeded runs depend on their order.
  */
 function inOrderOfWriting(sessions: ClientSession[]): ClientSession[] {
   const isClient = (session: ClientSession): boolean => session.isIntercepted;
@@ -47,7 +47,7 @@ export class EventLoop {
   readonly #doomed: ClientSession[] = [];
   /** maxmemory was set, so eviction runs after the current input. */
   #evictsSoon = false;
-  /** A pause that may hold back the master's stream has ended. */
+  /** Whether to resume the master's stream, because a pause that may have held it back has ended. */
   #resumesStream = false;
   /** The process is about to end. */
   #ending = false;
@@ -84,7 +84,7 @@ export class EventLoop {
     this.#resumesStream = true;
   }
 
-  /** @returns false when it was stopped already. */
+  /** @returns false if the loop was already stopped. */
   stop(): boolean {
     if (this.#stopped) return false;
     this.#stopped = true;
@@ -133,7 +133,7 @@ export class EventLoop {
     this.#node.memory.makeRoom();
   }
 
-  /** @returns false when there were none. */
+  /** Resumes the unblocked clients. @returns false if there were none. */
   #runUnblocked(): boolean {
     const sessions = this.#node.waiting.takeUnblocked();
     for (const session of sessions) this.#attempt(() => session.processInput());

@@ -1,18 +1,18 @@
-/** What testkit/time/idle-time.ts asks of nodes, and tells them, when it skips time in which they only exchange heartbeats. */
+/** The node's side of skipping idle time, in which nodes only exchange heartbeats. See testkit/time/idle-time.ts. */
 import { skipHeartbeats } from '../../cluster/index.js';
 import type { SkippedPings } from '../../replication/primary-side.js';
 import type { Node } from '../node.js';
 
-/** Apart from its cluster state: nothing is in progress on the node, and no client watches its heartbeats. */
+/** Whether nothing is in progress on the node and no client watches its heartbeats. Cluster state is not checked. */
 export function isIdle({ cron, replication, migrationLinks, monitors }: Node): boolean {
   if (cron.isBusy || migrationLinks.count > 0 || replication.idleUntil() === null) return false;
-  // MONITOR shows the pings of a master.
+  // On a replica, MONITOR shows the master's pings, so they cannot be skipped.
   return monitors.isEmpty || !replication.isMasterLinkUp();
 }
 
 /**
  * The next time, by its own clock, at which the node acts without a timer or an input.
- * @param countsExpiry false: keys that expire during skipped time are deleted after it.
+ * @param countsExpiry false to ignore key expiry; due keys are then deleted after the skip.
  */
 export function nextDeadlineMs({ cron, replication }: Node, countsExpiry: boolean): number {
   const deadlineMs = Math.min(cron.clients.deadlineMs, replication.idleUntil() ?? Number.POSITIVE_INFINITY);

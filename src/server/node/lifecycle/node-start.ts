@@ -32,7 +32,7 @@ export class NodeStart {
   /** Virtual time that loading takes. */
   #loadingMs = 0;
   #begun = false;
-  /** The RDB file had a replication id and offset. */
+  /** Whether the RDB file had a replication id and offset. */
   #knowsStream = false;
 
   readonly #onLoaded: () => void;
@@ -82,7 +82,7 @@ export class NodeStart {
     throw new StartError(problem);
   }
 
-  /** It has no effect once the node has begun. */
+  /** Ends the LOADING phase and starts serving, unless that has happened already. */
   finishLoading(): void {
     const node = this.#node;
     if (this.#begun) return;

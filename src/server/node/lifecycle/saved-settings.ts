@@ -1,7 +1,7 @@
-/** What clients have set up on a node besides its data: directives, users and cached scripts. */
+/** Saves and restores a node's directives, users and cached scripts. */
 import type { Node } from '../node.js';
 
-/** @returns what gives them to a node that is as new, within an input. */
+/** @returns a function that restores the settings on a fresh node, inside Node.handle(). */
 export function saveSettings({ config, acl, scripting }: Node): (node: Node) => void {
   const scripts = scripting?.saveCache() ?? [];
   if (config.changes === 0 && scripts.length === 0) return () => undefined;

@@ -1,3 +1,4 @@
+/** Runs a node's periodic work (serverCron in server.c), and sleeps through ticks that would do nothing. */
 import { CRON_PERIOD_MS } from '../../cluster/constants.js';
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -30,7 +31,7 @@ interface CronOwner extends ClientsCronOwner {
 }
 
 const TICKS_PER_SECOND = 1000 / CRON_PERIOD_MS;
-/** With more clients, looking for a deadline costs more than it saves. */
+/** With more clients than this, looking for ticks to sleep through costs more than it saves. */
 const MAX_CLIENTS = 64;
 
 export class ServerCron {
@@ -40,11 +41,11 @@ export class ServerCron {
   readonly #clock: Clock;
   #timer: Timer | null = null;
   #ticks = 0;
-  /** On the steady clock: the first tick that has neither run nor been accounted for. */
+  /** The steady-clock time of the first tick that has neither run nor been accounted for. */
   #nextTickMs = 0;
-  /** How many ticks from then on are slept through. */
+  /** How many ticks the cron sleeps through, starting at #nextTickMs. */
   #ticksToSleep = 0;
-  /** The input that is being handled is a tick. */
+  /** Whether the current input is a cron tick. */
   #hasTicked = false;
   /** The cluster's deadlineVersion when the cron fell asleep. */
   #version = 0;
@@ -72,7 +73,7 @@ export class ServerCron {
     this.#arm(0);
   }
 
-  /** Starts over with a new phase, if the cron is running. */
+  /** Restarts the ticks at a new random phase, if the cron is running. */
   restart(): void {
     this.clients.restart();
     if (this.#timer === null) return;
@@ -89,7 +90,7 @@ export class ServerCron {
     this.#hasTicked = false;
   }
 
-  /** Something is in progress that needs every tick. */
+  /** Whether some work in progress needs every cron tick. */
   get isBusy(): boolean {
     const node = this.#node;
     return (
@@ -147,13 +148,13 @@ export class ServerCron {
     this.#armExpiry();
   }
 
-  /** Sleeps through the ticks of that time, or until wake(). For an idle Sentinel, whose ticks do no work for replication. */
+  /** Skips the ticks within `durationMs`, or until wake(). For an idle Sentinel, whose ticks do no replication work. */
   sleep(durationMs: number): void {
     this.catchUp();
     this.#arm(Math.floor(durationMs / CRON_PERIOD_MS));
   }
 
-  /** Idle time was skipped, and the clock has postponed the timers. */
+  /** Catches up after idle time was skipped. The clock has already postponed the timers. */
   onSkipped(durationMs: number): void {
     this.#node.sentinel?.onSkipped(durationMs);
     this.#nextTickMs += durationMs;
@@ -194,7 +195,7 @@ export class ServerCron {
     const clock = this.#clock;
     if (!clock.expiresOnTime || this.#timer === null) return;
     const dueAtMs = this.nextExpiryMs;
-    // Once for each time: a key that cannot be deleted now (CLIENT PAUSE) is left to the ticks.
+    // Each due time is tried once. A key that cannot be deleted then (CLIENT PAUSE) is left to the ticks.
     if (dueAtMs === this.#armedExpiryMs || dueAtMs > clock.nowMs() + 1000) return;
     this.#armedExpiryMs = dueAtMs;
     this.#expireAt(dueAtMs);
@@ -219,7 +220,7 @@ export class ServerCron {
     this.#hasTicked = true;
     if (node.debugSwitches.cronPaused) return;
     node.shutdown.cron();
-    // It may have ended the process.
+    // The shutdown may have ended the process.
     if (node.halted) return;
     this.#expireKeys();
     node.rates.sample(node.stats, steadyMs);
@@ -240,7 +241,7 @@ export class ServerCron {
     this.#ticks++;
   };
 
-  /** In a cluster, a node counts as a replica from its start, before replication begins. */
+  /** Runs active expiry. In a cluster, a replica counts as one even before replication begins. */
   #expireKeys(): void {
     const { keyspace, isReplica, latency, debugSwitches } = this.#node;
     if (!debugSwitches.activeExpire) return;

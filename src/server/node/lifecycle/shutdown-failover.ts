@@ -4,10 +4,13 @@
  */
 import type { Replication } from '../../replication/replication.js';
 
-/** The first REPLCONF version that understands it. An older replica would reply with an error. */
+/**
+ * The first version (from REPLCONF VERSION) that understands the takeover command. Older replicas would reply
+ * with an error.
+ */
 const FIRST_TO_UNDERSTAND = 0x09_00_00;
 
-/** @returns the log message. */
+/** Tells an up-to-date replica to take over, if possible. @returns the log message. */
 export function handOverToReplica(replication: Replication): string {
   const { replicas, streamOffset } = replication;
   if (replicas.some(({ version }) => version < FIRST_TO_UNDERSTAND))

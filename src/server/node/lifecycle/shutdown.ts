@@ -1,4 +1,7 @@
-/** SHUTDOWN and the signals that ask for it: replicas may catch up first, then what has to be saved is saved (prepareForShutdown of server.c). https://redis.io/docs/latest/commands/shutdown/ */
+/**
+ * Handles SHUTDOWN, SIGINT and SIGTERM: lets replicas catch up, saves the data, and exits (prepareForShutdown in server.c).
+ * https://redis.io/docs/latest/commands/shutdown/
+ */
 
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import type { ShutdownPort } from '../../commands/context.js';
@@ -38,9 +41,9 @@ interface ShutdownMode {
   readonly nosave: boolean;
   readonly now: boolean;
   readonly force: boolean;
-  /** Refuse if the cluster needs this master. */
+  /** SAFE: refuse to shut down a cluster master that has slots. */
   readonly safe: boolean;
-  /** A replica takes over first. */
+  /** FAILOVER: tell a replica to take over first. */
   readonly failover: boolean;
 }
 
@@ -60,7 +63,7 @@ function shutdownMode(words: readonly string[]): ShutdownMode {
 export class Shutdown implements ShutdownPort {
   readonly #node: EndingNode;
   readonly #waiting = new Set<Session>();
-  /** Requested by a signal, and carried out by the cron. */
+  /** A shutdown that a signal has requested. The cron carries it out. */
   #requested: ShutdownMode | null = null;
   /** Set while waiting for replicas. */
   #initiated: { readonly mode: ShutdownMode; readonly deadlineMs: number } | null = null;
@@ -74,7 +77,7 @@ export class Shutdown implements ShutdownPort {
     return this.#initiated === null ? null : this.#initiated.deadlineMs - this.#node.nowMs();
   }
 
-  /** SHUTDOWN */
+  /** Handles SHUTDOWN. */
   request(words: readonly string[], session: Session): Reply {
     this.#waiting.add(session);
     session.block({
@@ -93,7 +96,7 @@ export class Shutdown implements ShutdownPort {
     this.#requested = shutdownMode(options);
   }
 
-  /** SHUTDOWN ABORT */
+  /** Handles SHUTDOWN ABORT. */
   abort(): Reply {
     if (this.#initiated === null && this.#requested === null) return errors.NO_SHUTDOWN_IN_PROGRESS;
     this.#cancel();
@@ -101,7 +104,7 @@ export class Shutdown implements ShutdownPort {
     return OK;
   }
 
-  /** Ten times a second. */
+  /** Continues a pending shutdown. Called ten times a second. */
   cron(): void {
     if (this.#initiated !== null) {
       if (this.#node.nowMs() >= this.#initiated.deadlineMs || this.#areReplicasInSync)

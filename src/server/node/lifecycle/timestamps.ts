@@ -2,7 +2,7 @@
 import { restartClusterTiming, shiftClusterTime } from '../../cluster/index.js';
 import type { Node } from '../node.js';
 
-/** Moves a node to another date without letting any of its timeouts notice. Keys keep their absolute expiry times, as in Redis. */
+/** Shifts a node's timestamps to another date, so no timeout is affected. Keys keep their absolute expiry times, as in Redis. */
 export function shiftTime(node: Node, byMs: number): void {
   const { cluster, persistence, masterClient } = node;
   if (cluster !== null) {
@@ -20,7 +20,7 @@ export function shiftTime(node: Node, byMs: number): void {
   node.cron.wake();
 }
 
-/** As if the node had just heard from its clients, its replicas and its master. */
+/** Resets idle times, as if the node had just heard from its clients, replicas and master. */
 export function renewContacts(node: Node): void {
   const { replication, masterClient, clock } = node;
   for (const session of node.sessions.values()) session.lastInteractionMs = clock.nowMs();

@@ -1,4 +1,6 @@
-/** The state that modules keep on one node, and its way into and out of files, replicas and snapshots. */
+/**
+ * The state that modules keep on one node, and how it is saved and restored for files, replicas and snapshots.
+ */
 import type { NodeContext } from '../../commands/context.js';
 import { hasCommand } from '../../commands/known-module.js';
 import type { Definition, ModulePart, ModulesPort } from '../../commands/modules-port.js';
@@ -49,7 +51,7 @@ export class NodeModules implements ModulesPort<NodeContext> {
       : reader.problemWith(this.#node, definition);
   }
 
-  /** Call `problemWith` first. */
+  /** Applies a definition. Check it with `problemWith` first. */
   restore(definition: Definition): void {
     this.#readerOf(definition)?.restore(this.#node, definition);
   }

@@ -36,7 +36,7 @@ const EVENTS_AFTER_REPLY: ReadonlyMap<string, readonly string[]> = new Map(
     blmpop: ['lpop', 'rpop', 'del'],
     blpop: ['lpop', 'del'],
     brpop: ['rpop', 'del'],
-    // The push to the other list comes before the reply.
+    // The event for the push to the destination list comes before the reply.
     lmove: ['lpop', 'rpop', 'del'],
     blmove: ['lpop', 'rpop', 'del'],
     rpoplpush: ['rpop', 'del'],
@@ -68,7 +68,7 @@ const EVENTS_AFTER_REPLY: ReadonlyMap<string, readonly string[]> = new Map(
 
 const EVENTS_AFTER_SET_GET = ['new', 'set', 'expire'];
 
-/** By command, the events that come in the middle of its reply: after so many of the elements that it is written in. */
+/** By command, the events that come inside its reply, with the number of RESP elements before each. */
 const EVENTS_INSIDE_REPLY: ReadonlyMap<string, Readonly<Record<string, number>>> = new Map(
   Object.entries({
     zpopmin: { zpopmin: 1 },
@@ -79,12 +79,12 @@ const EVENTS_INSIDE_REPLY: ReadonlyMap<string, Readonly<Record<string, number>>>
     bzmpop: { zpopmin: 3, zpopmax: 3 },
     xclaim: { 'xgroup-createconsumer': 1 },
     xautoclaim: { 'xgroup-createconsumer': 3 },
-    // For the first stream: the map header and its key.
+    // The event for the first stream follows the map header and the stream's key.
     xreadgroup: { 'xgroup-createconsumer': 2 },
   }),
 );
 
-/** Where an event comes: before the reply, after it, or after so many of its elements. */
+/** Where an event comes: before the reply, after it, or after the returned number of RESP elements. */
 export function placeOf(
   event: ByteString,
   { fullName }: KnownCommand,

@@ -5,7 +5,7 @@ import type { PubSub } from './pub-sub.js';
 
 export class KeyspaceEvents {
   readonly #pubSub: PubSub;
-  /** Classes that are published; null: none at all, which is the default. */
+  /** The event classes to publish; null if none, which is the default. */
   #classes: ReadonlySet<string> | null = null;
   #byKey = false;
   #byEvent = false;
@@ -36,7 +36,10 @@ export class KeyspaceEvents {
       this.#publishFields(event, key, dbIndex, fields);
   }
 
-  /** https://redis.io/docs/latest/develop/pubsub/subkeyspace-notifications/ */
+  /**
+   * Publishes subkey notifications for these fields.
+   * https://redis.io/docs/latest/develop/pubsub/subkeyspace-notifications/
+   */
   #publishFields(event: string, key: ByteString, dbIndex: number, fields: readonly ByteString[]): void {
     const send = (letter: string, kind: string, subject: ByteString, message: ByteString): void => {
       if (this.#classes?.has(letter))

@@ -58,7 +58,7 @@ export class Monitors implements MonitorPort {
   }
 }
 
-/** Unix seconds with six digits behind the point. */
+/** Unix seconds with six decimal places. */
 function timeOf(nowMs: number): string {
   const microseconds = String(Math.floor((nowMs % 1000) * 1000)).padStart(6, '0');
   return `${Math.floor(nowMs / 1000)}.${microseconds}`;

@@ -1,4 +1,7 @@
-/** The prefixes of clients that track by broadcasting, and the keys that changed under each since the last message (bcastState of tracking.c). */
+/**
+ * The prefixes of CLIENT TRACKING BCAST, and the keys that changed under each since the last invalidation (bcastState in
+ * tracking.c).
+ */
 import type { Session } from '../../commands/session.js';
 import type { ByteString } from '../../resp/byte-string.js';
 
@@ -11,7 +14,7 @@ interface Prefix {
 /** The invalidations for the clients of one prefix. */
 export interface PrefixChanges {
   readonly clients: ReadonlySet<Session>;
-  /** In the order of the keys' bytes. */
+  /** The changed keys, in byte order. */
   readonly changes: readonly { readonly key: ByteString; readonly by: Session | null }[];
 }
 

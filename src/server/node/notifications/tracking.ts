@@ -14,13 +14,16 @@ export interface TrackingHost {
   readonly sessions: ReadonlyMap<number, Session>;
   /** The session whose command runs, or null. */
   runsFor(): Session | null;
-  /** The directive tracking-table-max-keys; 0 = no limit. */
+  /** The directive tracking-table-max-keys; 0 means no limit. */
   maxKeys(): number;
   push(session: Session, bytes: ByteString): void;
 }
 
 const REDIRECTION_CHANNEL = '__redis__:invalidate';
-/** How many keys one round forgets when the table is too large; more with each round that did not suffice. */
+/**
+ * How many keys one round evicts from an oversized tracking table. Each round that falls short adds as many
+ * again.
+ */
 const EVICTION_EFFORT = 100;
 
 export class Tracking implements TrackingPort {
@@ -73,7 +76,7 @@ export class Tracking implements TrackingPort {
     for (const prefix of tracking.prefixes) this.#prefixes.remove(prefix, session);
   }
 
-  /** A tracking client has run a command that reads. */
+  /** Remembers the keys that a tracking client has read. */
   remember(
     session: Session,
     tracking: ClientTracking,
@@ -95,13 +98,13 @@ export class Tracking implements TrackingPort {
     }
   }
 
-  /** @param byNode no client did it. */
+  /** @param byNode true if the node changed the key, not a client. */
   onKeyModified(key: ByteString, byNode: boolean): void {
     if (this.#prefixes.size > 0) this.#prefixes.onKeyModified(key, byNode ? null : this.#host.runsFor());
     if (this.#readers.size > 0) this.#invalidate(key);
   }
 
-  /** Keys are tracked without their database, so a flush of one database is one of all. */
+  /** Invalidates all keys, even if only one database was flushed, because tracking ignores databases. */
   onFlush(): void {
     const runsFor = this.#host.runsFor();
     for (const session of this.#clients) {
@@ -120,7 +123,7 @@ export class Tracking implements TrackingPort {
     for (const key of pending) this.#send(session, key === null ? nullFor(session) : keyList([key]));
   }
 
-  /** To be called after each input: the messages of the broadcasting mode, one for each prefix. */
+  /** Sends the BCAST invalidations, one message per prefix. Call it after each input. */
   broadcast(): void {
     if (!this.#prefixes.hasChanges || this.#clients.size === 0) return;
     for (const { clients, changes } of this.#prefixes.takeChanges()) {
@@ -146,7 +149,7 @@ export class Tracking implements TrackingPort {
     this.#failedRounds = this.#readers.size <= maxKeys ? 0 : this.#failedRounds + 1;
   }
 
-  /** The last call of limit() did not finish. */
+  /** Whether the last limit() left more keys than tracking-table-max-keys allows. */
   get isOverLimit(): boolean {
     return this.#failedRounds > 0;
   }
@@ -158,7 +161,7 @@ export class Tracking implements TrackingPort {
     const runsFor = this.#host.runsFor();
     for (const id of readers) {
       const session = sessions.get(id);
-      // A client that has since switched to BCAST is notified that way.
+      // A client that has since switched to BCAST is notified through its prefixes instead.
       if (!session?.tracking || session.tracking.broadcast) continue;
       if (session !== runsFor) this.#send(session, keyList([key]));
       else if (!session.tracking.noLoop) this.#pending.push(key);
@@ -167,7 +170,7 @@ export class Tracking implements TrackingPort {
     this.#readers.delete(key);
   }
 
-  /** @param keys encoded: a list of keys, or the null that stands for all. */
+  /** @param keys a RESP array of keys, or a RESP null for all keys. */
   #send(session: Session, keys: ByteString): void {
     const { tracking } = session;
     const redirectTo = tracking?.redirectTo ?? 0;
@@ -188,7 +191,7 @@ function keyList(keys: readonly ByteString[]): ByteString {
   return encodeArrayHeader(keys.length) + keys.map(encodeBulk).join('');
 }
 
-/** The null of the tracking session's own protocol, even when the message goes to another one. */
+/** RESP null in the tracking session's protocol, even if the message is redirected to another client. */
 function nullFor({ protocol }: Session): ByteString {
   return protocol === 2 ? '$-1\r\n' : '_\r\n';
 }

@@ -35,9 +35,9 @@ import type { ScriptingHost } from '../ports.js';
 import { traitsWith } from './script-cache.js';
 import type { ScriptRunner, ScriptRunnerHost } from './script-runner.js';
 
-/** A library that takes longer to load is refused. */
+/** A library that takes longer than this to load is refused. */
 const LOAD_TIMEOUT_MS = 500;
-/** Bytes of a Lua state without libraries, and what Redis keeps for each library and function beside their texts. */
+/** The bytes of a Lua state without libraries, and the overhead that Redis adds per library and function. */
 const EMPTY_STATE_BYTES = 32_768;
 const BASE_BYTES = 184;
 const LIBRARY_BYTES = 152;
@@ -88,7 +88,7 @@ export class Functions implements FunctionsPort<CommandContext> {
       : environment.lua.usedBytes;
   }
 
-  /** The codes of the libraries, for RDB and append only files. */
+  /** The source code of each library, for RDB and AOF files. */
   get codes(): ByteString[] {
     return [...this.libraries].map(({ code }) => code);
   }
@@ -186,7 +186,7 @@ export class Functions implements FunctionsPort<CommandContext> {
     }
   }
 
-  /** A library of an RDB file. Throws RdbFormatError. */
+  /** Loads a library from an RDB file. Throws RdbFormatError. */
   loadFromRdb(code: ByteString, replaces = false): void {
     try {
       this.#create(this.#liveEnvironment(), this.libraries, code, replaces, null);
@@ -197,13 +197,13 @@ export class Functions implements FunctionsPort<CommandContext> {
     }
   }
 
-  /** The node ends, or has no more libraries: the Lua state is freed. */
+  /** Frees the Lua state, when the node stops or the libraries are flushed. */
   close(): void {
     this.#environment?.close();
     this.#environment = null;
   }
 
-  /** Throws LibraryError. @param timeoutMs null = as long as it takes */
+  /** Loads a library. Throws LibraryError. @param timeoutMs null for no limit. */
   #create(
     environment: FunctionEnvironment,
     libraries: FunctionLibraries,
@@ -216,7 +216,7 @@ export class Functions implements FunctionsPort<CommandContext> {
     if (toLowerAscii(engine) !== 'lua') throw new LibraryError(`Engine '${engine}' not found`);
     const old = libraries.get(name);
     if (old !== undefined && !replaces) throw new LibraryError(`Library '${name}' already exists`);
-    // Only the libraries of a dump are collected apart from the node's own.
+    // Only FUNCTION RESTORE and test loads use a set of libraries other than the node's.
     const isRestored = libraries !== this.libraries;
     const functions = this.#run(environment, source, timeoutMs, isRestored);
     const library: FunctionLibrary = { name, code, functions };

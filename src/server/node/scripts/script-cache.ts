@@ -8,18 +8,18 @@ import { sha1Hex } from '../../scripting/script-digest.js';
 import { parseShebang, type ScriptFlag } from '../../scripting/shebang.js';
 
 export const SHA_LENGTH = 40;
-/** What the cache takes for each script beside its text, bytes: its name, its entry, its headers. */
+/** The cache's overhead per script in bytes: its name, entry and headers. */
 const ENTRY_BYTES = 136;
 const MAX_EVICTABLE = 500;
 
 export interface CachedScript {
   readonly sha: string;
-  /** As it was sent. */
+  /** The script as the client sent it. */
   readonly text: ByteString;
-  /** Without the shebang line. */
+  /** The script without its shebang line. */
   readonly source: ByteString;
   readonly bytes: number;
-  /** Null: it declares none. */
+  /** The shebang's flags; null without a shebang. */
   readonly flags: ReadonlySet<ScriptFlag> | null;
 }
 
@@ -27,7 +27,7 @@ export type CacheEntry = readonly [script: CachedScript, isEvictable: boolean];
 
 export class ScriptCache {
   readonly #bySha = new Map<string, CachedScript>();
-  /** By their text, which saves the digest. */
+  /** The scripts by their text, which avoids computing the SHA1. */
   readonly #byText = new Map<ByteString, CachedScript>();
   /** The evictable scripts, least recently used first. */
   readonly #evictable = new Set<CachedScript>();
@@ -45,7 +45,7 @@ export class ScriptCache {
     return [...this.#bySha.values()].map((script) => [script, this.#evictable.has(script)]);
   }
 
-  /** @param sha in any case. */
+  /** @param sha in upper or lower case. */
   get(sha: ByteString): CachedScript | undefined {
     return this.#bySha.get(sha) ?? this.#bySha.get(toLowerAscii(sha));
   }
@@ -54,7 +54,7 @@ export class ScriptCache {
     return this.#byText.get(text);
   }
 
-  /** @returns the script that was evicted for it. */
+  /** @returns the script that was evicted to make room, if any. */
   add(script: CachedScript, isEvictable: boolean): CachedScript | undefined {
     this.#bySha.set(script.sha, script);
     this.#byText.set(script.text, script);
@@ -74,7 +74,7 @@ export class ScriptCache {
     if (this.#evictable.delete(script)) this.#evictable.add(script);
   }
 
-  /** It is never evicted. */
+  /** Exempts the script from eviction. */
   keep(script: CachedScript): void {
     this.#evictable.delete(script);
   }
@@ -100,7 +100,7 @@ export function readScript(text: ByteString, version: RedisVersion): CachedScrip
   };
 }
 
-/** The command with the flags of a script in the place of its own (scriptFlagsToCmdFlags of script.c). */
+/** The command's traits, with the script's flags replacing its own (scriptFlagsToCmdFlags in script.c). */
 export function traitsWith(command: KnownCommand, script: ReadonlySet<ScriptFlag>): CommandTraits {
   const flags = new Set(command.flags);
   for (const replaced of ['stale', 'denyoom', 'write', 'may_replicate'] as const) flags.delete(replaced);

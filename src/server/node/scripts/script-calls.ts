@@ -56,11 +56,11 @@ export interface ScriptCallHost {
 export interface ScriptRights {
   readonly readOnly: boolean;
   readonly crossSlot: boolean;
-  /** It lacks the flag no-cluster. */
+  /** Whether the script lacks the flag no-cluster. */
   readonly inCluster: boolean;
-  /** It may write when out of memory. */
+  /** Whether the script may write when out of memory. */
   readonly outOfMemory: boolean;
-  /** DEBUG SET-DISABLE-DENY-SCRIPTS */
+  /** Whether `noscript` commands are allowed (DEBUG SET-DISABLE-DENY-SCRIPTS). */
   readonly everyCommand: boolean;
 }
 
@@ -104,25 +104,25 @@ const forbiddenInScript = perRelease(
   [until('7.0'), 'This Redis command is not allowed from scripts'],
 );
 
-/** By the flags of redis.set_repl(). */
+/** The propagation targets, indexed by the flags of redis.set_repl(). */
 const TARGETS: readonly (PropagationTarget | null)[] = [null, 'aof', 'replicas', 'all'];
 
 /** One run of a script. */
 export class RunningScript implements ScriptRun {
   replicationFlags: number = ReplicationFlag.all;
   isKilled = false;
-  /** It called a command that writes: it cannot be killed any more. */
+  /** Whether the script has called a write command, which makes it unkillable. */
   hasWritten = false;
-  /** It raised an error that its caller gets. */
+  /** Whether the script has raised an error to its caller. */
   hasFailed = false;
-  /** Errors in its reply that were already counted. */
+  /** How many errors in the script's reply were already counted. */
   countedErrors = 0;
   /** How often the script has called TIME. */
   timeReads = 0;
   readonly kind: 'eval' | 'function';
   readonly caller: CommandContext;
   readonly session: ClientSession;
-  /** The script may yield, because its caller can block. */
+  /** Whether the script may yield, which requires that its caller can block. */
   mayYield = false;
   turnEndsAtMs = 0;
   readonly #host: ScriptCallHost;
@@ -131,9 +131,9 @@ export class RunningScript implements ScriptRun {
   readonly #rights: ScriptRights;
   /** The command that runs the script. */
   readonly called: QueuedCommand;
-  /** What the client sent. */
+  /** The client's command: the script call, or EXEC in a transaction. */
   readonly #sent: readonly ByteString[];
-  /** The slot of the keys it works on, once there is one. */
+  /** The slot of the script's keys; null until one is known. */
   #slot: number | null = null;
   /** The transaction that contains the script. */
   readonly #transaction: Transaction | null;
@@ -209,7 +209,7 @@ export class RunningScript implements ScriptRun {
     if (least >= 0 && LOG_LEVELS.indexOf(level) >= least) this.#host.context.log(level, text);
   }
 
-  /** The time slice is over, and the script may yield. */
+  /** Whether the script should yield now, because its time slice is over. */
   isInterrupted(): boolean {
     return this.#lua.realNowMs() >= this.turnEndsAtMs && this.mayYield;
   }
@@ -218,7 +218,7 @@ export class RunningScript implements ScriptRun {
     return this.#lua.realNowMs() >= this.turnEndsAtMs + STUCK_MS;
   }
 
-  /** Real time since it began. */
+  /** Real time since the script began. */
   get elapsedMs(): number {
     return this.#lua.realNowMs() - this.#startedAtMs;
   }
@@ -240,7 +240,7 @@ export class RunningScript implements ScriptRun {
     return { refusal: text };
   }
 
-  /** @returns the text of an error: with a code behind a minus, or without one. */
+  /** @returns the error text, as `-CODE message` or just the message; null if the command may run. */
   #refusalOf(command: KnownCommand | undefined, argv: readonly ByteString[]): ByteString | null {
     const { version } = this.#host.context;
     if ((command === undefined || declarationOf(command).run === undefined) && !hasSubcommands(command))
@@ -304,7 +304,7 @@ export class RunningScript implements ScriptRun {
     return refusalInScript(context.version, user, command, denial);
   }
 
-  /** Refuses a command if memory was short at the script's start, unless it has already written. */
+  /** Refuses a command if memory was short at the script's start, unless the script has already written. */
   #memoryRefusalOf(command: KnownCommand): ByteString | null {
     const { memory, config } = this.#host.context;
     const isRefused =
@@ -320,7 +320,7 @@ export class RunningScript implements ScriptRun {
   #writeRefusalOf(command: KnownCommand): ByteString | null {
     if (this.#rights.readOnly && command.mayReplicate)
       return 'Write commands are not allowed from read-only scripts.';
-    // Once it has written it must be able to go on.
+    // A script that has already written must be able to finish.
     if (!command.isWrite || this.hasWritten) return null;
     const { replication, config } = this.#host.context;
     const isReadOnly =
@@ -386,7 +386,7 @@ export class RunningScript implements ScriptRun {
   #crossSlotRefusalOf(slot: number): ByteString | null {
     if (this.#rights.crossSlot) return null;
     this.#slot ??= slot;
-    // The slot is that of the client's command, which is EXEC: scripts that follow are held to it.
+    // The slot belongs to the whole EXEC, so later scripts in the transaction must use it too.
     if (this.#transaction !== null) this.#transaction.slot = this.#slot;
     return this.#slot === slot ? null : 'Script attempted to access keys that do not hash to the same slot';
   }

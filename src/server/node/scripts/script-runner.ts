@@ -32,7 +32,7 @@ import type { ScriptingHost } from '../ports.js';
 import { RunningScript, type ScriptCallHost } from './script-calls.js';
 import { createScriptSession, prepareScriptSession } from './script-session.js';
 
-/** Scripts are counted at their start, and so never as failed. */
+/** These releases count a script at its start, so a later failure has to be counted separately. */
 const countsAtBeginning = until('7.2');
 
 export interface ScriptRunnerHost extends ScriptCallHost {
@@ -42,24 +42,24 @@ export interface ScriptRunnerHost extends ScriptCallHost {
   readonly propagation: Propagation;
   readonly ownOutput: OwnOutput;
   readonly debugSwitches: DebugSwitches;
-  /** `step` resumes the script that has yielded. */
+  /** Schedules `step`, which resumes the script that has yielded. */
   continueScript(step: () => void, busy: boolean): void;
   endScript(): void;
 }
 
-/** What is run. */
+/** A script or function to run, with its arguments. */
 export interface ScriptProgram {
   readonly kind: 'eval' | 'function';
   readonly environment: ScriptEnvironment;
-  /** Reference of the function in the environment. */
+  /** The Lua reference of the compiled script or function in `environment`. */
   readonly reference: number;
-  /** Its SHA1, or the name of the function. */
+  /** The script's SHA1, or the function's name. */
   readonly name: string;
   /** Null for a script without a shebang. */
   readonly flags: ReadonlySet<ScriptFlag> | null;
-  /** Called by a command that may only read. */
+  /** Whether the calling command is read-only, such as EVAL_RO. */
   readonly readOnly: boolean;
-  /** The command that runs it. */
+  /** The command that runs the script. */
   readonly argv: readonly ByteString[];
   readonly keys: readonly ByteString[];
   readonly args: readonly ByteString[];
@@ -96,7 +96,9 @@ export class ScriptRunner {
     return this.#run?.running.timeReads ?? 0;
   }
 
-  /** What most commands are refused with: a script has been running for longer than busy-reply-threshold. */
+  /**
+   * The BUSY error that most commands get once a script has run past busy-reply-threshold; null otherwise.
+   */
   get busyError(): ErrorReply | null {
     if (!this.#busy || this.#run === null) return null;
     return this.#run.program.kind === 'eval' ? BUSY_SCRIPT : BUSY_FUNCTION;
@@ -163,7 +165,7 @@ export class ScriptRunner {
     else run();
   }
 
-  /** The node ends. */
+  /** Abandons the running script when the node stops. */
   stop(): void {
     this.#run = null;
   }
@@ -197,7 +199,7 @@ export class ScriptRunner {
     }
   }
 
-  /** The script yields. Its changes are propagated only when it ends. */
+  /** Blocks the caller when the script first yields. Changes are propagated only when the script ends. */
   #leave({ caller }: RunningScript): void {
     this.#left = true;
     this.#host.propagation.enter();

@@ -1,4 +1,4 @@
-/** The client that a script calls commands as (lua_client of eval.c): it has no connection and never waits. */
+/** The fake client that runs a script's commands (lua_client in eval.c). It has no connection and never blocks. */
 
 import type { Session } from '../../commands/session.js';
 import type { RedisVersion } from '../../releases/releases.js';
@@ -15,7 +15,7 @@ export function createScriptSession(owner: SessionOwner): ClientSession {
   return new ClientSession(owner, 0, 'script', null);
 }
 
-/** Makes it like the client that runs the script. */
+/** Copies the caller's database, user and flags to the script's session. */
 export function prepareScriptSession(session: ClientSession, caller: Session, version: RedisVersion): void {
   session.dbIndex = caller.dbIndex;
   session.user = caller.user;

@@ -29,7 +29,7 @@ import {
 } from './script-cache.js';
 import { ScriptRunner, type ScriptRunnerHost } from './script-runner.js';
 
-/** Bytes of a Lua state in which no script has run: it is made at the first one. */
+/** The size reported for the Lua state until the first script creates it. */
 const EMPTY_STATE_BYTES = 31_744;
 
 /** Scripts that came by EVAL are evicted; those from SCRIPT LOAD are not. */
@@ -46,12 +46,12 @@ export class Scripts implements ScriptingPort<CommandContext> {
   readonly #host: ScriptsHost;
   readonly #lua: ScriptingHost;
   readonly #cache = new ScriptCache();
-  /** Outlives SCRIPT FLUSH, as the generator of a server does. */
+  /** The generator of math.random(). It survives SCRIPT FLUSH, as in a real server. */
   readonly #random = new Random48();
   #environment: ScriptEnvironment | null = null;
   /** warmUp() made the environment, and no script has used it. */
   #isUnused = false;
-  /** References of the compiled scripts of this environment. */
+  /** The Lua references of the scripts compiled in the current environment. */
   #compiled = new Map<CachedScript, number>();
 
   constructor(host: ScriptsHost, lua: ScriptingHost) {
@@ -154,7 +154,7 @@ export class Scripts implements ScriptingPort<CommandContext> {
     return this.#cache.entries;
   }
 
-  /** Each script is compiled when it first runs. */
+  /** Restores cached scripts. Each is compiled when it first runs. */
   restoreCache(saved: readonly CacheEntry[]): void {
     for (const [script, isEvictable] of saved)
       if (!this.has(script.sha)) this.#cache.add(script, isEvictable);
@@ -169,7 +169,7 @@ export class Scripts implements ScriptingPort<CommandContext> {
     return this.runner.kill(kind);
   }
 
-  /** The node ends: its Lua state is freed. */
+  /** Frees the Lua state when the node stops. */
   close(): void {
     this.runner.stop();
     this.#dropEnvironment();

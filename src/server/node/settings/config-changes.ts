@@ -24,7 +24,7 @@ const ACCESS_DIRECTIVES: readonly DirectiveName[] = ['maxmemory-policy', 'lfu-lo
 const REPLICA_LIMITS: readonly DirectiveName[] = ['min-replicas-to-write', 'min-replicas-max-lag'];
 const REQUEST_LIMITS: readonly DirectiveName[] = ['proto-max-bulk-len', 'client-query-buffer-limit'];
 
-/** To be called once, when the node is made. */
+/** Subscribes the node to configuration changes. Call it once, at creation. */
 export function followConfig(node: ConfigFollower): void {
   applyAccessPolicy(node);
   applyKeyspaceEvents(node);

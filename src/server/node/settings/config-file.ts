@@ -3,13 +3,13 @@ import type { ConfigFile } from '../../commands/context.js';
 import { parseConfigFile } from '../../config/config-file.js';
 import type { NodeStorage } from '../ports.js';
 
-/** Absolute: CONFIG SET dir does not move it. */
+/** The path is absolute, so CONFIG SET dir does not move the file. */
 const FILE = '/redis.conf';
 
-/** What CONFIG REWRITE wrote last. */
+/** The text that CONFIG REWRITE last wrote to each storage. */
 const written = new WeakMap<NodeStorage, string>();
 
-/** False for a file that the user has provided, which need not have all directives. */
+/** Whether CONFIG REWRITE wrote this text. A file from the user need not have all directives. */
 export function isOwnRewrite(storage: NodeStorage, text: string): boolean {
   return written.get(storage) === text;
 }

@@ -1,4 +1,7 @@
-/** INFO errorstats. Scripts can make up any number of codes, which later releases put a limit on. */
+/**
+ * Counts errors for INFO errorstats. Scripts can invent any number of error codes, so later releases limit
+ * them.
+ */
 import type { RedisVersion } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';
 
@@ -6,7 +9,7 @@ const MAX_CODES = 128;
 /** At the limit, all codes are cleared and counting stops until CONFIG RESETSTAT. */
 const givesUp = since({ redis: '7.4.0' });
 const GIVEN_UP = 'ERRORSTATS_DISABLED';
-/** Further codes of scripts count as one. */
+/** At the limit, new error codes from scripts are counted under one name. */
 const overflows = since({ valkey: '8.0.0' });
 const OVERFLOW = 'ERRORSTATS_OVERFLOW';
 

@@ -18,7 +18,7 @@ const MULTI_BYTES = requestLength(['multi']);
 export interface CommandUse {
   readonly replyBytes: number;
   readonly durationUs: number;
-  /** What EXEC ran. */
+  /** The transaction that EXEC ran. */
   readonly transaction: Transaction | null;
 }
 
@@ -78,7 +78,7 @@ function keptStats({ cluster, config }: NodeContext): SlotStats | null {
 }
 
 function bytesOf({ decoder }: ClientSession, argv: readonly ByteString[]): number {
-  // A blank between the words, and a line break.
+  // An inline command has spaces between its words and ends with CRLF.
   return decoder.wasInline ? argv.join(' ').length + 2 : requestLength(argv);
 }
 

@@ -18,7 +18,7 @@ export class LatencyMonitor implements LatencyEvents {
   readonly #events = new Map<string, Event>();
   #expiryUs = 0;
 
-  /** @param thresholdMs latency-monitor-threshold; 0 = nothing is recorded. */
+  /** @param thresholdMs latency-monitor-threshold; 0 disables recording. */
   constructor(thresholdMs: () => number, nowMs: () => number) {
     this.#thresholdMs = thresholdMs;
     this.#nowMs = nowMs;
@@ -37,7 +37,7 @@ export class LatencyMonitor implements LatencyEvents {
     event.count++;
     const atS = Math.floor(this.#nowMs() / 1000);
     const last = event.samples.at(-1);
-    // One sample a second, the worst of it.
+    // Keep only the highest latency of each second.
     if (last?.atS === atS) {
       last.latencyMs = Math.max(last.latencyMs, latencyMs);
       return;
@@ -46,14 +46,14 @@ export class LatencyMonitor implements LatencyEvents {
     if (event.samples.length > SAMPLES_KEPT) event.samples.shift();
   }
 
-  /** A key expired, and its value is freed at once. */
+  /** Records the modelled time to free an expired key's value. */
   onExpired(pieces: number): void {
     const takesUs = pieces * US_TO_FREE;
     this.#expiryUs += takesUs;
     this.add('expire-del', Math.floor(takesUs / 1000));
   }
 
-  /** The cycle that looks for expired keys runs. */
+  /** Runs the active expiry cycle, and records its modelled latency. */
   duringExpireCycle(run: () => void): void {
     this.#expiryUs = 0;
     run();

@@ -19,7 +19,7 @@ type Sample = Readonly<Record<Counter | 'atMs' | 'ticks', number>>;
 export class NodeRates implements Rates {
   readonly #samples: Sample[] = [];
 
-  /** To be called by the cron. */
+  /** Records the counters. The cron calls this. */
   sample(stats: ServerStats, atMs: number, ticks = 1): void {
     if (this.#samples.length > SAMPLES) this.#samples.shift();
     this.#samples.push({
@@ -69,7 +69,10 @@ export class NodeRates implements Rates {
     return this.#mean('heldUs', 'cycles', 1);
   }
 
-  /** A counter grows only between two samples, because the node had no input during the ticks of one. */
+  /**
+   * The mean rate of a counter. Within one sample's ticks the node had no input, so counters grow only between
+   * samples.
+   */
   #mean(counter: Counter, base: 'atMs' | 'cycles' = 'atMs', factor = 1000): number {
     const samples = this.#samples;
     const baseStep = base === 'atMs' ? CRON_PERIOD_MS : 1;
@@ -78,7 +81,7 @@ export class NodeRates implements Rates {
     for (let index = samples.length - 1; index >= 0 && left > 0; index--) {
       const sample = samples[index] as Sample;
       const within = Math.min(left, sample.ticks - 1);
-      // Only the cron's own cycles count on meanwhile.
+      // During those ticks, only the count of event loop cycles grows.
       if (counter === 'cycles') sum += within * Math.floor(factor / baseStep);
       left -= within;
       const before = samples[index - 1];

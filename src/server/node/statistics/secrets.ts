@@ -7,7 +7,7 @@ import type { ByteString } from '../../resp/byte-string.js';
 
 const hidesUserNames = since({ redis: '7.4.0', valkey: '8.0.0' });
 
-/** What stands for a secret. */
+/** The text that replaces a secret. */
 export const REDACTED = '(redacted)';
 
 /** The arguments as MONITOR and SLOWLOG may show them. */
@@ -17,7 +17,7 @@ export function withoutSecrets(
 ): readonly ByteString[] {
   switch (fullName) {
     case 'auth':
-      // With more arguments AUTH is a syntax error before anything is redacted.
+      // With more than two arguments, AUTH is a syntax error before anything is redacted.
       return argv.length > 3 ? argv : [argv[0]!, ...argv.slice(1).map(() => REDACTED)];
     case 'hello':
       return withoutLogin(argv, 2, ({ option, following }) =>
@@ -41,13 +41,13 @@ export function withoutSecrets(
 
 interface Option {
   readonly option: string;
-  /** How many arguments come after it. */
+  /** How many arguments follow the option. */
   readonly following: number;
 }
 
 /**
- * @param secretsAfter how many secrets an option has; negative: so many arguments that are none; null: what comes
- * from here on is not read.
+ * Redacts the credentials among a command's options.
+ * @param secretsAfter how many secrets follow an option; negative to skip that many other arguments; null to stop.
  */
 function withoutLogin(
   argv: readonly ByteString[],

@@ -1,4 +1,7 @@
-/** Feeds SLOWLOG: what took longer than slowlog-log-slower-than, without its secrets (slowlogPushCurrentCommand and redactClientCommandArgument). */
+/**
+ * Adds commands that exceed slowlog-log-slower-than to SLOWLOG, with secrets redacted (slowlogPushCurrentCommand and
+ * redactClientCommandArgument).
+ */
 import { requestLength } from '../../commands/connection/describe-client.js';
 import type { NodeContext } from '../../commands/context.js';
 import type { KnownCommand } from '../../commands/known-command.js';
@@ -8,7 +11,7 @@ import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { REDACTED, withoutSecrets } from './secrets.js';
 
-/** @param durationUs time on the cluster's clock: only what holds up the node on purpose (DEBUG SLEEP) takes any. */
+/** @param durationUs the duration in virtual time. Only commands that block the node, such as DEBUG SLEEP, take any. */
 export function logSlowCommand(
   log: SlowLog,
   node: NodeContext,
@@ -39,7 +42,7 @@ export function logSlowCommand(
   counters.slow = { count: count + 1, sumMs: sumMs + ms, maxMs: Math.max(maxMs, ms) };
 }
 
-/** Older releases make an entry and drop it, which uses up an id. */
+/** With slowlog-max-len 0, nothing is logged. Older releases make an entry and drop it, which uses up an id. */
 const isOffAtLengthZero = since({ redis: '7.4.0', valkey: '8.0.0' });
 const countsSlowCalls = since({ redis: '8.8.0' });
 
@@ -79,7 +82,7 @@ export function logLargeCommand(
   add('large-reply', replyBytes, largestReply, values['commandlog-large-reply-max-len']);
 }
 
-/** Redacts what MONITOR does, and also secret directives. */
+/** Redacts the same arguments as MONITOR, and sensitive values in CONFIG SET. */
 function loggedArguments(
   { config }: NodeContext,
   command: KnownCommand,
