@@ -1,4 +1,4 @@
-/** Binds a port for a node, and explains why that has failed. */
+/** Binds a port for a node, and turns failures into helpful errors. */
 import { RedisTestClusterError } from '../../base/error.js';
 import { nodesOfThread } from '../../runtime/natives.js';
 import { choosePort, giveBackPort } from './port-range.js';

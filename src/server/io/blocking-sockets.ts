@@ -17,7 +17,7 @@ export interface BlockingTarget {
   readonly port: number;
   readonly localAddress: string;
   readonly timeoutMs: number;
-  /** Null: without TLS. */
+  /** The TLS settings; null for plain TCP. */
   readonly tls: TlsSettings | null;
 }
 
@@ -29,7 +29,7 @@ type Request =
       readonly port: number;
       readonly localAddress: string;
       readonly timeoutMs: number;
-      /** Null: without TLS. */
+      /** The TLS options; null for plain TCP. */
       readonly tls: Omit<ConnectionOptions, 'checkServerIdentity'> | null;
     }
   | { readonly step: 'write'; readonly id: number; readonly bytes: string; readonly timeoutMs: number }
@@ -113,7 +113,7 @@ port.on('message', (request) => {
 export class BlockingSockets {
   #worker: Worker | null = null;
   #port: MessagePort | null = null;
-  /** Counts the answers. */
+  /** Counts the worker's answers, in shared memory. */
   #turn = new Int32Array(new SharedArrayBuffer(4));
   #lastId = 0;
 

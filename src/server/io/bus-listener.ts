@@ -17,7 +17,7 @@ export class BusListener {
     server.on(options.tls === undefined ? 'connection' : 'secureConnection', (socket: Socket) =>
       this.#onConnection(socket),
     );
-    // A peer that does not get through the handshake tries again.
+    // A failed TLS handshake is ignored, because the peer tries again.
     server.on('tlsClientError', () => {});
     // Failures to accept, such as too many open files: the peer tries again, as it does with Redis.
     server.on('error', () => {});
@@ -26,8 +26,8 @@ export class BusListener {
 
   /**
    * Listens on `ip` ('0.0.0.0' or '::' for all addresses).
-   * @param port 0 = any free port.
-   * @param ipv6Only '::' does not take IPv4 as well.
+   * @param port 0 for any free port.
+   * @param ipv6Only whether '::' excludes IPv4.
    * @throws the system's error when the port cannot be listened on.
    */
   static listen(ip: string, port: number, options: BusTcpOptions, ipv6Only = false): Promise<BusListener> {
@@ -51,7 +51,7 @@ export class BusListener {
 
   /**
    * Opens a link to another node's bus port; see connectBusLink. Null after close.
-   * @param source where it comes from; '' = the address that this listens on.
+   * @param source the local address; '' for the listening address.
    */
   connect(ip: string, busPort: number, source = ''): BusTcpLink | null {
     if (!this.#server.listening) return null;

@@ -13,7 +13,7 @@ export interface BusRulesOwner {
 
 export class BusRules {
   readonly #owner: BusRulesOwner;
-  /** Only links on which something was ever held have a lane. */
+  /** The queues of held messages. A link gets one only when a message is first held. */
   readonly #lanes = new Map<BusTcpLink, Lane>();
 
   constructor(owner: BusRulesOwner) {

@@ -16,7 +16,7 @@ import type { TlsSettings } from './tls-settings.js';
 
 /** Why a link ended without having been closed on this side. */
 export interface LinkClosure {
-  /** 'bad-packet': what came in is no bus traffic, which Redis logs as a warning; the text is its line. */
+  /** 'bad-packet' means that the input was not bus traffic. `text` is then the warning that Redis logs. */
   readonly kind: 'connect-failed' | 'ended' | 'io-error' | 'bad-packet';
   readonly text: string;
 }
@@ -26,19 +26,19 @@ export interface BusTcpHandlers {
   /** The connection is up: an outgoing one was established, an incoming one accepted. */
   onConnected(link: BusTcpLink): void;
   onMessage(link: BusTcpLink, message: BusMessage): void;
-  /** A packet came that has to be ignored. */
+  /** Called for a packet that must be ignored. */
   onDropped(link: BusTcpLink, packet: DroppedPacket): void;
-  /** The link is gone, and with it what it had queued. Called once. */
+  /** Called once when the link is lost. Its queued output is discarded. */
   onClosed(link: BusTcpLink, closure: LinkClosure): void;
 }
 
 export interface BusTcpOptions {
   readonly handlers: BusTcpHandlers;
-  /** The clock of the node, Unix milliseconds; stamps the links. */
+  /** The node's clock in Unix milliseconds, for the links' creation times. */
   readonly nowMs: () => number;
   /** The release whose message format is sent. */
   readonly version?: RedisVersion;
-  /** Without it the bus goes unencrypted. */
+  /** The TLS settings. Without them the bus is unencrypted. */
   readonly tls?: TlsSettings;
 }
 
@@ -57,7 +57,7 @@ export class BusTcpLink implements BusLink {
   /** Slots of the last message; most messages repeat them. */
   #lastSlots = SlotSet.EMPTY;
 
-  /** @param socket accepted already, or connecting to `peerIp`. */
+  /** @param socket an accepted socket, or one that is connecting to `peerIp`. */
   constructor(socket: Socket, options: BusTcpOptions, peerIp: string | null, localIp: string) {
     this.#socket = socket;
     this.#options = options;
@@ -117,7 +117,7 @@ export class BusTcpLink implements BusLink {
 
   #onData(chunk: Buffer): void {
     this.#reader.push(chunk);
-    // A handler may close the link; what else the peer sent is lost then, as in Redis.
+    // A handler may close the link; the remaining input is then lost, as in Redis.
     while (!this.#closed) {
       const packet = this.#reader.next();
       if (packet === null) break;
@@ -134,7 +134,7 @@ export class BusTcpLink implements BusLink {
       this.#options.handlers.onDropped(this, message);
       return;
     }
-    // A light message has no slots.
+    // A light message (one with the short bus header) has no slots.
     if (!('light' in message)) this.#lastSlots = message.slots;
     this.#options.handlers.onMessage(this, message);
   }
@@ -163,7 +163,7 @@ export function connectBusLink(
   localIp: string,
   options: BusTcpOptions,
 ): BusTcpLink | null {
-  // Node takes an empty host for localhost.
+  // Node.js would treat an empty host as localhost.
   if (ip === '') return null;
   const bound = canReach(localIp, ip) ? { localAddress: localIp } : {};
   try {
@@ -173,7 +173,7 @@ export function connectBusLink(
     );
     return new BusTcpLink(socket, options, ip, localIp);
   } catch {
-    // Thrown at once for ports out of range only.
+    // connect() throws synchronously only for a port out of range.
     return null;
   }
 }

@@ -2,7 +2,7 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { isIP } from 'node:net';
 
-/** PEM texts. */
+/** A certificate and its private key, in PEM format. */
 export interface Identity {
   readonly cert: string;
   readonly key: string;

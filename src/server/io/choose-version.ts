@@ -1,8 +1,9 @@
+/** Chooses the release that a built-in node imitates. */
 import { warnOnce } from '../../runtime/warn-once.js';
 import { readVersion, servedByNotice, servingVersion } from '../releases/read-version.js';
 import type { RedisVersion } from '../releases/releases.js';
 
-/** The release for a built-in node that is about to start. It says once if the user has named a newer one. */
+/** Resolves the user's version, and warns once if an older release stands in for it. */
 export function chooseVersion(input: unknown): RedisVersion | undefined {
   const version = servingVersion(input);
   if (version !== undefined && readVersion(input) === undefined)

@@ -34,12 +34,12 @@ const TLS_HANDSHAKE_RECORD = 0x16;
 /** The fatal alert `decode_error`, with which OpenSSL 3 answers a client that ends before its handshake is complete. */
 const UNEXPECTED_END_ALERT = Uint8Array.of(0x15, 3, 3, 0, 2, 2, 50);
 
-/** What comes with a socket in memory. */
+/** The extra hooks of an in-memory socket. */
 export interface InMemory {
   readonly findSocket: FindSocket;
-  /** Runs the function that puts TLS around the socket. */
+  /** Runs the function that wraps the socket in TLS. */
   wrap(secure: () => void): void;
-  /** The client has sent its FIN. */
+  /** Whether the client has sent its FIN. */
   hasEnded(): boolean;
   /** Returns the client's socket, if that keeps the process alive. */
   readonly holdingSocket: () => Socket | undefined;
@@ -50,23 +50,29 @@ export class ClientListener {
   process: ClientHost | null = null;
   readonly #pump: RealTimePump;
   readonly #refusalOf: (socket: Socket) => string | null;
-  /** The path of a unix socket. */
+  /** The path of the Unix socket; '' for TCP. */
   #path: ByteString = '';
-  /** Each with the `machine` of the process when it was accepted. */
+  /** The open sockets, each with the process's `machine` at the time it was accepted. */
   readonly #sockets = new Map<Socket, number | undefined>();
-  /** By the socket that carries RESP, which with TLS is not the one in #sockets. */
+  /** The links by the socket that carries RESP. With TLS, that is not the socket in #sockets. */
   readonly #links = new Map<Socket, ClientInput>();
-  /** They have outlived their node, because their clients cannot hear of its end before a partition heals. */
+  /** Sockets that outlive their node, because a partition hides its end from their clients. */
   readonly #cutOff = new Set<Socket>();
-  /** The peers that have sent their FIN. A fault may keep their sockets open, although most have closed theirs. */
+  /**
+   * The addresses of peers that have sent their FIN. A fault may keep our socket open, although most such peers have closed
+   * theirs.
+   */
   readonly #leaving = new Set<string>();
-  /** By the address of the peer, which a TLS socket shares with the socket below it. */
+  /** The in-memory hooks by peer address, which a TLS socket shares with its underlying socket. */
   readonly #inMemory = new Map<string, InMemory>();
-  /** Their TLS handshakes or their rejections wait for a frozen or dark node. Each tells whether it would miss the node's end. */
+  /**
+   * Sockets whose TLS handshake or rejection waits for a frozen or unreachable node. The function tells whether the client is cut
+   * off.
+   */
   readonly #waiting = new Map<Socket, () => boolean>();
   /** The TCP sockets below TLS, by the address of the peer. */
   readonly #wires = new Map<string, Socket>();
-  /** Each stops the timeout of an unfinished TLS handshake, by the address of the peer. */
+  /** Functions that cancel the timeouts of unfinished TLS handshakes, by peer address. */
   readonly #handshakes = new Map<string, () => void>();
   #server: Server | null = null;
 
@@ -78,8 +84,8 @@ export class ClientListener {
 
   /**
    * Starts listening. Rejects with the system's error (EADDRINUSE...). The listener does not keep the process alive.
-   * @param port 0 = any free one.
-   * @param tls null = without TLS.
+   * @param port 0 for any free one.
+   * @param tls null for plain TCP.
    * @returns the port.
    */
   listen(host: string, port: number, tls: TlsSettings | null = null): Promise<number> {
@@ -87,8 +93,8 @@ export class ClientListener {
   }
 
   /**
-   * As listen().
-   * @param options a host and a port, or the path of a unix socket, which has the port 0.
+   * Like listen(), also for a Unix socket.
+   * @param options a host and port, or a socket path (the result is then 0).
    */
   async listenOn(options: ListenOptions, tls: TlsSettings | null = null): Promise<number> {
     const server = tls === null ? this.#plainServer() : this.#tlsServer(tls);
@@ -100,7 +106,7 @@ export class ClientListener {
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
-  /** Takes no port, and serves only the connections of adopt(). @param tls null = without TLS. */
+  /** Takes no port, and serves only the connections of adopt(). @param tls null for plain TCP. */
   openWithoutPort(tls: TlsSettings | null): void {
     this.#server = tls === null ? this.#plainServer() : this.#tlsServer(tls);
   }
@@ -110,7 +116,7 @@ export class ClientListener {
     this.#server = server.on('connection', this.#acceptPlain);
   }
 
-  /** Serves a connection that another port has accepted. It is reset unless this one listens. */
+  /** Serves a connection that another port has accepted. Resets it if this listener is closed. */
   adopt(socket: Socket, inMemory?: InMemory): void {
     if (inMemory !== undefined) {
       const peer = peerOf(socket);
@@ -127,7 +133,7 @@ export class ClientListener {
     this.#server = null;
   }
 
-  /** Connections from other nodes do not count, nor do those that only a fault keeps open. */
+  /** The number of connected clients, without other nodes and connections that only a fault keeps open. */
   get connectionCount(): number {
     let count = 0;
     for (const socket of this.#sockets.keys()) {
@@ -147,7 +153,7 @@ export class ClientListener {
     );
     for (const socket of this.#sockets.keys()) {
       const isLinkCutOff = cutOff.size > 0 && cutOff.has(peerOf(socket));
-      // No session tells the client of a stalled connection, or of an unfinished TLS handshake, that the node has ended.
+      // A stalled connection or unfinished TLS handshake has no session to tell its client that the node has ended.
       if (!isLinkCutOff && !this.#waiting.has(socket) && this.#missesEnd(socket))
         this.#whenHeard(socket, () => socket.destroy());
       if (this.#waiting.get(socket)?.() ?? isLinkCutOff) this.#cutOff.add(socket);
@@ -183,7 +189,7 @@ export class ClientListener {
       if (socket.readableEnded) this.#reject(socket);
       else this.#accept(socket, false);
     };
-    // Only a process that runs can reject a client.
+    // A frozen node cannot reject a client until it resumes.
     if (this.process?.isSuspended === true && this.#isFull)
       this.#whenHeard(
         socket.on('error', () => undefined),
@@ -192,13 +198,13 @@ export class ClientListener {
     else accept();
   };
 
-  /** An unfinished TLS handshake takes a place under `maxclients` too. */
+  /** Whether `maxclients` is reached. Unfinished TLS handshakes count too. */
   get #isFull(): boolean {
     const clients = this.process?.isRunning === true ? this.process.node.clients : undefined;
     return clients !== undefined && clients.room <= this.#handshakes.size;
   }
 
-  /** For `maxclients`, where no error reply can be sent. */
+  /** Resets a connection that exceeds `maxclients`, when no error reply can be sent. */
   #reject(socket: Socket): void {
     if (this.process?.isRunning === true) this.process.node.clients?.countRejection();
     this.#accept(socket.resume(), false, 'reset');
@@ -226,7 +232,7 @@ export class ClientListener {
       socket.on('error', () => undefined).once('close', () => this.#wires.delete(peer));
       this.#whenHeard(socket, () => {
         const welcome = this.#welcomeOf(peer);
-        // Redis cannot send its error before the handshake.
+        // Redis cannot send the `maxclients` error before the handshake.
         if (welcome === 'accept' && this.#isFull) this.#reject(socket);
         else if (welcome === 'accept') {
           this.#limitHandshake(socket, peer);
@@ -284,14 +290,15 @@ export class ClientListener {
     socket.once('readable', () => this.#whenHeard(socket, answer));
   }
 
-  /** The kernel accepts a connection, but the TLS handshake needs a process that runs, and packets that pass. */
+  /** Runs `shakeHands` once the node is running and reachable. Until then, only the kernel has accepted the connection. */
   #whenHeard(socket: Socket, shakeHands: () => void): void {
     if (this.#cutOff.has(socket)) return;
     const { process } = this;
     const machine = this.#sockets.get(socket) ?? process?.machine;
     const isCutOff = (): boolean =>
       process !== null && (process.machine !== machine || isBlackholed(process));
-    // A relay cannot tell a client from another server before the handshake.
+    // A relay to a real server has no `isSuspended`. It never waits here, since it cannot tell a client from another server
+    // before the handshake.
     if (process?.isSuspended === undefined || !(process.isSuspended || isCutOff())) {
       shakeHands();
       return;
@@ -332,7 +339,7 @@ export class ClientListener {
     });
   }
 
-  /** @param welcome what the faults have decided before the TLS handshake. */
+  /** @param welcome how the faults treat this connection, if that is already decided. */
   #accept(socket: Socket, tls: boolean, welcome?: Welcome): void {
     const { process } = this;
     if (process === null || !process.isRunning) {
@@ -378,7 +385,7 @@ export class ClientListener {
     else this.#read(socket, process, link, output);
   }
 
-  /** The rest of a large reply waits while its node is frozen or dark, and for good once the node has left its machine. */
+  /** Holds the rest of a large reply while the node is frozen or unreachable, and forever once it has changed machines. */
   #outputGateOf(socket: Socket, process: ClientHost): (goOn: () => void) => void {
     const { network, machine } = process;
     const isHeldUp = (): boolean =>
@@ -427,7 +434,7 @@ export class ClientListener {
     });
     socket.allowHalfOpen = true;
     const isTimely = !('encrypted' in socket) && this.#inMemory.has(peerOf(socket));
-    // The session ends with the first of these events: 'close' comes turns after the other two.
+    // The session ends at the first of 'end', 'error' and 'close', because 'close' comes several turns later.
     socket.on('end', () =>
       order[isTimely ? 'onTimelyEnd' : 'onEnd'](socket, () => {
         if (link.onHalfClose()) {
@@ -455,7 +462,7 @@ function peerOf({ remoteAddress, remotePort }: Socket): string {
   return addressOf(remoteAddress, remotePort);
 }
 
-/** As CLIENT LIST shows it (anetFormatAddr of anet.c). */
+/** Formats an address as CLIENT LIST does (anetFormatAddr in anet.c). */
 export function addressOf(ip = '', port = 0): string {
   return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
 }

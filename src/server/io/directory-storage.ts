@@ -25,7 +25,7 @@ import { withUmask } from './umask.js';
 
 export class DirectoryStorage implements NodeStorage {
   #directory: string;
-  /** Files that are appended to, by their absolute paths. */
+  /** The descriptors of files open for appending, by absolute path. */
   readonly #open = new Map<string, number>();
   readonly #locks = new Map<string, FileLock>();
   readonly #later: (run: () => void) => void;
@@ -218,7 +218,7 @@ function writeAll(descriptor: number, content: Uint8Array): void {
     written += writeSync(descriptor, content.subarray(written, written + BYTES_AT_ONCE));
 }
 
-/** The name of a file is durable when its directory is. Windows and some file systems cannot sync a directory. */
+/** Syncs a file's directory, which makes the file name durable. Windows and some file systems cannot do that. */
 function syncDirectory(path: string): void {
   if (process.platform === 'win32') return;
   const descriptor = openSync(dirname(path), 'r');

@@ -4,7 +4,7 @@ import { wireStateOf } from '../../runtime/internals/sockets.js';
 import { realMonotonicMs } from '../../runtime/natives.js';
 import type { RealTimePump } from './real-time-pump.js';
 
-/** Real time for which such a client is expected back. No usual retry strategy waits longer. */
+/** How long a dropped client is expected to reconnect, in real time. No usual retry strategy waits longer. */
 const RETRY_MS = 60_000;
 
 const droppedAtMs = new WeakMap<RealTimePump, number>();

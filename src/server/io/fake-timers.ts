@@ -19,7 +19,7 @@ export function assertSocketsCanWork(call: string): void {
   );
 }
 
-/** For nodes that are running. Jest fakes nextTick on a copy of `process`, which the sockets of Node.js do not use. */
+/** Like assertSocketsCanWork(), for running nodes. Jest fakes nextTick only on a copy of `process`, which sockets do not use. */
 export function assertOpenSocketsCanWork(call: string): void {
   if (process === threadGlobals.process) assertSocketsCanWork(call);
 }
@@ -43,7 +43,7 @@ export interface FakeClock {
   readonly jobs?: readonly unknown[];
   runMicrotasks?(): void;
   clearTimeout?(id: unknown): void;
-  /** By id; a Map from release 15 on. */
+  /** The pending timers by id. This is a Map since fake-timers 15. */
   readonly timers?: Pick<ReadonlyMap<unknown, FakeTimer>, 'values'> | Readonly<Record<string, FakeTimer>>;
 }
 
@@ -55,11 +55,11 @@ interface FakeTimer {
 }
 
 export function timersOf({ timers = {} }: FakeClock): FakeTimer[] {
-  // In Jest it is a Map of another realm.
+  // `instanceof Map` would fail in Jest, where the Map comes from another realm.
   return typeof timers.values === 'function' ? [...timers.values()] : Object.values(timers);
 }
 
-/** They also mock clearInterval(), as a mere spy rarely does. */
+/** Whether Jest's legacy fake timers are on. They also mock clearInterval(), which a mere spy rarely does. */
 export function areLegacyJestTimersOn(): boolean {
   const { setTimeout, setInterval, clearInterval } = globalThis;
   return [setTimeout, setInterval, clearInterval].every((timer) => Object(timer)._isMockFunction === true);
@@ -83,7 +83,7 @@ export class TimersInStep {
     void this.#move(ms, 'advanceTimersByTime', 'tick', 'advanceTimersByTimeAsync', 'tickAsync');
   }
 
-  /** @param names the first method that these timers have is called. */
+  /** @param names candidate methods; the first that the fake timers have is called. */
   #move(ms: number, ...names: readonly string[]): unknown {
     if (this.#isJestWithRealTimers()) {
       if (this.#hasWarned) return undefined;
@@ -102,12 +102,12 @@ export class TimersInStep {
     return earliest === Number.POSITIVE_INFINITY ? null : Math.max(0, earliest - clock.now);
   }
 
-  /** Without useFakeTimers(), Jest prints a warning with a stack trace for every step. One is enough. */
+  /** Whether this is Jest without useFakeTimers(). It then prints a warning for every step, and one is enough. */
   #isJestWithRealTimers(): boolean {
     return 'isolateModules' in this.#timers && this.#clock() === undefined && !this.#isLegacyJest();
   }
 
-  /** Its legacy timers have no asynchronous methods. */
+  /** Whether these are Jest's legacy timers, which have no asynchronous methods. */
   #isLegacyJest(): boolean {
     return 'isolateModules' in this.#timers && this.#clock() === undefined && areLegacyJestTimersOn();
   }
@@ -131,7 +131,7 @@ export function areTimeoutsFaked(): boolean {
   return Object(setTimeout).clock !== undefined || Object(setInterval).clock !== undefined;
 }
 
-/** The same for `mock.timers` of node:test, and for the legacy fake timers of Jest. */
+/** Whether `mock.timers` of node:test or the legacy fake timers of Jest are on. */
 export function areTimeoutsMocked(): boolean {
   const timers = [globalThis.setTimeout, globalThis.setInterval].map(Object);
   return timers.some(({ name }) => name === 'bound #createTimer') || areLegacyJestTimersOn();

@@ -1,4 +1,4 @@
-/** Explains a timeout under fake timers. It is apart from fake-timers.ts, which every import loads. */
+/** Explains a timeout under fake timers. It is a separate file because fake-timers.ts is always loaded. */
 import { EXCLUDE_NEXT_TICK, type FakeClock, timersOf } from './fake-timers.js';
 
 /**

@@ -35,7 +35,7 @@ export class FileLock {
   }
 }
 
-/** The process that wrote the lock still runs. */
+/** Whether the process that wrote the lock is still running. */
 function isHeld(path: string): boolean {
   let owner: string[];
   try {
@@ -80,6 +80,6 @@ function remove(path: string): void {
   try {
     unlinkSync(path);
   } catch {
-    // Another process removed it.
+    // Another process has already removed the lock file.
   }
 }

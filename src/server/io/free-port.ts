@@ -1,4 +1,7 @@
-/** get-port keeps a timer for 15 s, and with it the sandbox of a finished test file. So the package loads this file outside of those. */
+/**
+ * Wraps get-port, whose 15 s timer would keep a finished test file's sandbox in memory. So this file is loaded outside the
+ * sandboxes.
+ */
 import getPort, { type Options } from 'get-port';
 
 export function findFreePort(options: Options): Promise<number> {

@@ -1,7 +1,7 @@
 /** The directive `timeout` for a connection whose TLS handshake is not complete, and which therefore has no session yet. */
 import { type ClientHost, isBlackholed } from '../virtual-network/client-link.js';
 
-/** Checks every second, because CONFIG SET applies to open connections too. @returns a function that stops it. */
+/** Checks every second, because CONFIG SET applies to open connections too. @returns a function that stops the checks. */
 export function watchHandshake(process: ClientHost, close: () => void): () => void {
   const { machine } = process;
   const { clock } = process.network;

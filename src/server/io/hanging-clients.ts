@@ -12,7 +12,7 @@ interface Client {
   readonly socket: Socket;
   /** The library name from CLIENT SETINFO, or ''. */
   readonly libraryOf: () => string;
-  /** At the last check. */
+  /** The socket's bytesRead at the last check. */
   bytesRead: number;
 }
 

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { JsonLines } from './json-lines.js';
 import { onListening } from './listening.js';
 
-/** It does not keep the process alive. */
+/** Accepts JSON-lines connections, without keeping the process alive. */
 export class JsonLinesServer {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -34,7 +34,7 @@ export class JsonLinesServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Also closes all connections. */
+  /** Stops listening and closes all connections. */
   close(): Promise<void> {
     for (const socket of this.#sockets) socket.destroy();
     return new Promise((resolve) => {

@@ -5,7 +5,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { RedisTestClusterError } from '../../base/error.js';
 import { nextLoopTurn } from '../../runtime/natives.js';
 
-/** No valid message is longer. */
+/** The maximum length of a message, in characters. */
 export const LONGEST_LINE = 256 * 1024 * 1024;
 
 /** The error for a call whose message send() has refused. */
@@ -23,20 +23,20 @@ export class JsonLines {
   #rest: string[] = [];
   #restLength = 0;
   readonly #decoder = new StringDecoder('utf8');
-  /** The connection is closed if a line has more characters. */
+  /** The maximum line length, in characters. A longer line closes the connection. */
   longestLine = LONGEST_LINE;
-  /** If it throws, the connection is closed. */
+  /** Parses a line. If it throws, the connection is closed. */
   parse: (line: string) => unknown = JSON.parse;
 
   constructor(socket: Socket) {
     this.#socket = socket;
     socket.setNoDelay(true);
     socket.on('data', (chunk) => this.#read(chunk));
-    // 'close' follows.
+    // Errors can be ignored, because a 'close' event follows.
     socket.on('error', () => undefined);
   }
 
-  /** @param onClosed the other end is gone; called once. */
+  /** @param onClosed called once, when the connection has closed. */
   listen(onMessage: (message: unknown) => void, onClosed: () => void): void {
     this.#onMessage = onMessage;
     this.#socket.once('close', onClosed);
@@ -104,7 +104,7 @@ export class JsonLines {
     try {
       message = this.parse(line);
     } catch {
-      // For example a browser, which gets no answer. Earlier lines of this chunk are still answered.
+      // The peer does not send JSON (a browser, say), so it gets no answer. Earlier lines of this chunk are still answered.
       this.#onMessage = () => undefined;
       void nextLoopTurn().then(() => this.destroy());
       return;

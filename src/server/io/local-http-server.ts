@@ -19,7 +19,7 @@ export interface LocalRequest {
 export type Answer = (request: LocalRequest, response: ServerResponse) => Promise<void>;
 
 export class BodyTooLarge extends Error {
-  /** In bytes. */
+  /** The exceeded limit, in bytes. */
   readonly limit: number;
 
   constructor(limit: number) {
@@ -52,7 +52,7 @@ export class LocalHttpServer {
     this.#server.unref();
   }
 
-  /** @param port 0 = any that is free. @throws the system's error. */
+  /** @param port 0 for any free one. @throws the system's error. */
   static async listen(port: number, answer: Answer): Promise<LocalHttpServer> {
     const server = new LocalHttpServer(answer);
     await onListening(server.#server, { host: HOST, port });
@@ -63,12 +63,12 @@ export class LocalHttpServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Includes the token. */
+  /** The server's URL, including the token. */
   get address(): string {
     return `http://${HOST}:${this.port}/?token=${this.#token}`;
   }
 
-  /** Ends all connections too. */
+  /** Stops listening and ends all connections. */
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());

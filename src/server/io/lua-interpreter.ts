@@ -28,12 +28,15 @@ export function luaEngine(): LuaEngine {
   return engine;
 }
 
-/** The compiled interpreter. */
+/** Reads the interpreter's WebAssembly file. */
 export function readInterpreter(): Uint8Array {
   return unstubbed(() => readFile(interpreterPath()));
 }
 
-/** The build copies the file. As a dependency, its package would add global types to the user's project, which can break `tsc`. */
+/**
+ * The build copies the interpreter, because a dependency on its package would add global types to the user's project and can
+ * break `tsc`.
+ */
 function interpreterPath(): string {
   const require = createRequire(ownFileName());
   try {
@@ -41,12 +44,12 @@ function interpreterPath(): string {
       './dist/src/liblua5.1.wasm',
     );
   } catch {
-    // The sources run without a build.
+    // When running from source, there is no built copy.
     return require.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm');
   }
 }
 
-/** This file's name or URL, by which dependencies are found. There is no expression for it that both module systems know, but a stack trace does. */
+/** This file's name or URL, for resolving dependencies. It comes from a stack trace, which works in both ESM and CommonJS. */
 function ownFileName(): string {
   const { prepareStackTrace, stackTraceLimit } = Error;
   try {

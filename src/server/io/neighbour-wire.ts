@@ -1,6 +1,6 @@
 /**
- * Carries a node's stream in memory to a node of another deployment of the same file or run, which takes it for a client's. Each step is a timer on
- * the clock of its receiver, so a jump of virtual time cannot overtake it as it would overtake a socket.
+ * Connects a node in memory, as a client, to a node of another deployment of the same file or run. Each step is a timer on the
+ * receiver's clock, so a jump of virtual time cannot overtake it as it would a socket.
  */
 import { shakeHands } from '../virtual-network/client-handshake.js';
 import { type ClientInput, ClientLink } from '../virtual-network/client-link.js';

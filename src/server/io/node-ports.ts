@@ -29,7 +29,7 @@ export class NodePorts {
   readonly host: string;
   readonly port: number;
   readonly busPort: number;
-  /** Opens and closes with the client port. */
+  /** The node's Unix socket, which opens and closes with the client port. */
   unixSocket: UnixSocket | null = null;
   readonly #client: ClientListener;
   readonly #bus: BusPorts | null;
@@ -73,7 +73,7 @@ export class NodePorts {
     );
   }
 
-  /** The client port of a node without cluster mode and without TLS, which is bound already. */
+  /** Takes over an already bound client port, for a node without cluster mode or TLS. */
   static at(pump: RealTimePump, { host, port, server }: ReservedPort): NodePorts {
     const client = new ClientListener(pump);
     client.takeOver(server);
@@ -82,9 +82,9 @@ export class NodePorts {
 
   /**
    * Binds a free client port and its bus port: port + 10000 where that is free, else any other.
-   * @param bus null: no bus port.
+   * @param bus null for no bus port.
    * @param wanted a fixed client port, or null for any that is free.
-   * @param tls null = without TLS.
+   * @param tls null for plain TCP.
    * @throws RedisTestClusterError PORT_IN_USE, START_FAILED.
    */
   static open(
@@ -125,17 +125,17 @@ export class NodePorts {
     this.#client.adopt(socket, inMemory);
   }
 
-  /** refuseClients() keeps its port closed. */
+  /** Whether refuseClients() is keeping the client port closed. */
   get isRefusing(): boolean {
     return this.#refusals > 0;
   }
 
-  /** A client was turned away in this process. That counts as a hit if a fault has closed the port. */
+  /** Counts an in-process client as a hit of the fault that has closed the port, if any. */
   onRefused(): void {
     if (this.isRefusing) this.#client.process?.interceptor?.onPortClosed();
   }
 
-  /** Sockets of clients that are connected now. */
+  /** The number of connected clients, over TCP and the Unix socket. */
   get connectionCount(): number {
     return this.#client.connectionCount + (this.unixSocket?.connectionCount ?? 0);
   }
@@ -147,7 +147,7 @@ export class NodePorts {
     this.unixSocket?.refuse();
   }
 
-  /** Its port is open. */
+  /** Whether the client port is open. */
   get admitsClients(): boolean {
     return this.#isOpen && this.#refusals === 0;
   }
@@ -171,7 +171,7 @@ export class NodePorts {
     return this.#work;
   }
 
-  /** Takes over the refusals of the closed ports that a node leaves for these. */
+  /** Takes over the active refuseClients() calls from the node's former ports. */
   inheritRefusals(former: NodePorts): void {
     for (; former.#refusals > 0; former.#refusals--) this.refuseClients();
   }

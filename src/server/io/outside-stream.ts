@@ -7,7 +7,7 @@ import type { RealTimePump } from './real-time-pump.js';
 /** Opens a socket or a connection in memory. It calls no handler before it has returned. */
 export type OpenWire = (handlers: ByteStreamHandlers) => ByteStream;
 
-/** @param streams has the stream, with its process, until the stream ends. */
+/** @param streams holds the stream and its process until the stream ends. */
 export function openOutsideStream(
   process: NodeProcess,
   pump: RealTimePump,
@@ -43,7 +43,10 @@ export function openOutsideStream(
       });
     },
   });
-  /** As within a deployment, only a node with an address of its own loses the connections that it has opened. */
+  /**
+   * Whether the node has lost this connection by changing machines. As within a deployment, only a node with its own IP address
+   * does.
+   */
   const isLost = (): boolean => process.ownIp !== null && process.machine !== machine;
   const stream: ByteStream = {
     get localIp() {
@@ -67,7 +70,7 @@ export function openOutsideStream(
   return stream;
 }
 
-/** @returns what runs a step of a connection in order: at once, or when the node's packets are no longer lost. */
+/** @returns a function that runs a connection's steps in order, holding them while a partition drops the node's packets. */
 function holdingWhileBlackholed(process: NodeProcess): (step: () => void) => void {
   const { lossWatchers } = process.network;
   const held: (() => void)[] = [];

@@ -7,7 +7,7 @@ const PIECE_BYTES = 512 * 1024;
 export class PiecedOutput {
   readonly #socket: Socket;
   readonly #whenSending: (goOn: () => void) => void;
-  /** Not yet written to the socket; the first one from #offset on. */
+  /** Output not yet written to the socket. The first item is written up to #offset. */
   readonly #waiting: (ByteString | Uint8Array)[] = [];
   #waitingBytes = 0;
   #offset = 0;

@@ -13,25 +13,25 @@ import { Random } from '../time/random.js';
 import { findFreePort } from './free-port.js';
 import { onListening } from './listening.js';
 
-/** Of client ports; the bus ports are 10000 above. */
+/** The lowest client port. Bus ports are 10000 higher. */
 const FIRST_PORT = 10_000;
 const PART_SIZE = 200;
 const PARTS = 40;
-/** The rest of a part stays free, so that a port is not used again at once. */
+/** How many ports of a part are held at most. The rest stays free, so that no port is reused at once. */
 const PORTS_PER_PART = 150;
 /** When all parts are reserved, threads share the ports between the last part and the first bus port. */
 const UNRESERVED = { first: FIRST_PORT + PARTS * PART_SIZE, size: 2000 };
-/** After so many ports that were in use, another part is tried. */
+/** After this many ports were found in use, another part is tried. */
 const ROUNDS_PER_PART = 25;
 const MAX_ROUNDS = 50;
-/** Ports that get-port looks at for one node: it leaves out those that it found in the last 15 seconds. */
+/** How many ports get-port may try for one node. It skips those that it returned in the last 15 seconds. */
 const OFFERED = 5;
 const HOST = '127.0.0.1';
 
 interface Range {
   readonly first: number;
   readonly size: number;
-  /** Tells other threads that the range is reserved; null if it is not. */
+  /** A listener that tells other threads that the range is reserved; null if it is not. */
   readonly guard: Server | null;
   /** Where the search continues. A released port is reused as late as possible, because its clients may still reconnect. */
   next: number;
@@ -39,23 +39,23 @@ interface Range {
 
 interface Part {
   readonly range: Promise<Range>;
-  /** Ports that are held or being chosen. */
+  /** How many of the part's ports are held or being chosen. */
   users: number;
 }
 
-/** The parts of this thread. */
+/** The parts of the port range that this thread uses. */
 const parts = new Set<Part>();
 
 /** Client ports of the deployments of this thread, also of stopped nodes. */
 const held = new Map<number, Part>();
 
-/** Separate from the seed of a cluster, whose runs must not depend on free ports. */
+/** This generator is separate from the cluster's seed, because runs must not depend on free ports. */
 const choice = new Random(realNowMs() * 1000 + process.pid * 7919 + threadId * 104_729);
 
 /**
- * @param attempt from 1 on.
- * @param host that the node listens on.
- * @param probes false: the caller finds out by listening, which is cheaper for a single port.
+ * @param attempt counted from 1.
+ * @param host the node's listening address.
+ * @param probes false if the caller tests the port by listening, which is cheaper for a single port.
  * @returns a client port that is probably free; no other call returns it before giveBackPort().
  * @throws RedisTestClusterError START_FAILED when this thread holds all ports that are left.
  */
@@ -68,7 +68,8 @@ export async function choosePort(attempt: number, host: string = HOST, probes = 
     const found = probes
       ? await withRealTimers(() => findFreePort({ host, port: ports })).catch(() => null)
       : ports.next().value;
-    // If get-port took none of them, all were in use or found lately, or the host is no address of this machine.
+    // If get-port took none of the offered ports, all were in use or recently returned, or the host is no address of this
+    // machine.
     const port = offered.at(-1);
     if (port === undefined) {
       await leavePart(part);
@@ -95,7 +96,7 @@ function hasWildcardListener(port: number): boolean {
   return ['0.0.0.0', '::'].some((address) => isPortInUse(address, port, { avoidsListening: true }));
 }
 
-/** Other errors are left to the caller, who gets them when it listens. */
+/** Whether listening fails with EADDRINUSE. The caller meets other errors when it listens itself. */
 async function isInUse(host: string, port: number): Promise<boolean> {
   const probe = createServer((socket) => void socket.destroy()).unref();
   try {
@@ -107,14 +108,14 @@ async function isInUse(host: string, port: number): Promise<boolean> {
   }
 }
 
-/** Releases a port, and with the last one of a part the part. Does nothing for a port that was not chosen here. */
+/** Releases a port, and its part if no other port of it is held. Does nothing for a port that was not chosen here. */
 export async function giveBackPort(port: number): Promise<void> {
   const part = held.get(port);
   held.delete(port);
   if (part !== undefined) await leavePart(part);
 }
 
-/** Yields ports that this thread does not hold, and holds the latest one. @param offered gets them too. */
+/** Yields ports that this thread does not hold, and holds the latest one. @param offered collects the yielded ports. */
 function* offer(part: Part, range: Range, offered: number[]): Generator<number, void> {
   for (let step = 0; step < range.size && offered.length < OFFERED; step++) {
     const port = range.first + (range.next++ % range.size);
@@ -151,7 +152,7 @@ async function reserveRange(): Promise<Range> {
       await onListening(guard, { host: HOST, port });
       return { first: port + 1, size: PART_SIZE - 1, guard, next: choice.below(PART_SIZE) };
     } catch {
-      // It is reserved already.
+      // This part is already reserved, so try the next.
     }
   }
   return { ...UNRESERVED, guard: null, next: choice.below(UNRESERVED.size) };

@@ -1,4 +1,4 @@
-/** A client in another process or thread, as the TCP model sees it. */
+/** Presents the socket of a client in another process or thread to the simulated TCP connection. */
 import type { Socket } from 'node:net';
 import type { ClientHost } from '../virtual-network/client-link.js';
 import type { ClientSocket, FindSocket } from '../virtual-network/client-tcp.js';
@@ -7,7 +7,10 @@ import type { TcpEnd } from '../virtual-network/tcp-end.js';
 import type { KeepAlive } from '../virtual-network/tcp-timeouts.js';
 import type { RealTimePump } from './real-time-pump.js';
 
-/** Beyond this the socket is not read. The buffers of loopback then take a few megabytes more before the client's write waits. */
+/**
+ * Above this many unacknowledged bytes, the socket is paused. The loopback buffers take a few more megabytes before the client's
+ * writes wait.
+ */
 const MAX_UNACKNOWLEDGED_BYTES = 1024 * 1024;
 
 /** The node's end of the connection. */
@@ -20,7 +23,7 @@ interface Carrier {
 export function remoteSocketFinder(process: ClientHost, carrier: Carrier): FindSocket {
   const { remotePort = 0, localPort = 0 } = carrier.socket;
   return ({ isDisturbed }) => {
-    // A healthy connection must not cost a look at the notes.
+    // Skip the lookup of the remote socket while the connection is healthy.
     if (!isDisturbed && process.isSuspended !== true) return undefined;
     const noted = process.network.surroundings?.socketAt(remotePort, localPort);
     return noted && new RemoteSocket(noted, carrier);
@@ -54,7 +57,7 @@ class RemoteSocket implements ClientSocket {
     const { socket, pump } = this.#carrier;
     if (state !== 'closed' && unacknowledgedBytes > MAX_UNACKNOWLEDGED_BYTES) socket.pause();
     else if (socket.isPaused()) {
-      // Ends a jump of the clock.
+      // New traffic ends a running jump of the clock.
       pump.traffic++;
       socket.resume();
     }

@@ -10,7 +10,7 @@ const LOWER_CASE_BIT = 0x20;
 const LONGEST_NAME = 32;
 const MAX_REMEMBERED = 4096;
 
-/** By a hash of their bytes, so that a name that was seen before costs no string. */
+/** Known names by a hash of their bytes, so a repeated name allocates no string. */
 const remembered = new Map<number, string>();
 
 /**

@@ -8,7 +8,7 @@ import { giveBackPort } from './port-range.js';
 export interface ReservedPort {
   readonly host: string;
   readonly port: number;
-  /** It closes every connection until a node takes it over, and does not keep the process alive. */
+  /** The server closes every connection until a node takes it over, and does not keep the process alive. */
   readonly server: Server;
 }
 
@@ -25,7 +25,7 @@ export function reservePort(host: string): Promise<ReservedPort> {
   return bindPort(host, null, bind, false);
 }
 
-/** For a port that no node has taken over. */
+/** Releases a reserved port that no node has taken over. */
 export async function releasePort({ port, server }: ReservedPort): Promise<void> {
   await runningFakeTicks(new Promise((resolve) => server.close(resolve)));
   await giveBackPort(port);

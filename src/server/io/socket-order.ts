@@ -9,21 +9,21 @@ import type { RealTimePump } from './real-time-pump.js';
 
 interface Input {
   readonly socket: object;
-  /** The turn in which it was read. */
+  /** The event loop turn in which the input was read. */
   readonly turn: number;
   readonly run: () => void;
-  /** The end of the socket, if that was read while this input waited. */
+  /** Handles the socket's end, if that was read while this input waited. */
   end: (() => void) | null;
 }
 
-/** The rest of the turn that read a socket's data, and the next turn, which reads its end. */
+/** How many turns other sockets wait after data: the rest of that turn, and the next, which reads the socket's end. */
 const TURNS_AFTER_DATA = 2;
 /** A new socket is first read in the turn after it was accepted, and after all older sockets. */
 const TURNS_AFTER_ACCEPT = 3;
 
 const orders = new WeakMap<RealTimePump, SocketOrder>();
 
-/** One for all listeners of a deployment, because a command on one node can affect the clients of another. */
+/** All listeners of a deployment share one SocketOrder, because a command on one node can affect another's clients. */
 export function socketOrderOf(pump: RealTimePump): SocketOrder {
   const order = orders.get(pump) ?? new SocketOrder(pump);
   orders.set(pump, order);
@@ -38,7 +38,7 @@ class SocketOrder {
   #unconfirmed: Input | null = null;
   /** The turn in which each new socket was accepted, oldest first. */
   readonly #accepted = new Map<object, number>();
-  /** With only one, there is nothing to order, and the turns are not counted. */
+  /** With only one open socket, there is nothing to order, and turns are not counted. */
   #openSockets = 0;
   #turn = 0;
   #isCounting = false;
@@ -52,7 +52,7 @@ class SocketOrder {
     return this.#suspensions > 0;
   }
 
-  /** Keeps what the clients send from the nodes until `work` has ended. That data is no traffic meanwhile. */
+  /** Holds back the clients' data until `work` has ended. Meanwhile it does not count as traffic. */
   async suspendDuring(work: () => Promise<void>): Promise<void> {
     this.#suspensions++;
     try {

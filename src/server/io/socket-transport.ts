@@ -18,7 +18,7 @@ interface SocketFacts {
   readonly localAddress: string;
   readonly tls: boolean;
   readonly certificateNames: readonly ByteString[] | undefined;
-  /** The TCP socket, which with TLS is below the one that carries RESP. A Unix socket has none, and cannot be reset. */
+  /** The underlying TCP socket, even with TLS. A Unix socket has none, and cannot be reset. */
   readonly wire: Socket | undefined;
   readonly findSocket: FindSocket | undefined;
 }

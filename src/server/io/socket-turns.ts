@@ -65,7 +65,7 @@ export class SocketTurns {
         resolve();
       };
       marker.afterDelivery(end, () => {
-        // Traffic keeps the owner of the clock from jumping.
+        // Reporting traffic keeps virtual time from jumping during the wait.
         if (this.#pump.hasOwner) this.#pump.traffic++;
       });
     });

@@ -1,4 +1,4 @@
-/** A real socket that carries a node's stream. */
+/** Carries a node's outgoing stream over a real socket. */
 import { connect, type TcpNetConnectOpts } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { openNodeSocket } from '../../runtime/natives.js';
@@ -6,7 +6,7 @@ import type { OpenWire } from './outside-stream.js';
 import { systemWords } from './system-words.js';
 import type { TlsSettings } from './tls-settings.js';
 
-/** @param tls null = without TLS. */
+/** @param tls null for plain TCP. */
 export function socketWire(target: TcpNetConnectOpts, tls: TlsSettings | null): OpenWire {
   return (handlers) => {
     const socket = openNodeSocket(() =>

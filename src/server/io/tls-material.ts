@@ -1,4 +1,4 @@
-/** What a TLS client of the cluster may be given; PEM texts. */
+/** The PEM certificates and key for a TLS client of the cluster. */
 import type { Identity } from './certificate.js';
 
 export interface TlsMaterial {
@@ -9,7 +9,7 @@ export interface TlsMaterial {
   readonly key: string;
 }
 
-/** Null without TLS. */
+/** The client's TLS material for this certificate; null without TLS. */
 export function tlsMaterialOf(identity: Identity | null): TlsMaterial | null {
   return identity === null ? null : { ca: identity.cert, cert: identity.cert, key: identity.key };
 }

@@ -1,4 +1,4 @@
-/** What the directives tls-* of a node mean for its sockets (tls.c of Redis). */
+/** Turns a node's tls-* directives into socket options (tls.c in Redis). */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -16,9 +16,9 @@ import type { Identity } from './certificate.js';
 import { systemWords } from './system-words.js';
 
 export interface TlsSettings {
-  /** For sockets that are accepted. Listeners notice when it is replaced. */
+  /** The options for accepted sockets. Listeners notice when this is replaced. */
   server: TlsOptions;
-  /** For connections to other nodes. */
+  /** The options for connections to other nodes. */
   readonly client: ConnectionOptions;
   /** False if the client presented an optional certificate that cannot be verified. */
   isWelcome(socket: TLSSocket): boolean;
@@ -31,7 +31,7 @@ const DEFAULT_VERSIONS = ['TLSv1.2', 'TLSv1.3'];
 class TlsProblem extends Error {}
 
 /**
- * @param generated what is used where the directives name no files.
+ * @param generated the certificate and key to use where the directives name no files.
  * @throws TlsProblem when a file or a directive is missing or wrong.
  */
 export function tlsSettingsOf(values: Config['values'], generated: Identity | null): TlsSettings {
@@ -82,7 +82,7 @@ export function tlsSettingsOf(values: Config['values'], generated: Identity | nu
   };
 }
 
-/** @returns null if no connection could be made with these directives, after it has told `warn` why. */
+/** @returns null if the directives are unusable, after passing the reason to `warn`. */
 export function usableTlsSettingsOf(
   values: Config['values'],
   generated: Identity | null,
@@ -90,7 +90,7 @@ export function usableTlsSettingsOf(
 ): TlsSettings | null {
   try {
     const settings = tlsSettingsOf(values, generated);
-    // Each file may be right, and the key still be that of another certificate.
+    // Each file may be valid while the key belongs to another certificate.
     for (const side of [settings.server, settings.client]) createSecureContext(side);
     return settings;
   } catch (error) {

@@ -1,4 +1,7 @@
-/** Creates files with the umask of the process that a server appears to be. @param mask undefined keeps that of this process. */
+/**
+ * Creates files under a given umask, for a server that imitates its own process.
+ * @param mask undefined keeps the current umask.
+ */
 export function withUmask<Result>(mask: number | undefined, create: () => Result): Result {
   if (mask === undefined) return create();
   const own = process.umask(mask);

@@ -17,7 +17,7 @@ export class UnixSocket {
   /** Opening and closing run in sequence. */
   #work: Promise<void> = Promise.resolve();
 
-  /** @param mode of the file; 0 leaves it to the umask. */
+  /** @param mode the file's permissions; 0 leaves them to the umask. */
   constructor(pump: RealTimePump, path: string, mode: number) {
     this.#path = path;
     this.#mode = mode;
@@ -73,7 +73,10 @@ export class UnixSocket {
   }
 }
 
-/** Redis removes whatever is at the path. A test must not delete a file, or take the socket of another server. */
+/**
+ * Whether the path is a socket without a listener. Redis removes anything there, but a test must not delete a
+ * file or take another server's socket.
+ */
 async function isStaleSocket(path: string): Promise<boolean> {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() !== true) return false;
   return await new Promise((resolve) => {

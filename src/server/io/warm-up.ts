@@ -1,6 +1,6 @@
 /**
- * Loads the code that a request needs before the clock is read for it. A command computes its TTLs from the time at which it
- * begins, so whatever it loaded on its way would be taken off them.
+ * Loads the code that a request needs before the clock is read for it. A command computes TTLs from its start time, so
+ * loading code during it would shorten them.
  */
 
 import { realNowMs } from '../../runtime/natives.js';
@@ -48,7 +48,7 @@ const REHEARSALS = new Map<string, readonly Rehearsal[]>(
   }).flatMap(([names, rehearsals]) => names.split(' ').map((name) => [name, rehearsals] as const)),
 );
 
-/** What clients send first, and the commands of locks, caches and queues. */
+/** The commands that clients send first, and those of locks, caches and queues. */
 const EVERYDAY: Rehearsal = [
   ...words(
     'HELLO 2; CLIENT SETNAME client; SELECT 0; INFO; PING; SET key 1 PX 1000 NX; GET key; INCR key; PEXPIRE key 1000; EXISTS key; KEYS *; DEL key; ' +
@@ -63,23 +63,23 @@ const EVERYDAY: Rehearsal = [
 ];
 
 const ALL_GROUPS = words('COMMAND COUNT');
-/** Each takes a few milliseconds. The other nodes of a large cluster get theirs with their first script. */
+/** How many nodes get a Lua state in advance, at a few milliseconds each. The others get theirs with their first script. */
 const MAX_LUA_STATES = 16;
 
-/** Also matches the usual aliases of redis.call, such as rcall. */
+/** Finds the command names in a script's redis.call(), also under aliases such as rcall. */
 const CALL_IN_SCRIPT = /call\s*\(\s*['"]([a-z][\w.-]*)/gi;
 const HAS_SOURCE = new Set(['eval', 'eval_ro', 'script', 'function']);
 
 const rehearsed = new Set<Rehearsal>();
 
-/** For NodeProcessOptions. A manual clock stands still during a load anyway. */
+/** The `warmUp` of NodeProcessOptions. A manual clock needs none, since it stands still while code loads. */
 export function warmUpOf(pump: RealTimePump): (request: Uint8Array, node: Node) => void {
   return (request, node) => {
     if (pump.mode !== 'manual') attempt(() => loadFor(request, node));
   };
 }
 
-/** Loads everything, for a process that exists only to serve. @param nodes they get their Lua states. */
+/** Loads everything, for a process that exists only to serve. @param nodes the nodes that get Lua states. */
 export function warmUpFully(version: RedisVersion, nodes: readonly Node[] = []): void {
   warmUpWith([SCRIPTS, FUNCTIONS, PAYLOADS, FLOATS, EVERYDAY, ALL_GROUPS], version, nodes);
 }
@@ -116,7 +116,7 @@ function loadFor(request: Uint8Array, node: Node): void {
 }
 
 function loadCommand(name: string, { commands, scripting }: Node): void {
-  // The lookup loads the command's group.
+  // Looking the command up loads the code of its group.
   if (commands.get(name) === undefined) return;
   const rehearsals = REHEARSALS.get(name);
   if (rehearsals === undefined) return;
