@@ -13,14 +13,14 @@ export interface AccessPolicy {
   readonly lfuDecayMinutes: number;
 }
 
-/** What a new key starts with, so that it is not the first to be evicted (LFU_INIT_VAL). */
+/** The LFU counter of a new key, so that it is not evicted first (LFU_INIT_VAL). */
 const NEW_KEY_FREQUENCY = 5;
 const MAX_FREQUENCY = 255;
 
 const SECOND_MS = 1000;
 const MINUTE_MS = 60_000;
 
-/** For LFU the number is minute * 256 + counter; for LRU it is a second. */
+/** An LFU access field is minute * 256 + counter. An LRU one is the Unix second. */
 const FREQUENCY_STEP = 256;
 
 /** The access field of a new key. */
@@ -46,7 +46,7 @@ export function idleSecondsOf(access: number, nowMs: number): number {
   return Math.max(0, Math.floor(nowMs / SECOND_MS) - access);
 }
 
-/** The counter of LFU, 0 to 255, as it has decayed until now. */
+/** The LFU counter, 0 to 255, after decay up to now. */
 export function frequencyOf(access: number, nowMs: number, policy: AccessPolicy): number {
   const counter = access % FREQUENCY_STEP;
   if (policy.lfuDecayMinutes === 0) return counter;
@@ -54,7 +54,7 @@ export function frequencyOf(access: number, nowMs: number, policy: AccessPolicy)
   return Math.max(0, counter - Math.floor(minutes / policy.lfuDecayMinutes));
 }
 
-/** The counter is logarithmic: the higher it is, the less likely it grows. */
+/** Maybe increments the LFU counter. It is logarithmic: the higher it is, the less likely it grows. */
 function raised(counter: number, policy: AccessPolicy, random: Random): number {
   if (counter >= MAX_FREQUENCY) return MAX_FREQUENCY;
   const base = Math.max(0, counter - NEW_KEY_FREQUENCY);

@@ -65,14 +65,14 @@ export class Database implements WatchedData {
   readonly #owner: DatabaseOwner;
   #keys = new KeyTable();
   #expiry: ExpiryTable;
-  /** Hashes with fields that expire, by the time of the first of them. */
+  /** The hashes with expiring fields, by their earliest field expiry. */
   #fieldExpiry: ExpiryTable;
   /** The meaning of each entry's access field. It changes with the eviction policy. */
   #accessKind: AccessPolicy['kind'] = 'lru';
   /** Estimated memory of all entries. */
   #entryBytes = 0;
 
-  /** Use `keyspace.databases`. */
+  /** Only Keyspace creates databases. Use `keyspace.databases`. */
   constructor(owner: DatabaseOwner, index: number) {
     this.#owner = owner;
     this.index = index;
@@ -84,7 +84,7 @@ export class Database implements WatchedData {
     this.#fieldExpiry = new ExpiryTable(owner.hidden);
   }
 
-  /** Keys, with those that expired but were not deleted yet. */
+  /** The number of keys, including expired ones that are not deleted yet. */
   get size(): number {
     return this.#keys.size;
   }
@@ -106,7 +106,7 @@ export class Database implements WatchedData {
     return size;
   }
 
-  /** Use `keyspace.hide`. */
+  /** Called by `keyspace.hide` when the hidden slots change. */
   onHiddenChanged(): void {
     for (const table of [this.#keys, this.#expiry, this.#fieldExpiry]) table.onHiddenChanged();
   }
@@ -122,12 +122,10 @@ export class Database implements WatchedData {
     return dictTableBytes(this.#keys.size) + dictTableBytes(expiring) + EXPIRY_BYTES * expiring;
   }
 
-  /** Keys with an expiry. */
   get expiringCount(): number {
     return this.#expiry.size;
   }
 
-  /** Hashes with fields that expire. */
   get expiringHashCount(): number {
     return this.#fieldExpiry.size;
   }
@@ -162,7 +160,7 @@ export class Database implements WatchedData {
     return this.#expiry.size !== 0 && this.isExpired(key) && !this.obeysMaster() ? undefined : entry.value;
   }
 
-  /** The value whatever the expiry says (dumping, replication of the whole dataset). */
+  /** The value even if the key has expired, as for dumps and full syncs. */
   peekStored(key: ByteString): StoredValue | undefined {
     return this.#keys.get(key)?.value;
   }
@@ -177,8 +175,8 @@ export class Database implements WatchedData {
   }
 
   /**
-   * Redis keeps a key through its last millisecond. Here that holds while the clock is running. Otherwise all keys expire at
-   * the start of it, so that a sleep or an advance of exactly the TTL expires them.
+   * Redis keeps a key through its last millisecond. Here that holds only while the clock's `isRunning` is set. Otherwise
+   * keys expire at its start, so that a sleep or an advance of exactly the TTL expires them.
    */
   isExpired(key: ByteString): boolean {
     const atMs = this.#expiry.get(key);
@@ -187,7 +185,7 @@ export class Database implements WatchedData {
     return nowMs >= atMs && !this.#isKept(key, nowMs);
   }
 
-  /** The next key of the expiry cycle is due, but lives through this millisecond. */
+  /** Whether the expiry cycle's next key is due now, but lives through this millisecond. */
   keepsDueKey(nowMs: number): boolean {
     return this.#expiry.nextCycleAtMs === nowMs && this.#owner.host.isClockRunning?.() === true;
   }
@@ -231,7 +229,7 @@ export class Database implements WatchedData {
   /** Stores a key of a snapshot, and signals the change. */
   restore(key: ByteString, value: StoredValue | PackedValue, expiresAtMs: bigint | number | null): void {
     if (!(value instanceof PackedValue)) this.set(key, value);
-    // A client that an earlier key has woken can have created this one, as BLMOVE does.
+    // A client woken by an earlier restored key may have created this one, as BLMOVE does.
     else if (this.isStored(key)) this.set(key, value.unpack());
     else this.#addPacked(key, value);
     if (expiresAtMs !== null) this.#expiry.set(key, expiresAtMs);
@@ -256,12 +254,12 @@ export class Database implements WatchedData {
     return this.#expiry.get(key) ?? null;
   }
 
-  /** As `expiresAtMs`, a bigint where a number would be rounded. */
+  /** Like `expiresAtMs`, but returns a bigint where a number would be rounded. */
   exactExpiry(key: ByteString): bigint | number | null {
     return this.#expiry.exact(key) ?? null;
   }
 
-  /** The key has to exist. */
+  /** Sets the expiry time of an existing key. */
   setExpiry(key: ByteString, atMs: bigint | number): void {
     this.#expiry.set(key, atMs);
     const { host, ownExpiries } = this.#owner;
@@ -273,7 +271,7 @@ export class Database implements WatchedData {
   shiftExpiries(byMs: number): void {
     if (this.#expiry.size + this.#fieldExpiry.size === 0) return;
     for (const [key, entry] of this.#keys.all()) {
-      // A bigint is too far off to matter, and could overflow.
+      // A bigint expiry is too far away to matter, and could overflow.
       const atMs = this.exactExpiry(key);
       if (typeof atMs === 'number') this.#expiry.set(key, atMs + byMs);
       if (this.#fieldExpiry.get(key) === undefined) continue;
@@ -330,7 +328,7 @@ export class Database implements WatchedData {
   signalModified(key: ByteString, changes = 1, byNode = false): void {
     this.#signal(key, changes, byNode);
     const { observer } = this.#owner;
-    // Without changes, the key was only opened for writing, or has moved away.
+    // With `changes` 0, the key was only opened for writing, unless it is gone now.
     if (observer !== null && (changes > 0 || byNode || !this.isStored(key)))
       observer.onKeyChanged(this.index, key);
   }
@@ -372,7 +370,7 @@ export class Database implements WatchedData {
     return this.#keys.keysInSlot(slot, count);
   }
 
-  /** One step of SCAN: about `count` keys, expired ones too, and the next cursor (0 = all seen). */
+  /** One step of SCAN: about `count` keys, expired ones too, and the next cursor (0 at the end). */
   scan(
     cursor: number,
     count: number,
@@ -415,7 +413,7 @@ export class Database implements WatchedData {
     this.#owner.expired++;
   }
 
-  /** Any key, or any that has an expiry, expired or not; null when there is none. */
+  /** A random key, possibly expired; with `expiring`, one with a TTL. Null if there is none. */
   drawKey(expiring: boolean): ByteString | null {
     const { random } = this.#owner.host;
     return expiring ? this.#expiry.drawKey(random) : this.#keys.drawKey(random, this.#owner.hidden);
@@ -471,7 +469,7 @@ export class Database implements WatchedData {
     return this.#fieldExpiry.firstDueAt(nowMs);
   }
 
-  /** Unix ms: when the next key or field expires, or an expired key is found; null if that never happens. */
+  /** When the expiry cycle next has work on a key or hash field, in Unix ms; null if never. */
   get nextExpiryAtMs(): number | null {
     const keyAtMs = this.#expiry.nextCycleAtMs;
     const fieldAtMs = this.#fieldExpiry.nextDueAtMs;
@@ -479,7 +477,6 @@ export class Database implements WatchedData {
     return Math.min(keyAtMs, fieldAtMs);
   }
 
-  /** Hashes with fields that expire. */
   get keysWithExpiringFields(): number {
     return this.#fieldExpiry.size;
   }
@@ -539,7 +536,7 @@ export class Database implements WatchedData {
     this.#account(key, entry, storedBytes(key, value), sizeBinOf(value), fieldExpiryOf(value));
   }
 
-  /** Enters a key's measures into the totals. @param dueAtMs when its first hash field expires. */
+  /** Adds a key's size and field expiry to the database's tables. @param dueAtMs when its first hash field expires. */
   #account(key: ByteString, entry: KeyEntry, bytes: number, sizeBin: number, dueAtMs: number | null): void {
     this.#entryBytes += bytes - entry.bytes;
     entry.bytes = bytes;

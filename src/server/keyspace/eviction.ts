@@ -77,7 +77,7 @@ export class Eviction {
     }
   }
 
-  /** @returns false when there is nothing to draw. */
+  /** Offers random keys of the database to the pool. @returns false if there are none. */
   #sample(database: Database, policy: EvictionPolicy, samples: number): boolean {
     for (let sample = 0; sample < samples; sample++) {
       const key = database.drawKey(isVolatile(policy));

@@ -27,12 +27,12 @@ export class ExpiryTable {
     return this.#times === null ? 0 : this.#times.size;
   }
 
-  /** Unix ms, or undefined. */
+  /** The key's expiry time in Unix ms, or undefined. */
   get(key: ByteString): number | undefined {
     return this.#times === null ? undefined : this.#times.get(key);
   }
 
-  /** As `get`, a bigint where a number would be rounded. */
+  /** Like `get`, but returns a bigint where a number would be rounded. */
   exact(key: ByteString): bigint | number | undefined {
     return this.#exact?.get(key) ?? this.get(key);
   }
@@ -76,7 +76,7 @@ export class ExpiryTable {
     return dueAtMs === null || dueAtMs > nowMs ? null : (this.#due?.nextName ?? null);
   }
 
-  /** When the expiry cycle next has work here; null if it never has. */
+  /** When the expiry cycle next has work in this table; null if never. */
   get nextCycleAtMs(): number | null {
     return this.nextDueAtMs;
   }
@@ -86,7 +86,7 @@ export class ExpiryTable {
     for (let key = this.firstDueAt(untilMs); key !== null; key = this.firstDueAt(untilMs)) yield key;
   }
 
-  /** Any key of the table, about as likely as the others; null when it is empty. */
+  /** A random key, roughly uniformly chosen; null if there is none. */
   drawKey(random: Random): ByteString | null {
     const due = this.#due;
     if (due === null || this.#times === null) return null;

@@ -8,7 +8,7 @@ import { slotOfKey } from './slot-of-key.js';
 export class HiddenSlots {
   slots: ReadonlySet<number> = new Set();
 
-  /** Redis counts their keys in INFO keyspace, Valkey does not. */
+  /** Whether INFO keyspace counts the hidden keys. Redis does, and Valkey does not. */
   areCounted = false;
 
   get uncounted(): Iterable<number> {

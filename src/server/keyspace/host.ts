@@ -1,4 +1,4 @@
-/** What the keyspace needs of the node around it. */
+/** What the keyspace needs from the node around it. */
 import type { ByteString } from '../resp/byte-string.js';
 import type { Random } from '../time/random.js';
 
@@ -23,12 +23,12 @@ export type NotificationClass =
 /** Why the node itself deletes a key: decides between DEL and UNLINK (lazyfree-lazy-expire, -eviction, -server-del). */
 export type DeletionReason = 'expire' | 'eviction' | 'slot';
 
-/** How a module follows the keys, such as to index them. It is told after the change. */
+/** Lets a module follow key changes, for example to index them. It is called after each change. */
 export interface KeyspaceObserver {
   /** The key was written, loaded or deleted, by a command, expiry, eviction or a slot migration. */
   onKeyChanged(dbIndex: number, key: ByteString): void;
   onKeyRenamed(dbIndex: number, from: ByteString, to: ByteString): void;
-  /** @param dbIndex null: every database. */
+  /** @param dbIndex null for all databases. */
   onFlushed(dbIndex: number | null): void;
 }
 
@@ -38,11 +38,11 @@ export interface KeyspaceHost {
   readonly samplingSeed?: number | null;
   /** Unix ms, constant while the node handles one command or transaction. */
   nowMs(): number;
-  /** See `isRunning` of the clock. */
+  /** Whether this millisecond began while clients were sending commands (`isRunning` of the clock). */
   isClockRunning?(): boolean;
   /** On a replica, reads do not see expired keys, but only the master deletes them. */
   isReplica(): boolean;
-  /** replica-read-only is no: writes of clients delete expired keys. Asked on replicas only. */
+  /** Whether replica-read-only is off, so that client writes delete expired keys. Called on replicas only. */
   isWritableReplica(): boolean;
   /** The current command came from our master, so no key counts as expired. Called on replicas only. */
   isMasterLink(): boolean;
@@ -63,7 +63,7 @@ export interface KeyspaceHost {
    * @param byNode the node changed it: the key expired, or its slot was lost.
    */
   onKeyModified?(dbIndex: number, key: ByteString, byNode: boolean): void;
-  /** A database (null: every database) is about to be flushed, for client tracking. */
+  /** A database (null for all) is about to be flushed, for client tracking. */
   onFlush?(dbIndex: number | null): void;
   /** False if no client is blocked on a key, so FLUSHALL and SWAPDB can skip the per-key callbacks. */
   hasKeyWaiters?(): boolean;

@@ -2,7 +2,7 @@
 import { type StoredValue, typeOfValue } from './values/stored-value.js';
 
 const TYPES = ['string', 'list', 'set', 'zset', 'hash'] as const;
-/** One for empty values, and one for each power of two that fits into 32 bits. */
+/** One bin for empty values, and one for each power of two that fits into 32 bits. */
 const BINS_PER_TYPE = 33;
 
 /** The bin of a key that is new, has been deleted, or has a type that Redis does not count. */

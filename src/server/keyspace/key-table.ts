@@ -17,13 +17,13 @@ const FREE_OUTDATED = 64;
 /** What a database holds under a key. */
 export class KeyEntry {
   #value: StoredValue;
-  /** Stands in for the value until that is first read or replaced. */
+  /** The still encoded value, until the value is first read or replaced. */
   packed: PackedValue | null = null;
   /** The last access time or the LFU counter: see access-times.ts. */
   access: number;
   /** Estimated memory of key and value: see memory-size.ts. */
   bytes = 0;
-  /** Where the key is counted: see key-sizes.ts. */
+  /** The key's bin in the size histogram: see key-sizes.ts. */
   sizeBin = NO_BIN;
 
   constructor(value: StoredValue, access: number) {
@@ -103,12 +103,12 @@ export class KeyTable {
     return this.size === 0 ? [] : this.#slotIndex().keysInSlot(slot, count);
   }
 
-  /** Any key, each as likely as the others; null when there is none. */
+  /** A uniformly random key; null if there is none. */
   randomKey(random: Random): ByteString | null {
     return this.size === 0 ? null : this.#slotIndex().randomKey(random);
   }
 
-  /** Any key, about as likely as the others, at the same cost however many share a slot; null when there is none. */
+  /** A roughly uniform random key, at a cost independent of slot sizes; null if there is none. */
   drawKey(random: Random, hidden: HiddenSlots): ByteString | null {
     const entries = this.#entries;
     if (entries === null || entries.size === 0) return null;
@@ -126,7 +126,7 @@ export class KeyTable {
     return null;
   }
 
-  /** Keys that were hidden can be drawn again. */
+  /** Drops the sampling list, so that formerly hidden keys can be drawn again. */
   onHiddenChanged(): void {
     this.#drawn = null;
   }
@@ -148,7 +148,7 @@ export class KeyTable {
     return this.size === 0 ? { next: null, keys: [] } : this.#slotIndex().scanSlots(from, last, count, order);
   }
 
-  /** Built when it is first asked for, kept up to date from then on. */
+  /** The slot index, built on first use and then kept up to date. */
   #slotIndex(): SlotIndex {
     this.#slots ??= new SlotIndex(this.#entries?.keys() ?? []);
     return this.#slots;

@@ -17,13 +17,13 @@ export class Keyspace implements DatabaseOwner {
   accessPolicy: AccessPolicy = { kind: 'lru', lfuLogFactor: 10, lfuDecayMinutes: 1 };
   /** Set while a command of a session with CLIENT NO-TOUCH runs. */
   noTouch = false;
-  /** Changes since the node started; a command that raised it is replicated. */
+  /** The number of changes since the node started. A command that raises it is replicated. */
   dirty = 0;
   /** INFO keyspace_hits, keyspace_misses, expired_keys. */
   hits = 0;
   misses = 0;
   expired = 0;
-  /** INFO expired_subkeys, in Valkey expired_fields. */
+  /** INFO expired_subkeys (expired_fields in Valkey). */
   expiredFields = 0;
   /** INFO evicted_keys. */
   evicted = 0;
@@ -41,7 +41,7 @@ export class Keyspace implements DatabaseOwner {
     this.databases = Array.from({ length: databaseCount }, (_, index) => new Database(this, index));
   }
 
-  /** The database, which has to exist. */
+  /** The database with this index. Throws if there is none. */
   database(index: number): Database {
     const database = this.databases[index];
     if (database === undefined) throw new Error(`there is no database ${index}`);
@@ -62,13 +62,13 @@ export class Keyspace implements DatabaseOwner {
     return total;
   }
 
-  /** These slots are hidden from now on, and no others. */
+  /** Replaces the set of hidden slots. */
   hide(slots: ReadonlySet<number>): void {
     this.hidden.slots = slots;
     for (const database of this.databases) database.onHiddenChanged();
   }
 
-  /** WATCH. Sessions have `watchedKeyChanged` set when the key changes, and are unwatched by that. */
+  /** WATCH. When the key changes, the session's `watchedKeyChanged` is set and all its keys are unwatched. */
   watch(watcher: Watcher, dbIndex: number, key: ByteString): void {
     this.watches.watch(watcher, dbIndex, key, this.database(dbIndex).isExpired(key));
   }
@@ -77,7 +77,7 @@ export class Keyspace implements DatabaseOwner {
     this.watches.unwatchAll(watcher);
   }
 
-  /** For EXEC: a watched key has expired since WATCH, but has not been deleted yet. */
+  /** For EXEC: whether a watched key has expired since WATCH, but is not deleted yet. */
   hasExpiredWatchedKey(watcher: Watcher): boolean {
     for (const { dbIndex, key, expired } of watcher.watchedKeys) {
       if (!expired && this.database(dbIndex).isExpired(key)) return true;
@@ -184,7 +184,7 @@ export class Keyspace implements DatabaseOwner {
     });
   }
 
-  /** No key expires before this; null when none ever does. */
+  /** When the expiry cycle next has work in any database; null if never. */
   get nextExpiryAtMs(): number | null {
     let earliest: number | null = null;
     for (const { nextExpiryAtMs } of this.databases) {

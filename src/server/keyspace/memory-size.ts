@@ -148,7 +148,7 @@ function streamBytes({ entries, groups }: StreamValue): number {
   return bytes;
 }
 
-/** A header, a directory, and a slot for each element. */
+/** An array's header and directory, plus a slot for each element. */
 export function arrayBytes({ size, textLength }: ArrayValue): number {
   return 144 + 10 * size + textLength;
 }

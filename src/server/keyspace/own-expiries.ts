@@ -4,7 +4,7 @@
  */
 import type { ByteString } from '../resp/byte-string.js';
 
-/** Redis tracks them in a 64-bit mask, one bit per database. */
+/** Redis marks a key's databases in a 64-bit mask, so it tracks only the first 64. */
 const MAX_DATABASES = 64;
 
 export class OwnExpiries {

@@ -30,8 +30,8 @@ export abstract class PackedValue implements ValueMeasures {
   abstract unpack(): StoredValue;
 
   /**
-   * Computes a result from the value, once for each `id`. All callers share it, so none may change it.
-   * It must not depend on the times within the value, which differ from test to test.
+   * Computes a result from the value, once for each `id`. All callers share the result, so none may change
+   * it. The result must not depend on the times within the value, which differ from test to test.
    */
   abstract derive<Result>(id: string, compute: (value: StoredValue) => Result): Result;
 }

@@ -7,7 +7,7 @@ import { slotOfKey } from './slot-of-key.js';
 export function slotOfPattern(pattern: ByteString): number | null {
   const wildcard = pattern.search(/[*?[\\]/);
   const plain = wildcard < 0 ? pattern : pattern.slice(0, wildcard);
-  // A hash tag that is complete before the first wildcard decides.
+  // A complete hash tag before the first wildcard decides the slot.
   const opening = plain.indexOf('{');
   const closing = opening < 0 ? -1 : plain.indexOf('}', opening + 1);
   if (wildcard >= 0 && closing <= opening + 1) return null;

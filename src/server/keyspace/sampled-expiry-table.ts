@@ -15,9 +15,9 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 export class SampledExpiryTable extends ExpiryTable {
   readonly #seed: number;
-  /** The keys that have no tick yet, by their deadlines. */
+  /** Keys not yet assigned to the tick that will find them, by expiry time. */
   readonly #live: ExpiryTable;
-  /** The other keys, by the time of the tick that finds them. */
+  /** Expired keys, by the time of the tick that finds them. */
   readonly #stale: ExpiryTable;
 
   constructor(hidden: HiddenSlots, seed: number) {

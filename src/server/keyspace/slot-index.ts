@@ -27,11 +27,11 @@ export interface SlotPlace {
 
 export interface SlotScan {
   readonly keys: ByteString[];
-  /** Null at the end. */
+  /** Where the scan continues; null at the end. */
   readonly next: SlotPlace | null;
 }
 
-/** How one node walks its keys. */
+/** The order in which one node scans its keys. */
 export interface KeyOrder extends ScanOrder {
   /** All keys are in one hash table. Otherwise the scan goes slot by slot. */
   readonly isOneTable?: boolean;
@@ -41,16 +41,16 @@ type SlotKeys = Set<ByteString>;
 
 interface Page {
   readonly slots: (SlotKeys | undefined)[];
-  /** Keys in all its slots. */
+  /** The number of keys in the page. */
   size: number;
 }
 
 export class SlotIndex {
   readonly #pages = new Array<Page | undefined>(PAGE_COUNT).fill(undefined);
   #size = 0;
-  /** The scans of large slots. */
+  /** The scans in progress in large slots, by slot. */
   #slotScans: Map<number, OpenScans> | null = null;
-  /** The keys of all slots, from the first scan that treats them as one table. */
+  /** The keys of all slots, built by the first scan that treats them as one table. */
   #oneTable: { readonly keys: Set<ByteString>; readonly scans: OpenScans } | null = null;
 
   constructor(keys: Iterable<ByteString>) {
@@ -99,7 +99,7 @@ export class SlotIndex {
     return keys;
   }
 
-  /** Any key, each as likely as the others; null when there is none. */
+  /** A uniformly random key; null if there is none. */
   randomKey(random: Random): ByteString | null {
     if (this.#size === 0) return null;
     let rank = random.below(this.#size);
@@ -149,11 +149,11 @@ export class SlotIndex {
     let { position } = from;
     for (let slot = this.#occupiedFrom(from.slot); slot <= last; slot = this.#occupiedFrom(slot + 1)) {
       if (skipped?.has(slot)) continue;
-      // The cursor's slot has become empty.
+      // The cursor's position applies only to its own slot, which may have become empty.
       if (slot !== from.slot) position = 0;
       if (found.length >= count) return { next: { slot, position }, keys: found };
       const keys = this.#keysOf(slot) as SlotKeys;
-      // The common order lists a slot that fits into the page in insertion order.
+      // With COMMON_ORDER, a slot that fits into this SCAN step is listed in insertion order.
       const needsSorting = order !== COMMON_ORDER && keys.size > 1;
       if (position === 0 && keys.size <= count - found.length && !needsSorting) {
         for (const key of keys) found.push(key);
@@ -188,7 +188,7 @@ export class SlotIndex {
     return this.#pages[slot >> PAGE_BITS]?.slots[slot & PAGE_MASK];
   }
 
-  /** The first slot from there on that has a key; SLOT_COUNT when there is none. */
+  /** The first slot from `slot` on that has a key; SLOT_COUNT if there is none. */
   #occupiedFrom(slot: number): number {
     while (slot < SLOT_COUNT) {
       const page = this.#pages[slot >> PAGE_BITS];

@@ -26,7 +26,7 @@ export class KeyspaceSlotKeys {
     const slots = new Set<number>();
     for (const database of this.#keyspace.databases) {
       for (let slot = first; slot <= last; slot++) {
-        // A scan for no keys stops at the first slot that has some.
+        // A scan with a count of 0 stops at the first slot that has keys.
         const { next } = database.scanSlots({ slot, position: 0 }, last, 0);
         if (next === null) break;
         slot = next.slot;
@@ -43,7 +43,7 @@ export class KeyspaceSlotKeys {
       this.#keyspace.hide(slots);
   }
 
-  /** delKeysInSlot in cluster.c. */
+  /** Deletes the keys of a slot (delKeysInSlot in cluster.c). */
   deleteKeysInSlot(slot: number): number {
     const { databases, host } = this.#keyspace;
     let deleted = 0;

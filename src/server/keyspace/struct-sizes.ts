@@ -8,7 +8,7 @@ export const LIST_BYTES = 40;
 export const LIST_NODE_BYTES = 32;
 /** zset, zskiplist, and the header node with all its levels. */
 export const SKIPLIST_BYTES = 16 + 32 + 640;
-/** An average, since the number of levels is random. */
+/** The average size of a skiplist node, whose number of levels is random. */
 export const SKIPLIST_NODE_BYTES = 53;
 export const STREAM_BYTES = 80;
 /** The preallocation of a stream's last node. */

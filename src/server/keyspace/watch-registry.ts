@@ -3,7 +3,7 @@ import type { ByteString } from '../resp/byte-string.js';
 
 /** The part of a session that WATCH works on. */
 export interface Watcher {
-  /** A watched key changed: EXEC answers null. */
+  /** Whether a watched key has changed, so that EXEC replies null. */
   watchedKeyChanged: boolean;
   readonly watchedKeys: Set<WatchedKey>;
 }
@@ -11,13 +11,13 @@ export interface Watcher {
 export interface WatchedKey {
   readonly dbIndex: number;
   readonly key: ByteString;
-  /** The key had expired already when it was watched: its deletion is no change. */
+  /** Whether the key had already expired at WATCH. Its deletion then counts as no change. */
   expired: boolean;
 }
 
 /** What the registry asks a database about a key. */
 export interface WatchedData {
-  /** The key is there, expired or not. */
+  /** Whether the key is stored, even if it has expired. */
   isStored(key: ByteString): boolean;
   isExpired(key: ByteString): boolean;
 }
@@ -53,7 +53,7 @@ export class WatchRegistry {
     watcher.watchedKeys.clear();
   }
 
-  /** The key was changed or deleted. */
+  /** Notifies the watchers of a key that was changed or deleted. */
   touch(dbIndex: number, key: ByteString, data: WatchedData): void {
     const watchers = this.#databases.get(dbIndex)?.get(key);
     if (watchers === undefined) return;
@@ -69,7 +69,7 @@ export class WatchRegistry {
     }
   }
 
-  /** A whole database is emptied, or replaced by another one (SWAPDB, full resync); to be called before that happens. */
+  /** Call before a whole database is emptied or replaced (SWAPDB, full resync). */
   touchAll(dbIndex: number, emptied: WatchedData, replacedWith: WatchedData | null): void {
     const changed = new Set<Watcher>();
     for (const [key, watchers] of this.#databases.get(dbIndex) ?? []) {

@@ -12,7 +12,7 @@ export class ArrayValue {
   /** The index that ARINSERT writes next. */
   cursor = 0n;
   readonly #values = new Map<string, ByteString>();
-  /** The indexes in order: by their nearest double, and where that is the same, by their padded digits. */
+  /** The indexes, sorted by their nearest double, with ties broken by their zero-padded digits. */
   readonly #order = new RankedTree();
   #textLength = 0;
 
@@ -67,7 +67,7 @@ export class ArrayValue {
     }
   }
 
-  /** The positions before the cursor, newest first and wrapping around as in a ring; null for an empty one. */
+  /** The values before the cursor, newest first, wrapping around as in a ring; null for an empty position. */
   *newest(count: number): Generator<ByteString | null> {
     const { end } = this;
     let index = this.cursor;

@@ -19,12 +19,13 @@ export type HashEncoding = 'listpack' | 'listpackex' | 'hashtable';
 
 export class HashValue {
   readonly type = 'hash';
-  // In order of insertion, except in a listpackex. commands/table-order.ts has the order in which a hash table is read.
+  // The fields in insertion order, except in a listpackex. See commands/table-order.ts for the order in which a hash table is
+  // read.
   #fields: Map<ByteString, ByteString>;
   #encoding: HashEncoding;
   /** Total length of all fields and values. */
   #textLength = 0;
-  /** Unix ms at which fields expire; null while none ever did. */
+  /** The fields' expiry times in Unix ms; null until a field gets a TTL. */
   #expiries: ExpiryTable | null = null;
   /** Created by the first HSCAN of a large hash. */
   #scans: OpenScans | null = null;
@@ -52,12 +53,12 @@ export class HashValue {
     return this.#textLength;
   }
 
-  /** Fields with a time to live. */
+  /** The number of fields with a TTL. */
   get expiringCount(): number {
     return this.#expiries === null ? 0 : this.#expiries.size;
   }
 
-  /** Unix ms: when the next field expires; null when none does. */
+  /** When the next field expires, in Unix ms; null if no field has a TTL. */
   get nextExpiryAtMs(): number | null {
     return this.#expiries === null ? null : this.#expiries.nextDueAtMs;
   }
@@ -70,7 +71,7 @@ export class HashValue {
     return this.#fields.has(field);
   }
 
-  /** Unix ms, a bigint where a number would be rounded; null: the field does not expire, or is not there. */
+  /** The field's expiry in Unix ms, as a bigint if a number would round it; null if it has none. */
   expiryOf(field: ByteString): bigint | number | null {
     return this.#expiries?.exact(field) ?? null;
   }
@@ -107,7 +108,7 @@ export class HashValue {
     if (this.#encoding === 'listpack') this.#encoding = expiringEncoding;
   }
 
-  /** The field has to be there. @param atMs Unix ms. */
+  /** Sets the expiry of an existing field. @param atMs Unix ms. */
   setExpiry(field: ByteString, atMs: bigint | number, limits: HashLimits): void {
     this.prepareExpiry(limits);
     this.loadExpiry(field, atMs);
@@ -121,7 +122,7 @@ export class HashValue {
     this.#expiries.set(field, atMs);
   }
 
-  /** @returns false when the field did not expire. */
+  /** @returns false if the field had no TTL. */
   removeExpiry(field: ByteString): boolean {
     if (this.#expiries === null || !this.#expiries.delete(field)) return false;
     this.#unexpired = null;
@@ -217,7 +218,7 @@ export class HashValue {
     return atMs !== undefined && atMs <= nowMs;
   }
 
-  /** Moves a field of a listpackex before those that expire at the same time or later, or never; without a time it goes to the end. */
+  /** Repositions a listpackex field: before all fields that expire no earlier, or at the end if it has no TTL. */
   #place(field: ByteString, atMs: number): void {
     const value = this.#fields.get(field) as ByteString;
     this.#numbered = null;

@@ -13,7 +13,7 @@ export interface ListLimits {
   readonly compressDepth: number;
   /** Small lists are bare listpacks, as since Redis 7.2; before, every list is a quicklist. */
   readonly hasListpacks: boolean;
-  /** See QuickListOptions. Default false. */
+  /** See `mergesAfterSet` in QuickListOptions. Default: false. */
   readonly mergesAfterSet?: boolean;
   /** Elements of this size are stored in plain nodes, not in a listpack. 0 means those larger than a node. */
   readonly packedThreshold: number;
@@ -23,7 +23,7 @@ export type ListEncoding = 'listpack' | 'quicklist';
 
 export type ListEnd = 'left' | 'right';
 
-/** Redis holds the directive in 16 bits, and knows no sizes beyond -5. */
+/** Redis stores list-max-listpack-size in 16 bits, and knows no values below -5. */
 const GREATEST_FILL = 32_767;
 const SMALLEST_FILL = -5;
 const GREATEST_COMPRESS_DEPTH = 65_535;
@@ -72,12 +72,12 @@ export class ListValue {
     return this.#list.nodeCount;
   }
 
-  /** The listpack bytes of its elements, without the listpack headers. */
+  /** The size of the elements in listpack format, without the listpack headers. */
   get elementBytes(): number {
     return this.#list.elementBytes;
   }
 
-  /** The limit its nodes are filled to; null for a listpack. */
+  /** The size limit of the quicklist's nodes; null for a listpack. */
   get fill(): number | null {
     return this.#list.fill;
   }
@@ -109,12 +109,12 @@ export class ListValue {
     else this.#list.pushTail(element);
   }
 
-  /** Must not be empty. */
+  /** Removes an element. The list must not be empty. */
   pop(end: ListEnd): ByteString {
     return end === 'left' ? this.#list.popHead() : this.#list.popTail();
   }
 
-  /** Takes `count` elements, no more than there are, in the order in which pop would give them. */
+  /** Pops `count` elements, in pop order. `count` must not exceed the size. */
   popMany(end: ListEnd, count: number): ByteString[] {
     const start = end === 'left' ? 0 : this.size - count;
     const elements = this.#list.slice(start, count);
@@ -150,7 +150,7 @@ export class ListValue {
     return this.#list.insertBeside(pivot, element, after);
   }
 
-  /** Calls for each element until `visit` returns false. */
+  /** Calls `visit` for each element until it returns false. */
   scan(fromTail: boolean, visit: (element: ByteString) => boolean): void {
     this.#list.scan(fromTail, visit);
   }
@@ -177,7 +177,7 @@ export class ListValue {
     this.#tryListpack(limits, 2);
   }
 
-  /** To be called when a list has been loaded: one that fits is a listpack. */
+  /** Call after loading: converts a quicklist that fits into one listpack. */
   afterLoading(limits: ListLimits): void {
     this.#tryListpack(limits, 1);
   }

@@ -3,16 +3,16 @@ import type { ByteString } from '../../resp/byte-string.js';
 
 /** Reads the fields of a value from RDB data. Each method throws RdbFormatError if the next field is of another kind. */
 export interface ModuleReader {
-  /** Unsigned; beyond 2^53 the nearest number. */
+  /** Reads an unsigned integer, rounded beyond 2^53. */
   number(): number;
   number64(): bigint;
-  /** An unsigned number of fields that follow. Refused if the data is too short for them. */
+  /** Reads a count of following fields. Throws if the data is too short for them. */
   count(): number;
   signed(): bigint;
   float(): number;
   double(): number;
   string(): ByteString;
-  /** May be a view on the input: copy it to keep it. */
+  /** The result may be a view of the input, so copy it to keep it. */
   bytes(): Uint8Array;
 }
 
@@ -27,13 +27,13 @@ export interface ModuleWriter {
 }
 
 export interface ModuleType {
-  /** Nine characters, as TYPE replies: `ReJSON-RL`. */
+  /** The nine-character name that TYPE replies, such as `ReJSON-RL`. */
   readonly name: string;
-  /** The version that is written, from 0 to 1023. */
+  /** The encoding version written to RDB data, from 0 to 1023. */
   readonly encodingVersion: number;
-  /** Whether COPY accepts its keys. */
+  /** Whether COPY accepts keys of this type. */
   readonly allowsCopy: boolean;
-  /** Reads the fields, without the module id and the end mark. Null: an empty value. Throws RdbFormatError. */
+  /** Reads the fields, without the module id and the end mark. Returns null for an empty value. Throws RdbFormatError. */
   read(fields: ModuleReader, encodingVersion: number): ModuleValue | null;
 }
 
@@ -57,6 +57,6 @@ export abstract class ModuleValue {
   /** Called after RENAME, for a value that other keys of its database refer to. */
   onRenamed?(from: ByteString, to: ByteString, valueAt: (key: ByteString) => unknown): void;
 
-  /** For DEBUG DIGEST: the elements in any order, each as its parts. Without it, the written fields are hashed. */
+  /** For DEBUG DIGEST: the elements in any order, each as a list of parts. If absent, the output of write() is hashed. */
   digestElements?(): Iterable<readonly (ByteString | Uint8Array)[]>;
 }

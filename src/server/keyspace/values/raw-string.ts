@@ -19,7 +19,7 @@ export class RawString {
   #text: ByteString | null;
   /** The terminator byte after the end, which is 0 in Redis except in some corrupt HyperLogLogs. */
   #byteBehind = 0;
-  /** A LongBytes shares the buffer, so it is copied before a write. */
+  /** Whether a LongBytes shares the buffer, which must then be copied before a write. */
   #isShared = false;
 
   /** @param length the length that the value is about to grow to, so that the text is copied only once. */
@@ -40,7 +40,7 @@ export class RawString {
     return raw;
   }
 
-  /** Bytes, not counting the room to grow. */
+  /** The length in bytes, without spare capacity. */
   get length(): number {
     return this.#length;
   }
@@ -55,7 +55,7 @@ export class RawString {
     return typeof bulk === 'string' ? new RawString(bulk) : RawString.of(bulk);
   }
 
-  /** As `toString`, of any length. */
+  /** Like `toString`, but also for values too long for a JavaScript string. */
   toBulk(): Bulk {
     return this.#length > LONGEST_STRING ? this.slice(0, this.#length) : this.toString();
   }
@@ -115,7 +115,7 @@ export class RawString {
     return this.#byteBehind;
   }
 
-  /** Takes ownership of these bytes, which may be its own after a change in place. */
+  /** Takes ownership of these bytes, which may be the current buffer, changed in place. */
   setBytes(bytes: Uint8Array, byteBehind = 0): void {
     this.#byteBehind = byteBehind;
     this.#bytes = asBuffer(bytes);

@@ -63,7 +63,7 @@ export class SetValue {
     return this.#members instanceof IndexedSet ? 'hashtable' : 'listpack';
   }
 
-  /** Length of all members together; 0 of an intset. */
+  /** The total length of all members; 0 for an intset. */
   get textLength(): number {
     return this.#textLength;
   }
@@ -77,7 +77,7 @@ export class SetValue {
     return this.#members.has(member);
   }
 
-  /** @returns true when the set did not have it. */
+  /** @returns true if the member is new. */
   add(member: ByteString, limits: SetLimits): boolean {
     const members = this.#members;
     if (members instanceof IndexedSet) {
@@ -99,7 +99,7 @@ export class SetValue {
     return true;
   }
 
-  /** @returns false when it was not there. */
+  /** @returns false if it was not a member. */
   delete(member: ByteString): boolean {
     if (!this.#members.delete(member)) return false;
     if (this.#textLength !== 0) this.#textLength -= member.length;
@@ -114,7 +114,7 @@ export class SetValue {
     if (count > most) this.convertToHashtable();
   }
 
-  /** A set of integers only becomes an intset again when it is small enough. */
+  /** Converts the set to an intset if it is small enough. All members must be integers. */
   tryIntset(limits: SetLimits): void {
     if (this.#members instanceof IntSet || this.size > intsetLimit(limits)) return;
     const members = new IntSet();
@@ -131,7 +131,7 @@ export class SetValue {
     return members;
   }
 
-  /** In the order of the encoding; valid until the next change. */
+  /** The members in the encoding's order; valid until the next change. */
   members(): Iterable<ByteString> {
     return this.#members instanceof Set ? this.#members : this.#members.members();
   }

@@ -7,7 +7,7 @@ import { COMMON_ORDER, OpenScans } from '../../structures/scan-index.js';
 export interface SortedSetLimits {
   readonly maxListpackEntries: number;
   readonly maxListpackValue: number;
-  /** The ziplist of Redis 6.2 does. A listpack holds whole numbers as integers, which have no negative zero. */
+  /** Whether a score of -0 is kept, as in Redis 6.2's ziplist. A listpack stores it as the integer 0. */
   readonly keepsNegativeZero?: boolean;
 }
 
@@ -47,7 +47,7 @@ export class SortedSetValue {
     return this.#byMember.has(member);
   }
 
-  /** Stores a member that is new, or a score that differs. Limits decide the encoding before a new member goes in. */
+  /** Adds a member or changes its score. Converts to a skiplist first if a new member exceeds the limits. */
   set(member: ByteString, score: number, limits: SortedSetLimits): void {
     const previous = this.#byMember.get(member);
     if (previous === undefined) {
@@ -63,7 +63,7 @@ export class SortedSetValue {
     this.#put(member, score, limits.keepsNegativeZero);
   }
 
-  /** As `set` for a new member, whatever the encoding is. */
+  /** Adds a new member without checking the encoding's limits. */
   add(member: ByteString, score: number, keepsNegativeZero = false): void {
     this.#scans?.add(member);
     this.#textLength += member.length;
@@ -79,13 +79,13 @@ export class SortedSetValue {
     return true;
   }
 
-  /** 0 for the lowest score; undefined when there is no such member. */
+  /** The member's rank, 0 for the lowest score; undefined if it is absent. */
   rank(member: ByteString): number | undefined {
     const entry = this.#byMember.get(member);
     return entry === undefined ? undefined : this.#byScore.rankOf(entry.score, member);
   }
 
-  /** How many entries come before the first one that passes; the test must be false up to there and true from there on. */
+  /** The rank of the first entry that passes. The test must fail for all earlier entries and pass for all later ones. */
   rankOfFirst(passes: EntryTest): number {
     return this.#byScore.rankOfFirst(passes);
   }
@@ -100,24 +100,24 @@ export class SortedSetValue {
     return this.#byScore.slice(start, end);
   }
 
-  /** Removes the entries from rank `start` up to, not including, `end`, and gives them. */
+  /** Removes the entries from rank `start` up to, not including, `end`, and returns them. */
   removeRange(start: number, end: number): RankedEntry[] {
     const entries = this.slice(start, end);
     for (const { member } of entries) this.delete(member);
     return entries;
   }
 
-  /** By score. The set must not change meanwhile. */
+  /** The entries in score order. The set must not change meanwhile. */
   entries(): IterableIterator<RankedEntry> {
     return this.#byScore.entries();
   }
 
-  /** Only `convertToListpackIfSmall` converts it back. */
+  /** Only `convertToListpackIfSmall` converts the set back to a listpack. */
   convertToSkiplist(): void {
     this.#encoding = 'skiplist';
   }
 
-  /** To be called when a set has been made or loaded as a whole (zsetConvertToListpackIfNeeded). */
+  /** Call after a sorted set is built or loaded as a whole (zsetConvertToListpackIfNeeded). */
   convertToListpackIfSmall({
     maxListpackEntries,
     maxListpackValue,

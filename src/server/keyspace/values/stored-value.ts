@@ -1,4 +1,4 @@
-/** What a key may hold. A new type of Redis itself is a member of this union; one of a module is a ModuleValue. */
+/** What a key may hold. A new built-in type joins this union; a module's type extends ModuleValue. */
 
 import type { ArrayValue } from './array-value.js';
 import type { HashValue } from './hash-value.js';
@@ -25,7 +25,7 @@ export function typeOfValue(value: StoredValue): ValueType {
   return typeof value === 'string' ? 'string' : value.type;
 }
 
-/** As the TYPE command replies. */
+/** The type's name, as TYPE replies. */
 export function typeNameOf(value: StoredValue): string {
   return isModuleValue(value) ? value.moduleType.name : typeOfValue(value);
 }
@@ -38,7 +38,7 @@ export function isStringValue(value: StoredValue): value is StringValue {
   return typeof value === 'string' || value.type === 'string';
 }
 
-/** As OBJECT ENCODING names it. */
+/** The encoding's name, as OBJECT ENCODING replies. */
 export function encodingOfValue(value: StoredValue): string {
   return isStringValue(value) ? stringEncodingOf(value) : value.encoding;
 }

@@ -6,13 +6,13 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { millisecondsOf, type StreamId } from '../../structures/stream-id.js';
 
 export class StreamProducers {
-  /** How long an id is kept, and how many are kept per producer. */
+  /** How many seconds an idempotent id is kept, and how many ids per producer. */
   durationS = 100;
   maxSize = 100;
   /** Lifetime counters of ids added and of duplicates detected. */
   added = 0;
   duplicates = 0;
-  /** By producer, then by idempotent id, oldest first. */
+  /** The entry IDs by producer, then by idempotent id, oldest first. */
   readonly #entries = new Map<ByteString, Map<ByteString, StreamId>>();
 
   get producerCount(): number {
@@ -47,7 +47,7 @@ export class StreamProducers {
     else entries.set(name, id);
   }
 
-  /** Forgets what is older than `durationS`. */
+  /** Forgets the ids that are older than `durationS`. */
   forgetOld(nowMs: number): void {
     const before = BigInt(Math.max(0, nowMs - this.durationS * 1000));
     for (const [producer, entries] of this.#entries) {

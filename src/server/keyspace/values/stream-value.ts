@@ -1,4 +1,7 @@
-/** A stream: entries by ID, what was ever added and deleted, and its consumer groups. https://redis.io/docs/latest/develop/data-types/streams/ */
+/**
+ * A stream: entries by ID, counters of additions and deletions, and its consumer groups.
+ * https://redis.io/docs/latest/develop/data-types/streams/
+ */
 
 import type { ByteString } from '../../resp/byte-string.js';
 import { StreamEntries, type StreamLimits, type TrimTarget } from '../../structures/stream-entries.js';
@@ -11,9 +14,9 @@ import { StreamProducers } from './stream-producers.js';
 export interface StreamCounting {
   /** Deletions since the last read invalidate the counter, not only those ahead of the group. */
   readonly looksBack: boolean;
-  /** A group positioned before the first entry recomputes its counter. */
+  /** A group positioned before the first entry recomputes its entries-read counter. */
   readonly startsAtFirst: boolean;
-  /** Deletions count even if all remaining entries are newer. */
+  /** Deleted entries affect entries-read and lag even if all remaining entries are newer. */
   readonly remembersDeleted: boolean;
   /** If the whole stream is unread, the lag is its length. */
   readonly goesByLength: boolean;
@@ -35,11 +38,11 @@ export type ReferencePolicy = 'keepref' | 'delref' | 'acked';
 /** The metadata of a stream. */
 export interface StreamCounters {
   lastId: StreamId;
-  /** Of the first entry that is there; 0-0 when there is none. */
+  /** The ID of the first remaining entry; 0-0 if there is none. */
   firstId: StreamId;
-  /** The greatest ID that XDEL deleted; 0-0 = none. */
+  /** The greatest ID that XDEL deleted; 0-0 if none. */
   maxDeletedId: StreamId;
-  /** Unsigned 64 bits. */
+  /** How many entries were ever added (unsigned 64 bits). */
   entriesAdded: bigint;
 }
 
@@ -96,7 +99,7 @@ export class StreamValue implements StreamCounters {
     return deleted;
   }
 
-  /** A group has yet to read or to acknowledge the ID. */
+  /** Whether some group has yet to read or acknowledge the ID. */
   isReferenced(id: StreamId): boolean {
     for (const group of this.groups.values()) if (id > group.lastId || group.pending.has(id)) return true;
     return false;
@@ -145,7 +148,7 @@ export class StreamValue implements StreamCounters {
     return MAX_STREAM_ID;
   }
 
-  /** An entry from that ID on was deleted by XDEL, as far as is known (streamRangeHasTombstones). */
+  /** Whether XDEL may have deleted an entry at or after `start` (streamRangeHasTombstones). */
   hasDeletedFrom(start: StreamId, counting: StreamCounting): boolean {
     if (this.length === 0 || this.maxDeletedId === MIN_STREAM_ID) return false;
     return (counting.remembersDeleted || this.firstId <= this.maxDeletedId) && start <= this.maxDeletedId;
@@ -187,7 +190,7 @@ export class StreamValue implements StreamCounters {
     group.lastId = id;
   }
 
-  /** Null if the group exists. */
+  /** Creates a group. Returns null if the name is taken. */
   addGroup(name: ByteString, lastId: StreamId, entriesRead: bigint): ConsumerGroup | null {
     if (this.groups.has(name)) return null;
     const group = new ConsumerGroup(name, lastId, entriesRead);
@@ -195,7 +198,7 @@ export class StreamValue implements StreamCounters {
     return group;
   }
 
-  /** In the order of their names, as Redis keeps them. */
+  /** The groups sorted by name, as Redis keeps them. */
   sortedGroups(): ConsumerGroup[] {
     return sortedByName(this.groups.values());
   }

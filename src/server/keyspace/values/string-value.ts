@@ -54,7 +54,7 @@ export function stringEncodingOf(value: StringValue): StringEncoding {
   return typeof value === 'string' ? naturalEncodingOf(value) : value.encoding;
 }
 
-/** The value stored as text by a command that never makes an integer of it (INCRBYFLOAT). */
+/** Stores text without the int encoding, even if it is an integer (INCRBYFLOAT). */
 export function textValue(text: ByteString): StringValue {
   return isEncodedAsInteger(text) ? new BoxedString(text, 'embstr') : text;
 }
