@@ -1,4 +1,4 @@
-// Numbers as C's library reads them where Redis does not use its own strict parser: strtoll, and sizes with units (memtoull in util.c).
+// Parses numbers as Redis does where it does not use its strict parser: strtoll, and sizes with units (memtoull in util.c).
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
 import { since } from '../releases/since.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
@@ -22,7 +22,7 @@ const UNITS: Readonly<Record<string, bigint>> = {
   gb: 1024n ** 3n,
 };
 
-/** strtoll in base 10 with nothing after the number; no digits at all are 0, an overflow is clamped. Null: trailing text. */
+/** strtoll in base 10. An empty string is 0, and an overflow is clamped. Returns null if other text follows. */
 export function strtoll(text: ByteString): bigint | null {
   const match = DECIMAL.exec(asCString(text));
   if (match === null) return null;
@@ -33,7 +33,7 @@ export function strtoll(text: ByteString): bigint | null {
   return value > MAX_INT64 ? MAX_INT64 : value < MIN_INT64 ? MIN_INT64 : value;
 }
 
-/** strtoll in base 8; null also for an overflow. */
+/** strtoll in base 8. Returns null for trailing text or an overflow. */
 export function parseOctal(text: ByteString): bigint | null {
   const match = OCTAL.exec(asCString(text));
   if (match === null) return null;
@@ -45,7 +45,7 @@ export function parseOctal(text: ByteString): bigint | null {
 
 const refusesOverflow = since({ valkey: '9.1.0' });
 
-/** A size as `100`, `64kb`, `1G`; wraps around at 2^64 as the multiplication in C does, and "" is 0. Null: no size. */
+/** Parses a size such as `100`, `64kb` or `1G`; null if invalid. It wraps at 2^64 as in C, and "" is 0. */
 export function parseMemory(text: ByteString, version: RedisVersion = DEFAULT_VERSION): bigint | null {
   const match = SIZE.exec(asCString(text));
   if (match === null) return null;

@@ -1,19 +1,19 @@
-// A configuration that a node refuses to start with.
+// The error for a configuration that a node refuses to start with.
 
 import { redactDirective, redactText } from '../../base/secrets.js';
 import { type RedisVersion, releaseOf } from '../releases/releases.js';
 import { namedValkey } from '../releases/since.js';
 
-/** In UTF-8. Editors do not show it. */
+/** The UTF-8 byte order mark, which editors do not show. */
 const BYTE_ORDER_MARK = '\xef\xbb\xbf';
 
 export class ConfigError extends Error {
   readonly code = 'BAD_CONFIG';
-  /** As Redis words it. */
+  /** The reason, in Redis's words. */
   readonly reason: string;
-  /** Where in the file, from 1; null when no single line is at fault or the directives came from no file. */
+  /** The line number, from 1; null if no single line is at fault or there is no file. */
   readonly line: number | null;
-  /** The line itself, up to its first secret. */
+  /** The faulty line, cut before its first secret. */
   readonly lineText: string | null;
   /** A line for the end of a failed start's message, with the options that would load the configuration. */
   remedy = '';

@@ -10,16 +10,16 @@ import { SIGNATURE } from './rewrite.js';
 
 /** One directive with its arguments. */
 export interface ConfigLine {
-  /** Lower case. */
+  /** The directive's name, in lower case. */
   readonly name: ByteString;
   readonly args: readonly ByteString[];
-  /** From 1; null when it came from no file. */
+  /** The line number, from 1; null if there is no file. */
   readonly number: number | null;
-  /** As written, trimmed. */
+  /** The line as written, trimmed. */
   readonly text: ByteString;
 }
 
-/** @param include gives the texts of the files that an `include` asks for (its argument may be a glob pattern). */
+/** @param include returns the texts of the files that an `include` names, possibly by a glob pattern. */
 export function parseConfigFile(
   text: ByteString,
   include: (pattern: ByteString) => readonly ByteString[] = cannotInclude,
@@ -57,7 +57,7 @@ export interface CommandLine {
   /** Path of the configuration file, or null. */
   readonly file: string | null;
   readonly readsStdin: boolean;
-  /** What `--directive value` asks for, as text to be appended to the file's. */
+  /** The `--directive value` options, as text to append to the file. */
   readonly options: ByteString;
 }
 
@@ -68,7 +68,7 @@ export function parseCommandLine(argv: readonly string[]): CommandLine {
   const last = argv.length - 1;
   let readsStdin = false;
   let options = '';
-  // An option name must not follow an option name: the second is then the argument of the first, as in --requirepass --x.
+  // An option name directly after another is the first one's argument, as in --requirepass --x.
   let optionMayStart = true;
   for (let index = first; index <= last; index++) {
     const arg = toByteString(argv[index]!);
@@ -80,7 +80,7 @@ export function parseCommandLine(argv: readonly string[]): CommandLine {
       const hasArguments = splitArguments(arg)?.length !== 1;
       const nextIsOption = next?.startsWith('--') === true;
       const lower = arg.toLowerCase();
-      // Scripts that build the command line from an empty list say --save with nothing after it.
+      // A --save without arguments means `save ""`. Scripts produce it from an empty list.
       if (!hasArguments && lower === '--save' && (nextIsOption || next === undefined)) options += '""';
       optionMayStart = hasArguments || (nextIsOption && (lower === '--save' || lower === '--sentinel'));
     } else {
@@ -97,10 +97,10 @@ export function parseCommandLine(argv: readonly string[]): CommandLine {
  */
 export type ConfigValue = string | number | boolean | readonly (string | number)[];
 
-/** There may be several of these lines, and each has several arguments. */
+/** Directives that may have several lines, each with several arguments. */
 const REPEATED = new Set(['user', 'rename-command', 'sentinel']);
 
-/** Directives given as an object, in the form of lines. */
+/** Converts an object of directives to configuration lines. */
 export function linesOf(directives: Readonly<Record<string, ConfigValue | undefined>>): ConfigLine[] {
   const lines: ConfigLine[] = [];
   for (const [name, value] of Object.entries(directives)) {
@@ -117,7 +117,7 @@ function lineOf(name: string, args: readonly ByteString[]): ConfigLine {
   return { name: toLowerAscii(name), args, number: null, text };
 }
 
-/** Neither a user nor a command has a space in its name: what begins with one is a line. */
+/** If the first string has a space, each string is a whole line, since user and command names have none. */
 function repeatedLines(name: string, given: readonly ByteString[]): readonly (readonly ByteString[])[] {
   if (given[0]?.includes(' ') !== true) return [given];
   return given.map((line) => {

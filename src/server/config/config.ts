@@ -30,7 +30,7 @@ export type { ConfigValues, DirectiveName } from './directives.js';
 /** Directives by name, or the lines of a file. */
 export type ConfigInput = Readonly<Record<string, ConfigValue | undefined>> | readonly ConfigLine[];
 
-/** Who asks for CONFIG SET. */
+/** The circumstances of a CONFIG SET. */
 export interface ConfigOrigin {
   /** The node is loading its dataset. */
   readonly isLoading?: boolean;
@@ -39,8 +39,8 @@ export interface ConfigOrigin {
 }
 
 /**
- * Called after directives changed, with their names. One that cannot follow (a port is busy) gives the reason:
- * then everything is set back, and it is called again.
+ * Called with the names of changed directives. A listener that cannot apply them (a port is busy) returns the reason. The old
+ * values are then restored, and the listeners are called again.
  */
 export type ConfigListener = (names: ReadonlySet<DirectiveName>) => RefusedChange | undefined;
 
@@ -48,11 +48,11 @@ export interface RefusedChange extends Refused {
   readonly name: DirectiveName;
 }
 
-/** What a file has besides values. */
+/** The lines of a configuration file that set no directive's value. */
 export interface FileOnlyLines {
   readonly users: readonly ConfigLine[];
   readonly modules: readonly ConfigLine[];
-  /** Two arguments each: the name, and the new name or '' for none. */
+  /** The `rename-command` lines. Their arguments are the old name, and the new one or '' to disable. */
   readonly renamedCommands: readonly ConfigLine[];
   /** The `sentinel` lines, which only a Sentinel accepts. */
   readonly sentinel: readonly ConfigLine[];
@@ -69,21 +69,21 @@ const IGNORED = new Map<string, ReleaseTrait>([
   ['dynamic-hz', since({ valkey: '8.1' })],
   ['events-per-io-thread', since({ valkey: '9.1' })],
   ['sanitize-dump-payload', since({ valkey: '9.1' })],
-  // This one is not retired: a security patch has added it to Debian's Redis 7.0.
+  // Not retired: a security patch added this directive to Debian's Redis 7.0.
   ['lua-enable-deprecated-api', allOf(since('7.0'), until('7.2'))],
 ]);
 
-/** What every node of a release begins with: the prototype of its values, so that a node holds only what differs. */
+/** A release's defaults. They are the prototype of each node's values, so a node stores only what differs. */
 interface Defaults {
   readonly values: MutableValues;
   readonly texts: ReadonlyMap<DirectiveName, ByteString>;
-  /** Filled by the first rewrite. A Sentinel rewrites its file at every step of a failover. */
+  /** Caches the defaults' CONFIG REWRITE lines, because a Sentinel rewrites its file at every step of a failover. */
   readonly rewritten: Map<string, RewrittenDirective>;
 }
 
 const defaultsByEntries = new Map<ReadonlyMap<string, DirectiveEntry>, Defaults>();
 
-/** Those of the known directives, and of those that only other releases know. */
+/** The defaults of all directives, including those that only other releases know. */
 function defaultsOf(version: RedisVersion, entries: ReadonlyMap<string, DirectiveEntry>): Defaults {
   let defaults = defaultsByEntries.get(entries);
   if (defaults === undefined) {
@@ -100,7 +100,7 @@ function defaultsOf(version: RedisVersion, entries: ReadonlyMap<string, Directiv
   return defaults;
 }
 
-/** In a cluster, `databases` is 1 by itself; Valkey 9 has cluster-databases for that. */
+/** Whether cluster mode sets `databases` to 1. Valkey 9 has cluster-databases instead. */
 const TELLS_ONE_DATABASE = allOf(since('7.2'), until({ valkey: '9.0' }));
 
 const SENTINEL_DEFAULTS = { port: 26_379, 'protected-mode': false };
@@ -109,25 +109,25 @@ const sortsNames = since({ valkey: '9.1.0' });
 
 export class Config {
   readonly version: RedisVersion;
-  /** Always current; plain property reads, made for hot paths. */
+  /** The current values, as plain properties for hot paths. */
   readonly values: ConfigValues;
   readonly fileOnly: FileOnlyLines;
   readonly #defaults: Defaults;
   readonly #values: MutableValues;
   readonly #entries: ReadonlyMap<string, DirectiveEntry>;
   readonly #modules: readonly ConfigurableModule[];
-  /** As CONFIG GET prints them; those that were never set are in the defaults. */
+  /** The values as CONFIG GET prints them. Directives that were never set are only in #defaults. */
   readonly #texts = new Map<DirectiveName, ByteString>();
-  /** Of the directives that may not change to any value later. */
+  /** The startup values of directives that restrict later changes (`refusesLater`). */
   readonly #atStart = new Map<DirectiveName, unknown>();
-  /** Those that CONFIG SET has changed. */
+  /** The directives that CONFIG SET has changed. */
   readonly #changed = new Set<DirectiveName>();
   readonly #mirrors = new Map<DirectiveName, () => ByteString>();
-  /** Grows whenever directives are set, and with the other settings that can change the answer to a heartbeat: users, and those of a Sentinel. */
+  /** Counts changes that can affect the reply to a heartbeat: of directives, users and Sentinel settings. */
   changes = 0;
   readonly #listeners: ConfigListener[] = [];
 
-  /** @throws ConfigError for what a server would not start with. */
+  /** @throws ConfigError if a real server would refuse to start. */
   constructor(
     input: ConfigInput = {},
     version: RedisVersion = DEFAULT_VERSION,
@@ -153,7 +153,7 @@ export class Config {
     }
   }
 
-  /** The name of each match, as the client spelled it where it is no pattern, and its value. */
+  /** CONFIG GET: the matching names and values. A name given without wildcards keeps the client's spelling. */
   get(patterns: readonly ByteString[]): [name: ByteString, value: ByteString][] {
     const matches = new Map<string, [ByteString, ByteString]>();
     for (const pattern of patterns) {
@@ -180,7 +180,7 @@ export class Config {
     return this.#mirrors.get(name)?.() ?? this.#storedText(name);
   }
 
-  /** CONFIG SET: all of the pairs or none. Null = done. */
+  /** CONFIG SET: applies all pairs or none. Returns null on success. */
   set(
     pairs: readonly (readonly [name: ByteString, value: ByteString])[],
     origin: ConfigOrigin = {},
@@ -198,7 +198,7 @@ export class Config {
     return this.#setAll(chosen);
   }
 
-  /** Changes a directive whatever CONFIG SET would say, and tells the listeners. */
+  /** Changes a directive without the checks of CONFIG SET, and tells the listeners. */
   assign<N extends DirectiveName>(name: N, value: ConfigValues[N]): void {
     this.#store(name, { value, text: DIRECTIVES[name].print(value as never) });
     this.#apply(new Set([name]));
@@ -228,16 +228,16 @@ export class Config {
     this.#listeners.push(listener);
   }
 
-  /** True when the value of that directive is a secret; `name` in any case. */
+  /** Whether the directive's value is a secret. `name` is case-insensitive. */
   isSensitive(name: ByteString): boolean {
     return this.#entries.get(toLowerAscii(name))?.directive.sensitive === true;
   }
 
   /**
    * CONFIG REWRITE.
-   * @param oldText null: there is no file yet.
+   * @param oldText null if there is no file yet.
    * @param users the ACL rules of every user as `user` lines have them.
-   * @param withAll directives that have their default values too.
+   * @param withAll also writes directives that have their default values.
    * @param sentinelLines the state of a Sentinel, as whole lines.
    */
   rewrite(
@@ -334,7 +334,7 @@ export class Config {
     return reason === null ? unknownOption(name) : setFailed(name, reason);
   }
 
-  /** Null unless the name belongs to a loaded module that lacks some of its real directives. */
+  /** The refusal for a directive of a loaded module that we do not implement; null for other names. */
   #whyUnsupported(name: ByteString): string | null {
     const isOfModule = this.#modules.some(
       ({ directivePrefix }) => directivePrefix !== undefined && name.startsWith(directivePrefix),
@@ -418,10 +418,10 @@ function isLines(input: ConfigInput): input is readonly ConfigLine[] {
   return Array.isArray(input);
 }
 
-/** Later any unknown line may be for a module. */
+/** Only names with a dot are module directives. In later releases, any unknown line may be one. */
 const knowsModulesByPoint = until({ redis: '8.6.0' });
 
-/** Null: the line is fine. */
+/** Collects or ignores a line that sets no value. Returns the error text, or null. */
 function keepFileOnly(
   line: ConfigLine,
   fileOnly: { users: ConfigLine[]; modules: ConfigLine[]; renamedCommands: ConfigLine[] },

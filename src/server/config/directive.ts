@@ -4,31 +4,31 @@ import type { RedisVersion } from '../releases/releases.js';
 import type { ReleaseTrait, Since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 
-/** What holds for a directive whatever its type is. */
+/** The options that directives of every type share. */
 export interface DirectiveOptions {
-  /** A second name, the one before "slave" and "ziplist" were renamed. */
+  /** An alternative name, usually the older one with "slave" or "ziplist". */
   readonly alias?: string;
-  /** Before that release it has only its alias. */
+  /** The release that introduced the main name. Earlier ones know only the alias. */
   readonly nameSince?: Since;
-  /** The name it has since some release; the ones before stay as aliases. */
+  /** A new name, and the release that introduced it. The older names stay as aliases. */
   readonly renamed?: { readonly to: string; readonly since: Since };
-  /** CONFIG SET refuses it. */
+  /** CONFIG SET refuses this directive. */
   readonly immutable?: true;
-  /** CONFIG GET finds it by its exact name only, in all releases or in some. */
+  /** CONFIG GET finds this directive only by its exact name, in all or some releases. */
   readonly hidden?: true | ReleaseTrait;
-  /** Its value is a secret: the slowlog shows `(redacted)`. */
+  /** The value is a secret, which the slow log shows as `(redacted)`. */
   readonly sensitive?: true;
-  /** CONFIG SET refuses it while the dataset is loaded. */
+  /** CONFIG SET refuses this directive while the dataset is loading. */
   readonly denyLoading?: true;
-  /** CONFIG SET needs enable-protected-configs. */
+  /** Changing the directive with CONFIG SET requires enable-protected-configs. */
   readonly protected?: true;
-  /** Setting it to the value it has counts as a change (files that may have new content). */
+  /** Setting the same value again counts as a change, as for files that may have new content. */
   readonly volatile?: true;
-  /** Takes any number of arguments. */
+  /** Whether the directive takes any number of arguments. */
   readonly multiArgument?: true;
-  /** First release that knows it, when that is after 6.2. */
+  /** The first release that knows the directive, if after 6.2. */
   readonly since?: Since;
-  /** First release that no longer knows it. */
+  /** The first release that no longer knows the directive. */
   readonly until?: Since;
 }
 
@@ -43,7 +43,7 @@ export interface ParseContext<T> {
 
 export interface Accepted<T> {
   readonly value: T;
-  /** As CONFIG GET prints it; exact where a number is not. */
+  /** The value as CONFIG GET prints it. It is exact even where `value` is rounded. */
   readonly text: ByteString;
 }
 
@@ -52,7 +52,7 @@ export interface Refused {
   readonly refused: string;
 }
 
-/** A line for the file; `force`: also when the file has none for the directive yet. */
+/** A line for CONFIG REWRITE. With `force`, it is written even if the file lacks the directive. */
 export interface RewrittenLine {
   readonly line: ByteString;
   readonly force: boolean;
@@ -63,13 +63,13 @@ export interface Directive<T> extends DirectiveOptions {
   readonly variants?: readonly (readonly [where: ReleaseTrait, directive: Directive<T>])[];
   parse(args: readonly ByteString[], context: ParseContext<T>): Accepted<T> | Refused;
   print(value: T): ByteString;
-  /** Why CONFIG SET cannot do it, where the server was started with another value. */
+  /** Why CONFIG SET refuses this value, given the value at startup; null if it is allowed. */
   refusesLater?(value: T, atStart: T): string | null;
-  /** Lines of CONFIG REWRITE; none: lines that the file has are removed. `text` is what CONFIG GET prints. */
+  /** The lines for CONFIG REWRITE. An empty list removes the existing ones. `text` is what CONFIG GET prints. */
   rewrite(name: string, value: T, text: ByteString): readonly RewrittenLine[];
 }
 
-/** A directive that has another default, other limits or other words in some releases; the first trait that holds decides. */
+/** A directive whose default, limits or choices differ between releases. The first matching variant wins. */
 export function varying<T>(
   usual: Directive<T>,
   ...variants: NonNullable<Directive<T>['variants']>

@@ -38,9 +38,9 @@ export interface DirectiveEntry {
 
 export interface ConfigurableModule {
   readonly name: string;
-  /** Only nodes with the module know them. Their values are in `config.values`, without a type. */
+  /** The directives that the module adds. Their values are in `config.values`, untyped. */
   readonly directives?: Readonly<Record<string, Directive<unknown>>>;
-  /** Set if the real module has further directives. Other names that begin with it are refused by name. */
+  /** Set if the real module has more directives. Unknown names with this prefix are refused as unsupported. */
   readonly directivePrefix?: string;
 }
 
@@ -60,7 +60,7 @@ export function directiveEntries(
   return entries;
 }
 
-/** The directive as that release has it; also for one that it does not know, which keeps its default there. */
+/** The directive's variant for this release. A release that does not know the directive still gets its default. */
 export function directiveFor(version: RedisVersion, name: DirectiveName): Directive<unknown> {
   const directive = DIRECTIVES[name] as Directive<unknown>;
   return directive.variants?.find(([where]) => where(version))?.[1] ?? directive;
@@ -87,7 +87,7 @@ function buildEntries(
   return entries;
 }
 
-/** Hidden from patterns of CONFIG GET. */
+/** Whether CONFIG GET omits the directive when it matches patterns. */
 export function isHidden(directive: Directive<unknown>, version: RedisVersion): boolean {
   return directive.hidden === true || directive.hidden?.(version) === true;
 }

@@ -4,14 +4,17 @@ import type { RedisVersion } from '../releases/releases.js';
 import { perRelease, since, until } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 
-/** Event classes in the order in which CONFIG GET prints them. `m` (key misses) and `n`, `o`, `c` (keys that are new, overwritten, of another type) are not part of `A`... */
+/**
+ * The event classes in the order in which CONFIG GET prints them. `n` (new), `o` (overwritten) and `c` (type changed) are not
+ * part of `A`.
+ */
 const CLASSES = 'g$lshzxetdanoc';
-/** ...but only `m` is printed apart. */
+/** The classes that `A` stands for. */
 const ALL = 'g$lshzxetda';
-/** What is published where, and key misses; printed last. */
+/** The letters that choose channels, and `m` (key misses). They are printed last, even with `A`. */
 const TARGETS = 'KEmSTIV';
 
-/** `a` (arrays, part of `A`) and `S`, `T`, `I`, `V` (the channels that name hash fields). */
+/** Whether the release knows `a` (arrays, part of `A`) and `S`, `T`, `I`, `V` (channels that name hash fields). */
 export const hasSubkeyEvents = since({ redis: '8.8.0' });
 const missingLetters = perRelease(
   'ocaSTIV',
@@ -20,7 +23,7 @@ const missingLetters = perRelease(
   [until('7.0'), 'nocaSTIV'],
 );
 
-/** The letters asked for, with `A` kept and spelled out. Null: the release does not know one of them. */
+/** The requested letters, with `A` both kept and expanded; null if the release does not know one. */
 export function parseKeyspaceEvents(letters: ByteString, version: RedisVersion): string | null {
   const isKnown = (letter: string): boolean =>
     `A${CLASSES}${TARGETS}`.includes(letter) && !missingLetters(version).includes(letter);
@@ -33,7 +36,7 @@ export function parseKeyspaceEvents(letters: ByteString, version: RedisVersion):
 
 /** The canonical spelling of what `parseKeyspaceEvents` returned, as CONFIG GET prints it. */
 export function formatKeyspaceEvents(asked: string): string {
-  // With A, n, o and c are not printed: Redis forgets them there.
+  // With `A`, Redis omits `n`, `o` and `c` from the text.
   const printed = (asked.includes('A') ? 'A' : CLASSES) + TARGETS;
   return [...printed].filter((letter) => asked.includes(letter)).join('');
 }

@@ -16,7 +16,7 @@ export interface SavePoint {
   readonly changes: number;
 }
 
-/** @param inOneLine how CONFIG REWRITE writes them. */
+/** @param inOneLine whether CONFIG REWRITE puts all save points on one line. */
 export function savePoints(
   defaultValue: readonly SavePoint[],
   inOneLine = false,
@@ -49,7 +49,7 @@ export function savePoints(
   };
 }
 
-/** Bytes and seconds; 0 = no limit. */
+/** The limits in bytes, and the soft limit's duration. A size of 0 means no limit. */
 export interface OutputBufferLimit {
   readonly hard: number;
   readonly soft: number;
@@ -143,7 +143,7 @@ export function oomScoreValues(defaultValue: readonly number[]): Directive<reado
 export function keyspaceEvents(): Directive<string> {
   return {
     defaultValue: '',
-    // With A, n makes no difference to the text.
+    // With `A`, adding `n` does not change the text, so every CONFIG SET counts as a change.
     volatile: true,
     parse(args, { version }): Accepted<string> | Refused {
       if (args.length !== 1) return WRONG_COUNT;
@@ -201,7 +201,7 @@ export function masterAddress(options: DirectiveOptions): Directive<MasterAddres
       return { value: address, text: print(address) };
     },
     print,
-    // In cluster mode the role is in nodes.conf; Config gives null here then.
+    // In cluster mode no line is written, because nodes.conf has the role.
     rewrite: (name, address) =>
       address === null ? [] : [{ line: `${name} ${print(address)}`, force: true }],
   };

@@ -5,7 +5,7 @@ import { parseBigInteger } from '../resp/integer.js';
 import { formatMemory, parseMemory, parseOctal } from './c-numbers.js';
 import type { Accepted, Directive, DirectiveOptions, Refused } from './directive.js';
 
-/** The limits of C's types as the ranges use them. */
+/** The limits of C's integer types, for the directives' ranges. */
 export const INT_MAX = 2147483647;
 export const INT_MIN = -2147483648;
 export const UINT_MAX = 4294967295;
@@ -17,13 +17,13 @@ type Limit = number | bigint;
 export interface NumberOptions extends DirectiveOptions {
   /** Negative input is read as a huge number, as an unsigned type does. */
   readonly unsigned?: true;
-  /** It is printed as a signed type all the same. */
+  /** The value is printed as signed, even if it is read as unsigned. */
   readonly printedSigned?: true;
-  /** A size may be below 0, as a number that means something else. */
+  /** The size may be negative, where that has a special meaning. */
   readonly signed?: true;
   /** Why a value within the limits is refused; null accepts it. */
   readonly refuses?: (value: number, others: Readonly<Record<string, unknown>>) => string | null;
-  /** Puts an accepted value back into what the server can do. */
+  /** Clamps an accepted value to the range that the server supports. */
   readonly clamp?: (value: bigint) => bigint;
 }
 
@@ -52,7 +52,7 @@ const OCTAL: NumberFormat = {
 };
 
 const MEMORY: NumberFormat = {
-  // The result lands in a signed variable before the range is checked.
+  // Redis stores the size in a signed variable before it checks the range.
   parse: (text, version) => {
     const bytes = parseMemory(text, version);
     return bytes === null ? null : BigInt.asIntN(64, bytes);
@@ -89,7 +89,7 @@ export function octal(
   return numberDirective(OCTAL, defaultValue, BigInt(min), BigInt(max), { ...options, unsigned: true });
 }
 
-/** Bytes; accepts the units b, k, kb, m, mb, g, gb. */
+/** A size in bytes, which accepts the units b, k, kb, m, mb, g and gb. */
 export function memory(
   defaultValue: number,
   min: Limit,
@@ -143,7 +143,7 @@ function numberDirective(
     },
     print: (value) => format.printValue(BigInt(value)),
     rewrite(name, value, text) {
-      // The text is exact where the number is not; only a percentage or an octal number is no plain integer.
+      // Prefer the text, which is exact even beyond 2^53, unless it is a percentage or octal.
       const exact = /^[0-9-]+$/.test(text) && format !== OCTAL ? BigInt(text) : BigInt(value);
       return [{ line: `${name} ${format.printLine(exact)}`, force: value !== defaultValue }];
     },

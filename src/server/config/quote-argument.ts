@@ -6,7 +6,7 @@ import type { ByteString } from '../resp/byte-string.js';
 const NEEDS_ESCAPE = /[^ !#-[\]-~]/g;
 const UNPRINTABLE = /[^ -~]/g;
 
-/** Quotes and backslashes are not escaped. */
+/** These releases do not escape quotes and backslashes. */
 const leavesQuotes = allOf(inValkey, until({ valkey: '9.0.0' }));
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
@@ -19,7 +19,7 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '\b': '\\b',
 };
 
-/** @param version how that release shows it in a line for people; without it the result can be read back. */
+/** @param version quotes as that release does for display. Without it, the result can be parsed back. */
 export function quoteArgument(bytes: ByteString, version?: RedisVersion): string {
   const escaped = bytes.replace(
     version !== undefined && leavesQuotes(version) ? UNPRINTABLE : NEEDS_ESCAPE,

@@ -29,13 +29,13 @@ export function yesNo(
 export interface ChoiceOptions<W extends string> extends DirectiveOptions {
   /** Other spellings of a word. They are listed in the error after the word they stand for. */
   readonly synonyms?: Readonly<Record<string, W>>;
-  /** Words that came later than 7.0. */
+  /** The first release of each word that was added after 7.0. */
   readonly wordsSince?: Readonly<Partial<Record<W, Since>>>;
-  /** What is said of other words, instead of which there are. */
+  /** The error for an unknown word, instead of the list of valid ones. */
   readonly refused?: string;
 }
 
-/** One word of several, in any case. */
+/** A directive whose value is one of several words, case-insensitive. */
 export function choice<const W extends string>(
   words: readonly W[],
   defaultValue: NoInfer<W>,
@@ -66,12 +66,14 @@ export function choice<const W extends string>(
   };
 }
 
-/** Any number of words; the first one stands for none of the others. The value is the words in their order, with spaces between. */
+/**
+ * A directive that takes several words. The first of `words` means none. The value lists the chosen words, separated by spaces.
+ */
 export function choices(
   words: readonly [string, ...string[]],
   options: DirectiveOptions & {
     readonly conflict?: readonly [string, string, string];
-    /** Stands for all words behind it, and they for it. */
+    /** A word that means all the options. Choosing them all yields this word. */
     readonly all?: string;
     readonly refusesLater?: NonNullable<Directive<string>['refusesLater']>;
   } = {},
@@ -101,9 +103,9 @@ export function choices(
 }
 
 export interface TextOptions extends DirectiveOptions {
-  /** Empty is a value of its own; without this, empty means that the directive is not set. */
+  /** Whether '' is a real value. Otherwise it means that the directive is unset. */
   readonly emptyIsValue?: true;
-  /** The value may hold any byte (Redis's "sds" type); a text ends at a NUL. */
+  /** Whether the value may hold any byte (Redis's "sds" type). Otherwise it ends at a NUL. */
   readonly binary?: true;
   readonly validate?: (value: ByteString, version: RedisVersion) => string | null;
 }

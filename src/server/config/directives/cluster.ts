@@ -15,12 +15,12 @@ import { MEMORY_FROM_THE_START } from './data.js';
 const PORT_MAX = 65535;
 const MB = 1024 * 1024;
 
-/** Memory is counted from the start or never. */
+/** Whether the value turns on memory statistics, which is possible only if they were on at startup. */
 const tracksMemory = (words: string): boolean => words === 'yes' || words.split(' ').includes('mem');
 
 const SLOT_STATS_SINCE = { redis: '8.2', valkey: '8.0' } as const;
 
-/** Which of them are kept: in Valkey all or none. */
+/** Which slot statistics are kept. Valkey keeps all or none. */
 const SLOT_STATS = choices(['no', 'yes', 'cpu', 'net', 'mem'], {
   all: 'yes',
   since: SLOT_STATS_SINCE,
@@ -37,7 +37,7 @@ export const CLUSTER_DIRECTIVES = directiveTable({
   'cluster-config-file': text('nodes.conf', { immutable: true, emptyIsValue: true, hidden: until('7.0') }),
   'cluster-node-timeout': integer(15000, 0, LONG_MAX),
   'cluster-ping-interval': integer(0, 0, LONG_MAX, { hidden: true, since: '7.2' }),
-  // A real 6.2 lacks it, but the test kit gives each node a free bus port.
+  // Redis 6.2 lacks cluster-port, but the test kit needs it to give each node a free bus port.
   'cluster-port': integer(0, 0, PORT_MAX, { immutable: true, hidden: until('7.0') }),
   'cluster-announce-ip': text('', { validate: validateAnnouncedIp }),
   'cluster-announce-port': integer(0, 0, PORT_MAX),

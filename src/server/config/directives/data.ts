@@ -6,10 +6,10 @@ import { choice, text, yesNo } from '../scalar-directives.js';
 
 const MB = 1024 * 1024;
 
-/** Why memory cannot be counted for a server that was started without. */
+/** The error for turning on memory tracking after startup. */
 export const MEMORY_FROM_THE_START = 'memory tracking cannot be enabled at runtime';
 
-/** Valkey frees in the background unless it is told not to. */
+/** The lazyfree-* directives default to yes in Valkey, and to no in Redis. */
 const LAZY = varying(yesNo(false), [inValkey, yesNo(true)]);
 
 export const DATA_DIRECTIVES = directiveTable({

@@ -46,7 +46,7 @@ export const REPLICATION_DIRECTIVES = directiveTable({
   'repl-diskless-sync': varying(yesNo(true), [until('7.0'), yesNo(false)]),
   'repl-diskless-sync-delay': integer(5, 0, INT_MAX),
   'repl-diskless-sync-max-replicas': integer(0, 0, INT_MAX, { since: '7.0' }),
-  // The last two are one thing.
+  // 'flush-before-load' (Valkey) and 'flushdb' (Redis) are two names for the same mode.
   'repl-diskless-load': choice(
     ['disabled', 'on-empty-db', 'swapdb', 'flush-before-load', 'flushdb'],
     'disabled',

@@ -24,7 +24,7 @@ const COMMAND_LOG: Since = { valkey: '8.1' };
 const HZ_MIN = 1n;
 const HZ_MAX = 500n;
 
-/** Redis 6.2 protects nothing. */
+/** The enable-* directives. Redis 6.2 lacks them, and allows everything. */
 const protection = varying(choice(PROTECTED_ACTION, 'no', { immutable: true }), [
   until('7.0'),
   choice(PROTECTED_ACTION, 'yes', { since: '7.0' }),
@@ -35,10 +35,16 @@ const shutdownOptions = varying(choices(SHUTDOWN_OPTIONS, { conflict: SHUTDOWN_C
   choices(SHUTDOWN_OPTIONS_OF_VALKEY_9, { conflict: SHUTDOWN_CONFLICT }),
 ]);
 
-/** The releases whose compared server has Redis's own jemalloc. Those of conda-forge do, and Debian's do not. */
+/**
+ * The releases whose real server in our comparisons has Redis's own jemalloc. The conda-forge builds do, and
+ * Debian's do not.
+ */
 const CAN_DEFRAGMENT: readonly RedisVersion[] = ['7.2', '7.4', '8.8', 'valkey-9.0'];
 
-/** `activedefrag` where CONFIG SET cannot turn it on. A file can, because the official builds start with it. */
+/**
+ * `activedefrag` for builds where CONFIG SET cannot turn it on. A configuration file can, because the official
+ * builds accept that.
+ */
 const defragWithoutJemalloc = (product: string) =>
   yesNo(false, {
     refusesLater: (enabled, atStart) =>
