@@ -6,7 +6,7 @@ import { asCString, type ByteString } from './byte-string.js';
 import { bitLength, shiftRightRounded } from './rounding.js';
 
 const readsHexadecimal = until({ valkey: '9.1.0' });
-/** Even where strtod was asked before: no space in front, no hexadecimal. */
+/** These releases refuse leading spaces and hexadecimal even in score ranges, where earlier ones use strtod. */
 const readsPlainNumbers = allOf(since({ redis: '8.0.0', valkey: '9.1.0' }), until({ redis: '8.8.0' }));
 /** A number just beyond the range of a double becomes zero or infinite instead of an error. */
 const roundsNearRange = since({ redis: '8.8.0' });
@@ -19,12 +19,12 @@ const LEADING_SPACE = /^[ \t-\r]+/;
 const HEXADECIMAL_NON_ZERO = /^[+-]?0x[^p]*[1-9a-f]/i;
 const NON_ZERO_DIGIT = /^[^e]*[1-9]/i;
 
-/** Beyond this many digits an exponent decides alone, whatever the mantissa is. */
+/** An exponent beyond this gives zero or infinity, whatever the mantissa. */
 const HUGE_EXPONENT = 1e15;
 
 /**
- * A double, or null for what Redis answers "value is not a valid float" to: empty, space around, trailing
- * text, nan, and ranges errors of strtod (an overflow, or an underflow to zero; a subnormal is fine).
+ * Parses a double. Returns null where Redis answers "value is not a valid float": for empty input, surrounding
+ * spaces, trailing text, nan, overflow, or underflow to zero (a subnormal is fine).
  */
 export function parseDouble(text: ByteString, version: RedisVersion = DEFAULT_VERSION): number | null {
   if (DECIMAL.test(text)) {
@@ -38,8 +38,8 @@ export function parseDouble(text: ByteString, version: RedisVersion = DEFAULT_VE
 }
 
 /**
- * A double as strtod reads it up to the end of a C string, for the bounds of ZRANGEBYSCORE & co: leading space is
- * skipped, what is out of range becomes infinite or zero, nothing at all is 0. Null: no number, trailing text, nan.
+ * Parses a double as strtod does, for bounds such as those of ZRANGEBYSCORE. Leading space is skipped, values out
+ * of range become infinite or zero, and empty input is 0. Returns null for non-numbers, trailing text and nan.
  */
 export function parseLooseDouble(text: ByteString, version: RedisVersion = DEFAULT_VERSION): number | null {
   const cText = asCString(text);
@@ -52,7 +52,7 @@ export function parseLooseDouble(text: ByteString, version: RedisVersion = DEFAU
   return readHexadecimal(number);
 }
 
-/** At most 19 digits, and a power of ten from -342 to 308. */
+/** Whether the number has at most 19 digits, and a power of ten from -342 to 308. */
 function isNearRange(text: ByteString): boolean {
   const [, whole = '', fraction = '', exponent = '0'] = /^[+-]?(\d*)\.?(\d*)(?:e(.*))?$/i.exec(text) ?? [];
   const power = Number(exponent) - fraction.length;

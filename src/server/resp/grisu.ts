@@ -1,11 +1,11 @@
 /**
- * Grisu2 (Florian Loitsch, "Printing Floating-Point Numbers Quickly and Accurately with Integers", 2010): the digits
- * that Redis 7.2 prints of a double. For about one double in two thousand they are not the shortest ones or not the
- * closest, as JavaScript's are. 64-bit integers are pairs of 32-bit halves here: BigInt is ten times slower.
+ * Grisu2 (Florian Loitsch, "Printing Floating-Point Numbers Quickly and Accurately with Integers", 2010): the digits that Redis
+ * 7.2 prints for a double. For about one double in two thousand they differ from JavaScript's, which are the shortest and
+ * closest. 64-bit integers are pairs of 32-bit halves here: BigInt is ten times slower.
  */
 import { bitLength, shiftRightRounded } from './rounding.js';
 
-/** digits * 10^exponent, the digits read as one integer without leading zero. */
+/** The number digits * 10^exponent, where `digits` is an integer without leading zeros. */
 export interface DecimalDigits {
   digits: string;
   exponent: number;
@@ -32,7 +32,7 @@ interface CachedPower {
 const cachedPowers: CachedPower[] = [];
 const view = new DataView(new ArrayBuffer(8));
 
-// Results of the functions below that return a 64-bit integer.
+// The functions below return their 64-bit results in these two halves.
 let high = 0;
 let low = 0;
 
@@ -45,7 +45,7 @@ export function grisu2(value: number): DecimalDigits {
   const fractionLow = view.getUint32(4);
   const isPowerOfTwo = fractionHigh === 0x100000 && fractionLow === 0;
 
-  // The value with its top bit at 63, and the distance to the middle between it and its neighbours.
+  // Normalize the value so that its top bit is bit 63, and find the midpoints to its two neighbours.
   const shift = fractionHigh === 0 ? 32 + Math.clz32(fractionLow) : Math.clz32(fractionHigh);
   const exponent = (biasedExponent === 0 ? 1 : biasedExponent) - 1075 - shift;
   shiftLeft(fractionHigh, fractionLow, shift);
@@ -83,8 +83,8 @@ export function grisu2(value: number): DecimalDigits {
 }
 
 /**
- * The fewest digits of top that are within delta of it, then moved as close to the value as these digits allow.
- * `distance` is how far the value is under top.
+ * Generates the fewest digits that are within `delta` below `top`, then moves them as close to the value as possible. `distance`
+ * is `top` minus the value.
  */
 function generateDigits(
   topHigh: number,
@@ -137,7 +137,10 @@ function generateDigits(
   }
 }
 
-/** By how many units (multiples of 2^32, given as the high half) the last digit goes down to come closest to the value, without leaving delta. */
+/**
+ * How far to lower the last digit to come closest to the value while staying within delta. `unitHigh` is the high half of one
+ * step.
+ */
 function stepsDown(
   remainderHigh: number,
   remainderLow: number,

@@ -35,7 +35,7 @@ export function parseBigInteger(text: ByteString): bigint | null {
   return value === null ? null : BigInt(value);
 }
 
-/** As `parseInteger`, but null for what a number does not hold exactly, |n| > 2^53-1. */
+/** Like `parseInteger`, but null if |n| > 2^53-1, where a number is not exact. */
 export function parseSafeInteger(text: ByteString): number | null {
   const value = parseInteger(text);
   return typeof value === 'number' ? value : null;
@@ -47,7 +47,7 @@ export function parseIntegerInRange(text: ByteString, min: number, max: number):
   return typeof value === 'number' && value >= min && value <= max ? value : null;
 }
 
-/** As C's `int`, or the part of it that is given. */
+/** Like `parseInteger`, limited to C's `int` or to a narrower range. */
 export function parseInt32Range(text: ByteString, min = -0x80000000, max = 0x7fffffff): number | null {
   return parseIntegerInRange(text, min, max);
 }

@@ -1,4 +1,4 @@
-/** Bulks that no JavaScript string can hold, such as a bitmap of 2^32 bits, and how a request carries them. */
+/** Bulk strings too long for a JavaScript string, such as a bitmap of 2^32 bits, and how requests carry them. */
 import { type ByteString, byteStringToBytes, bytesToByteString } from './byte-string.js';
 import { LONGEST_STRING } from './longest-string.js';
 
@@ -7,7 +7,7 @@ const SHOWN_BYTES = 4096;
 
 export class LongBytes {
   readonly kind = 'long';
-  /** They never change: values, replies and requests share them. */
+  /** Immutable, because values, replies and requests share these bytes. */
   readonly bytes: Uint8Array;
 
   constructor(bytes: Uint8Array) {
@@ -21,18 +21,21 @@ export class LongBytes {
 
 export type Bulk = ByteString | LongBytes;
 
-/** Of a long argument the array has the beginning; `bulkAt` gives all of it, and `argvOf` makes another request with it. */
+/**
+ * A request whose array holds only the start of each long argument. `bulkAt` returns the whole, and `argvOf` builds such a
+ * request.
+ */
 export interface LongArgv extends ReadonlyArray<ByteString> {
-  /** By position. */
+  /** The long arguments, by position. */
   readonly long?: ReadonlyMap<number, LongBytes>;
 }
 
-/** A copy of `bytes`. */
+/** Copies `bytes` into a bulk. */
 export function bytesToBulk(bytes: Uint8Array): Bulk {
   return bytes.length > LONGEST_STRING ? new LongBytes(new Uint8Array(bytes)) : bytesToByteString(bytes);
 }
 
-/** For reading only. */
+/** The bulk's bytes, which the caller must not change. */
 export function bulkToBytes(bulk: Bulk): Uint8Array {
   return typeof bulk === 'string' ? byteStringToBytes(bulk) : bulk.bytes;
 }

@@ -8,7 +8,7 @@ import { type BinaryParts, bitLength, shiftRightRounded, toBinaryParts, toFixedP
 
 const MANTISSA_BITS = 64;
 const MAX_EXPONENT = 16384; // the first power of two that is too large
-const MIN_EXPONENT = -16445; // of the last bit of a subnormal
+const MIN_EXPONENT = -16445; // the exponent of the last bit of a subnormal
 
 /** Longer texts are refused: string2ld copies into a buffer of this size. */
 const MAX_TEXT_LENGTH = 5 * 1024;
@@ -20,15 +20,17 @@ const INFINITE = /^([+-]?)inf(?:inity)?$/i;
 /** Exponents beyond this are out of range whatever the mantissa is. */
 const HUGE_EXPONENT = 40_000;
 
-/** How printf("%.17Lf") prints for humans. */
+/** The digits after the point in Redis's human-readable format, "%.17Lf". */
 const FRACTION_DIGITS = 17;
 
 const INFINITE_MAGNITUDE: BinaryParts = { mantissa: 1n, exponent: Number.POSITIVE_INFINITY };
 
-/** Zero has mantissa 0; an infinity has exponent Infinity. */
+/**
+ * A long double as sign, mantissa and binary exponent. Zero has mantissa 0; an infinity has exponent Infinity.
+ */
 export class LongDouble {
   readonly isNegative: boolean;
-  /** At most 64 bits. */
+  /** The mantissa has at most 64 bits. */
   readonly mantissa: bigint;
   readonly exponent: number;
 
@@ -38,7 +40,7 @@ export class LongDouble {
     this.exponent = magnitude.exponent;
   }
 
-  /** Null for what Redis answers "value is not a valid float" to (string2ld of util.c). */
+  /** Returns null where Redis answers "value is not a valid float" (string2ld in util.c). */
   static parse(text: ByteString): LongDouble | null {
     if (text.length === 0 || text.length >= MAX_TEXT_LENGTH) return null;
     const infinite = INFINITE.exec(text);
@@ -60,7 +62,7 @@ export class LongDouble {
     return isOutOfRange ? null : new LongDouble(sign === '-', parts);
   }
 
-  /** The same value; it may be infinite, but not NaN. */
+  /** Converts a double exactly. It may be infinite, but not NaN. */
   static fromNumber(value: number): LongDouble {
     if (!Number.isFinite(value)) return new LongDouble(value < 0, INFINITE_MAGNITUDE);
     return new LongDouble(value < 0 || Object.is(value, -0), toBinaryParts(Math.abs(value)));
@@ -90,7 +92,7 @@ export class LongDouble {
     return result.isFinite ? result : null;
   }
 
-  /** The smallest integer that is not less, as ceill; the value has to be finite. */
+  /** Rounds up, like ceill. The value must be finite. */
   ceil(): bigint {
     if (this.exponent >= 0) return this.#scaled(0);
     const fractionBits = BigInt(-this.exponent);
@@ -99,12 +101,12 @@ export class LongDouble {
     return whole << fractionBits === this.mantissa ? whole : whole + 1n;
   }
 
-  /** Without its fraction, as a cast in C; the value has to be finite. */
+  /** Drops the fraction, like a cast in C. The value must be finite. */
   trunc(): bigint {
     return this.exponent >= 0 || this.isNegative ? this.ceil() : this.mantissa >> BigInt(-this.exponent);
   }
 
-  /** As ld2string prints for humans: no exponent, at most 17 digits after the point, no zeros at the end. */
+  /** Formats like ld2string's human mode: no exponent, at most 17 decimals, and no trailing zeros. */
   toHumanString(): ByteString {
     if (!this.isFinite) return this.isNegative ? '-inf' : 'inf';
     const fixed = pointBefore(toFixedPoint(this, FRACTION_DIGITS), FRACTION_DIGITS);
@@ -112,7 +114,7 @@ export class LongDouble {
     return this.isNegative && trimmed !== '0' ? `-${trimmed}` : trimmed;
   }
 
-  /** The mantissa with sign that goes with `exponent`, which is not larger than the own one. */
+  /** The signed mantissa, rescaled to `exponent`, which must not exceed this number's own. */
   #scaled(exponent: number): bigint {
     const magnitude = this.mantissa << BigInt(this.exponent - exponent);
     return this.isNegative ? -magnitude : magnitude;
@@ -134,7 +136,7 @@ function roundBinary(mantissa: bigint, exponent: number): BinaryParts {
     : { mantissa: kept, exponent: exponent + drop };
 }
 
-/** digits * 10^exponent */
+/** Rounds digits * 10^exponent to a long double. */
 function roundDecimal(digits: bigint, exponent: number): BinaryParts {
   if (exponent >= 0) return roundBinary(digits * 10n ** BigInt(exponent), 0);
   // Divide to more bits than are kept; one last bit that stands for the rest keeps the rounding exact.

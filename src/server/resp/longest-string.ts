@@ -1,2 +1,2 @@
-/** Chars that a JavaScript string can have: 24 fewer than the 512 MB of a value in Redis. Tests put a small number in its place. */
+/** The maximum length of a JavaScript string: 24 less than Redis's 512 MB limit. Tests replace it with a small number. */
 export const LONGEST_STRING = 2 ** 29 - 24;

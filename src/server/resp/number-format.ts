@@ -8,13 +8,13 @@ import type { ByteString } from './byte-string.js';
 import { grisu2 } from './grisu.js';
 import { toBinaryParts, toFixedPoint } from './rounding.js';
 
-/** With `%.17g`; later releases print the shortest digits that read back as the same double. */
+/** These releases print doubles with `%.17g`. Later ones print the shortest digits that read back the same. */
 const printsAllDigits = until('7.2');
 
-/** Up to here 7.2 prints a whole number as an integer. */
+/** Up to this magnitude, Redis 7.2 prints a whole number as an integer. */
 const MAX_INTEGER = 2 ** 62;
 
-/** As in the replies of ZSCORE, GEOPOS & co (addReplyDouble). */
+/** Formats a double as in replies such as ZSCORE's (addReplyDouble). */
 export function formatDouble(value: number, version: RedisVersion = DEFAULT_VERSION): ByteString {
   if (printsAllDigits(version)) return formatGeneral(value, 17);
   if (Number.isInteger(value) && value >= -MAX_INTEGER && value <= MAX_INTEGER) return formatInteger(value);
@@ -28,14 +28,17 @@ export function formatDoubleOrInteger(value: number, version: RedisVersion = DEF
     : formatDouble(value, version);
 }
 
-/** As fpconv_dtoa of 7.2 alone: the shortest digits for whole numbers too. */
+/** Like fpconv_dtoa in Redis 7.2, which uses the shortest digits for whole numbers too. */
 export function formatShortestDigits(value: number): ByteString {
   // A safe integer without trailing zeros needs all its digits.
   if (value === 0 || (Number.isSafeInteger(value) && value % 10 !== 0)) return formatInteger(value);
   return formatSpecial(value) ?? formatShortest(value);
 }
 
-/** As printf("%.<precision>g"): 17 for 7.0 and the scores of ZSCAN, 14 for numbers that Lua turns into text. */
+/**
+ * Like printf("%.<precision>g"). The precision is 17 for Redis 7.0 replies and ZSCAN scores, and 14 for Lua
+ * numbers.
+ */
 export function formatGeneral(value: number, precision: number): ByteString {
   const special = formatSpecial(value);
   if (special !== null) return special;
@@ -87,7 +90,7 @@ function formatInteger(value: number): ByteString {
   return Number.isSafeInteger(value) ? String(value) : String(BigInt(value));
 }
 
-/** The layout of fpconv_dtoa around the digits of Grisu2. */
+/** Formats the digits of Grisu2 in the notation of fpconv_dtoa. */
 function formatShortest(value: number): ByteString {
   const sign = value < 0 ? '-' : '';
   const { digits, exponent } = grisu2(Math.abs(value));
@@ -108,9 +111,9 @@ function roundToDigits(value: number, precision: number): { digits: string; expo
   const digits = text[0]! + text.slice(2, mark);
   const exponent = Number(text.slice(mark + 1));
   if (!isOddDigit(digits.charCodeAt(precision - 1)) || !isTie(value, precision)) return { digits, exponent };
-  // 9.5 became 10: that is even, though its only digit here is not.
+  // 9.5 rounds to 10, which is even although its only kept digit, 1, is odd.
   if (precision === 1 && value < Number(`1e${exponent}`)) return { digits, exponent };
-  // A tie was rounded up to an odd digit: no carry, the digit before it is what it was.
+  // The tie was rounded up to an odd digit. That caused no carry, so only the last digit is lowered.
   const last = digits.charCodeAt(precision - 1) - 1;
   return { digits: digits.slice(0, precision - 1) + String.fromCharCode(last), exponent };
 }
@@ -122,7 +125,7 @@ function isTie(value: number, precision: number): boolean {
   return TIE_TAIL.test(value.toExponential(TIE_DIGITS).slice(precision + 1));
 }
 
-// A double that ends so has far fewer digits than this.
+// Enough digits to detect a tie: a double that is a tie has far fewer.
 const TIE_DIGITS = 100;
 const TIE_TAIL = /^50*e/;
 
@@ -130,18 +133,18 @@ function isOddDigit(charCode: number): boolean {
   return (charCode & 1) === 1;
 }
 
-/** `value` with a point before its last digits. */
+/** `value` with a decimal point before its last `fractionDigits` digits. */
 export function pointBefore(value: bigint, fractionDigits: number): ByteString {
   const digits = value.toString().padStart(fractionDigits + 1, '0');
   return withPoint(digits, digits.length - fractionDigits);
 }
 
-/** `digits` with a point after the first `whole` ones, none at the end. */
+/** Inserts a decimal point after the first `whole` digits, unless none follow. */
 function withPoint(digits: string, whole: number): ByteString {
   return whole === digits.length ? digits : `${digits.slice(0, whole)}.${digits.slice(whole)}`;
 }
 
-/** `digits` without the zeros at its end, but for a first one. */
+/** Removes trailing zeros, but keeps at least one digit. */
 function trimZeros(digits: string): string {
   let end = digits.length;
   while (end > 1 && digits.charCodeAt(end - 1) === 48) end--;

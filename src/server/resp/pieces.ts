@@ -1,11 +1,11 @@
-/** Bytes as a row of byte strings, where one may be too short for them. */
+/** Stores bytes as a list of byte strings, for data that may not fit into one string. */
 import { type ByteString, bytesToByteString } from './byte-string.js';
 import type { Bulk } from './long-bytes.js';
 import { LONGEST_STRING } from './longest-string.js';
 
 const PIECE_BYTES = Math.floor(LONGEST_STRING / 8);
 
-/** Adds to the last piece as long as that is short. */
+/** Appends a bulk, joining it to the last piece if both are short. */
 export function addPiece(pieces: ByteString[], bulk: Bulk): void {
   const last = pieces.length - 1;
   if (typeof bulk !== 'string') {

@@ -34,7 +34,7 @@ export class ReplyDecoder<Value = undefined> {
   /** What has arrived of the current line or bulk string. */
   #text = '';
   #bulkType = '';
-  /** Includes the CRLF after the bulk string. */
+  /** The bytes still missing from the current bulk string, including its CRLF. */
   #missingBulkBytes = 0;
   #finished: { readonly value: Value } | null = null;
   #error: string | null = null;

@@ -17,12 +17,12 @@ const bulkHeaders = Array.from({ length: CACHED_LENGTHS }, (_, length) => `$${le
 const arrayHeaders = Array.from({ length: CACHED_LENGTHS }, (_, length) => `*${length}\r\n`);
 const integers = Array.from({ length: CACHED_LENGTHS }, (_, value) => `:${value}\r\n`);
 
-/** Bytes of an empty string as a reply. */
+/** The encoded length of an empty bulk string. */
 export const SHORTEST_BULK = 6;
 
 /**
- * The bytes of `reply`; `version` is the release whose way to print doubles is followed.
- * @throws RangeError when they are too many for a string: see `replyPieces`.
+ * Encodes a reply, formatting doubles as `version` does.
+ * @throws RangeError if the result is too long for a string: see `replyPieces`.
  */
 export function encodeReply(
   reply: Reply,
@@ -40,7 +40,7 @@ export function encodeReply(
   return protocol === 2 ? encodeTyped2(reply, version) : encodeTyped3(reply, version);
 }
 
-/** The bytes of a reply of any length. No bulk is joined with what stands around it: that would copy it. */
+/** Encodes a reply of any length. Bulk strings stay separate pieces, because joining would copy them. */
 export function* replyPieces(
   reply: Reply,
   protocol: Protocol,
@@ -60,7 +60,7 @@ export function* replyPieces(
   for (const item of items) yield* replyPieces(item, protocol, version);
 }
 
-/** Its header in RESP3, and its items. */
+/** An aggregate reply's RESP3 header and items; null for other replies. */
 function aggregateOf(reply: Reply): readonly [ByteString, readonly Reply[]] | null {
   if (Array.isArray(reply)) return [encodeArrayHeader(reply.length), reply];
   if (reply instanceof MapReply) return [`%${reply.flat.length / 2}\r\n`, reply.flat];
@@ -68,12 +68,11 @@ function aggregateOf(reply: Reply): readonly [ByteString, readonly Reply[]] | nu
   return reply instanceof PushReply ? [`>${reply.items.length}\r\n`, reply.items] : null;
 }
 
-/** A bulk string. */
 export function encodeBulk(bytes: ByteString): ByteString {
   return `${encodeBulkHeader(bytes.length)}${bytes}\r\n`;
 }
 
-/** What stands before a bulk string of that length, for one that is written by itself. */
+/** The header of a bulk string whose content is written separately. */
 export function encodeBulkHeader(length: number): ByteString {
   return length < CACHED_LENGTHS ? bulkHeaders[length]! : `$${length}\r\n`;
 }
@@ -143,7 +142,7 @@ function encodeTyped3(reply: TypedReply, version: RedisVersion): ByteString {
       return reply.value ? '#t\r\n' : '#f\r\n';
     case 'big-number':
       return `(${reply.text}\r\n`;
-    case 'verbatim': // the format is three chars: longer ones are cut, shorter ones filled up
+    case 'verbatim': // the format is cut or padded to three characters
       return `=${reply.text.length + 4}\r\n${reply.format.slice(0, 3).padEnd(3)}:${reply.text}\r\n`;
     case 'attribute': {
       const attributes = encodeItems(`|${reply.flat.length / 2}\r\n`, reply.flat, 3, version);

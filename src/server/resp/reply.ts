@@ -6,8 +6,8 @@ import type { ByteString } from './byte-string.js';
 import type { LongBytes } from './long-bytes.js';
 
 /**
- * A reply. string = bulk string, number and bigint = integer, null = null bulk (RESP3: null), array = array;
- * the other types of the protocol are the classes below. Every string is a byte string.
+ * A string is a bulk string, a number or bigint an integer, and null a null bulk (null in RESP3). Arrays are arrays, and the
+ * classes below are the other types. Every string is a byte string.
  */
 export type Reply =
   | string
@@ -47,7 +47,7 @@ const LONGEST_CODE = 30;
 export class ErrorReply {
   readonly kind = 'error';
   readonly text: ByteString;
-  /** INFO errorstats knows of it already: it arose inside of a script. */
+  /** Whether INFO errorstats has already counted this error, because it arose in a script. */
   readonly isCounted: boolean;
 
   /** CR and LF become spaces, one each: error texts quote what the client sent. */
@@ -63,7 +63,7 @@ export class ErrorReply {
   }
 }
 
-/** Pairs of key and value, RESP2: one flat array. */
+/** A map. In RESP2 it is a flat array of keys and values. */
 export class MapReply {
   readonly kind = 'map';
   /** key 1, value 1, key 2, value 2, ... */
@@ -78,7 +78,7 @@ export class MapReply {
   }
 }
 
-/** An unordered collection, RESP2: array. */
+/** A set. In RESP2 it is an array. */
 export class SetReply {
   readonly kind = 'set';
   readonly items: readonly Reply[];
@@ -88,7 +88,7 @@ export class SetReply {
   }
 }
 
-/** A floating point number, RESP2: bulk string. */
+/** A double. In RESP2 it is a bulk string. */
 export class DoubleReply {
   readonly kind = 'double';
   readonly value: number;
@@ -101,7 +101,7 @@ export class DoubleReply {
   }
 }
 
-/** RESP2: integer 1 or 0. Few commands use it, as most Redis commands answer integers in RESP3 too. */
+/** A boolean; in RESP2 the integer 1 or 0. Most commands reply with integers even in RESP3. */
 export class BooleanReply {
   readonly kind = 'boolean';
   readonly value: boolean;
@@ -111,7 +111,7 @@ export class BooleanReply {
   }
 }
 
-/** An integer of any size in decimal, RESP2: bulk string. */
+/** A decimal integer of any size. In RESP2 it is a bulk string. */
 export class BigNumberReply {
   readonly kind = 'big-number';
   readonly text: ByteString;
@@ -121,7 +121,7 @@ export class BigNumberReply {
   }
 }
 
-/** A text with a format of three chars (`txt`, `mkd`), RESP2: bulk string without the format. */
+/** A text with a three-character format (`txt`, `mkd`). In RESP2 it is a bulk string without the format. */
 export class VerbatimReply {
   readonly kind = 'verbatim';
   readonly format: ByteString;
@@ -133,7 +133,7 @@ export class VerbatimReply {
   }
 }
 
-/** Out-of-band data (pub/sub, invalidation), RESP2: array. */
+/** Out-of-band data (pub/sub, invalidation). In RESP2 it is an array. */
 export class PushReply {
   readonly kind = 'push';
   readonly items: readonly Reply[];
@@ -144,8 +144,8 @@ export class PushReply {
 }
 
 /**
- * Several messages in a row where a command has one reply: SUBSCRIBE answers with one for each channel. They come
- * through though CLIENT REPLY has silenced the client, and inside of EXEC they make more items than were announced.
+ * Several pushes in place of one reply, as SUBSCRIBE sends one per channel. CLIENT REPLY does not silence them, and inside EXEC
+ * they add more items than the array announces.
  */
 export class PushSequence {
   readonly kind = 'push-sequence';
@@ -156,7 +156,7 @@ export class PushSequence {
   }
 }
 
-/** Attributes before a reply; RESP2: only the reply. */
+/** A reply preceded by attributes, which RESP2 omits. */
 export class AttributeReply {
   readonly kind = 'attribute';
   /** key 1, value 1, key 2, value 2, ... */

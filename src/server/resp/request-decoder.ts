@@ -1,6 +1,6 @@
 /**
- * Requests out of the bytes of a connection, incrementally: readQueryFromClient, processInlineBuffer and
- * processMultibulkBuffer of networking.c with their limits and protocol errors.
+ * Decodes a connection's requests incrementally: readQueryFromClient, processInlineBuffer and processMultibulkBuffer of
+ * networking.c with their limits and protocol errors.
  * https://redis.io/docs/latest/develop/reference/protocol-spec/#sending-commands-to-a-redis-server
  */
 import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
@@ -31,24 +31,24 @@ const DOLLAR = 36;
 const ASTERISK = 42;
 const ZERO = 48;
 
-/** An inline request or a length may have as many bytes before its line break. */
+/** The maximum length of an inline request or a length line. */
 const MAX_LINE_LENGTH = 64 * 1024;
 const MAX_MULTIBULK_COUNT = 0x7fffffff;
 const UNAUTHENTICATED_MULTIBULK_COUNT = 10;
 const UNAUTHENTICATED_BULK_BYTES = 16384;
 
-/** Whatever proto-max-bulk-len allows; twice its default. */
+/** Our hard limit for a bulk string, whatever proto-max-bulk-len allows: twice its default. */
 const LONGEST_BULK = 1024 * 1024 * 1024;
 
 const DEFAULT_MAX_BULK_LENGTH = 512 * 1024 * 1024;
 const DEFAULT_QUERY_BUFFER_LIMIT = 1024 * 1024 * 1024;
 
-/** Digits that `#readLength` adds up without a thought of overflow. */
+/** How many digits `#readLength` parses without checking for overflow. */
 const FAST_DIGITS = 9;
 
-/** `#readLength` did not get a whole line yet, or set a protocol error. */
+/** Returned by `#readLength` for an incomplete line or a protocol error. */
 const NO_LENGTH = -2;
-/** Any length below zero, which is allowed for a multibulk. */
+/** Stands for any negative length, which only a multibulk count may have. */
 const NEGATIVE_LENGTH = -1;
 
 /** V8 copies slices shorter than 13 chars; longer ones would keep the whole window alive. */
@@ -61,14 +61,14 @@ const BULK_GROWTH = 16;
 /** From this size on, a buffer is freed explicitly. */
 const LARGE_BUFFER = 8 * 1024 * 1024;
 
-/** Elsewhere any two bytes may end a line or an argument. */
+/** These releases check for CRLF. Others skip the bytes that end a line or an argument unchecked. */
 const checksLineEnds = since({ valkey: '9.1.0' });
 /** Redis searches for the line end with strchr, which stops at a NUL. */
 const nulHidesCount = until({ valkey: '8.1.0' });
 const nulHidesLength = until({ redis: '8.6.0', valkey: '8.1.0' });
 /** An error in a request that arrived in several reads is not reported, and the client gets no more replies. */
 const isSilencedByParts = since({ redis: '8.6.0' });
-/** Behind a line of nothing but blanks the next request is read as a line too, even where it begins with an asterisk. */
+/** After a line of only blanks, the next request is parsed as inline, even if it begins with `*`. */
 const staysInline = allOf(inValkey, until({ valkey: '9.0.0' }));
 
 const NO_BYTES = asBuffer(new Uint8Array(0));
@@ -76,11 +76,11 @@ const NO_BYTES = asBuffer(new Uint8Array(0));
 export class RequestDecoder {
   /** While false, only requests of a size that AUTH and HELLO need are accepted. */
   authenticated = true;
-  /** The link to a master: no limits on sizes, and no inline commands. */
+  /** True on the link to a master, where the configured size limits do not apply and inline commands are refused. */
   fromMaster = false;
-  /** proto-max-bulk-len */
+  /** The directive proto-max-bulk-len. */
   maxBulkLength = DEFAULT_MAX_BULK_LENGTH;
-  /** client-query-buffer-limit */
+  /** The directive client-query-buffer-limit. */
   queryBufferLimit = DEFAULT_QUERY_BUFFER_LIMIT;
 
   #protocolError: ErrorReply | null = null;
@@ -88,16 +88,16 @@ export class RequestDecoder {
   #receivedBytes = 0;
   #emptyLines = 0;
 
-  // The bytes to parse are #buffer[#position .. #end]. It is a chunk as it came in or, if #isOwnBuffer, the place
-  // where the rest of a chunk and those after it are joined, with room behind #end.
+  // The bytes to parse are #buffer[#position .. #end]. The buffer is a received chunk or, if #isOwnBuffer, our own copy
+  // of several chunks, with spare room after #end.
   #buffer: SliceableBuffer = NO_BYTES;
   #position = 0;
   #end = 0;
   #isOwnBuffer = false;
-  /** No line break from #position to here. */
+  /** The bytes from #position to this offset contain no line break. */
   #scannedTo = 0;
 
-  // Text of a part of #buffer: many short arguments are cut out of it faster than one by one out of the bytes.
+  // A part of #buffer as a string. Slicing short arguments from it is faster than decoding each one.
   #window: ByteString = '';
   #windowStart = 0;
 
@@ -106,7 +106,7 @@ export class RequestDecoder {
   #missing = 0;
   #bulkLength = -1;
   #isOverLimit = false;
-  /** An earlier chunk had its beginning. */
+  /** Whether the current request began in an earlier chunk. */
   #isContinued = false;
   #isSilenced = false;
   #isInline = false;
@@ -123,7 +123,7 @@ export class RequestDecoder {
     this.#checksLineEnds = checksLineEnds(version);
   }
 
-  /** Why nothing is parsed any more: reply with it, then close. */
+  /** The error that stopped the parsing. The caller replies with it, then closes. */
   get protocolError(): ErrorReply | null {
     return this.#protocolError;
   }
@@ -143,12 +143,12 @@ export class RequestDecoder {
     return this.#end - this.#position;
   }
 
-  /** As `queryBufferBytes`, or the size needed to complete the current argument. */
+  /** The larger of `queryBufferBytes` and the size needed to complete the current argument. */
   get expectedBytes(): number {
     return Math.max(this.queryBufferBytes, this.#bulkLength + 2);
   }
 
-  /** The first bytes of those not parsed yet, at most so many. */
+  /** Up to `count` of the first unparsed bytes. */
   startOfBuffer(count: number): ByteString {
     return this.#buffer.latin1Slice(this.#position, Math.min(this.#end, this.#position + count));
   }
@@ -158,7 +158,10 @@ export class RequestDecoder {
     return this.#emptyLines;
   }
 
-  /** Whether to close the client without a reply. Ask when `next` returned null, or where it is not called. */
+  /**
+   * Whether to close the client without a reply. Check it after `next` returns null, or while requests are not being
+   * read.
+   */
   get exceedsQueryBufferLimit(): boolean {
     return !this.fromMaster && (this.#isOverLimit || this.#end - this.#position > this.queryBufferLimit);
   }
@@ -227,7 +230,7 @@ export class RequestDecoder {
       let length = buffer[index + 1]! - ZERO;
       if (!(length >= 0 && length <= 9)) return null;
       index += 2;
-      // A zero in front is unusual.
+      // Leading zeros and long lengths are left to the general parser.
       for (let digits = 1; buffer[index] !== CARRIAGE_RETURN; digits++) {
         const digit = buffer[index]! - ZERO;
         if (!(digit >= 0 && digit <= 9) || length === 0 || digits === 3) return null;
@@ -242,7 +245,7 @@ export class RequestDecoder {
       index = end + 2;
     }
     this.#position = index;
-    // Arrays of just that size: one that grows takes room for seventeen.
+    // Build arrays of the exact size, because a growing array reserves 17 slots.
     switch (count) {
       case 1:
         return [scratch[0]!];
@@ -261,7 +264,7 @@ export class RequestDecoder {
     return this.#buffer[index] === CARRIAGE_RETURN && this.#buffer[index + 1] === LINE_FEED;
   }
 
-  /** Many requests begin with the same command as the one before: then its name needs no string of its own. */
+  /** Whether the buffer has `text` at `start`. This lets a repeated command name reuse its string. */
   #isAt(start: number, length: number, text: ByteString): boolean {
     if (text.length !== length) return false;
     const buffer = this.#buffer;
@@ -277,7 +280,7 @@ export class RequestDecoder {
     return argv;
   }
 
-  /** Always null. */
+  /** Records a protocol error, and returns null. */
   #fail(error: ErrorReply): null {
     if (this.#isContinued && isSilencedByParts(this.#version)) this.#isSilenced = true;
     else this.#protocolError = error;
@@ -312,7 +315,7 @@ export class RequestDecoder {
 
   #roomFor(needed: number): SliceableBuffer {
     const isOwn = this.#isOwnBuffer;
-    if (isOwn && needed * 2 <= this.#buffer.length) return this.#buffer; // most of it is read: move the rest to the front
+    if (isOwn && needed * 2 <= this.#buffer.length) return this.#buffer; // reuse the buffer, which is mostly read
     const bulkBytes = this.#bulkLength + 2;
     const isWithinBulk = this.#bulkLength >= 0 && needed <= bulkBytes;
     const size = isWithinBulk ? stepTowards(bulkBytes, needed) : isOwn ? needed * 2 : needed;
@@ -339,7 +342,7 @@ export class RequestDecoder {
       const end = start + this.#bulkLength;
       if (this.#end < end + 2) return false;
       if (this.#bulkLength + 2 > this.queryBufferLimit && !this.fromMaster) {
-        this.#isOverLimit = true; // Redis would have to buffer it whole
+        this.#isOverLimit = true; // Redis would have to buffer the whole bulk string
         return false;
       }
       if (this.#checksLineEnds && !this.#isLineEnd(end)) {
@@ -370,7 +373,7 @@ export class RequestDecoder {
     return this.fromMaster || this.maxBulkLength > LONGEST_BULK ? LONGEST_BULK : this.maxBulkLength;
   }
 
-  /** The length in the line at the position, which moves behind it; NO_LENGTH if there is none (yet). */
+  /** Reads a length line and moves past it. Returns NO_LENGTH if it is incomplete or invalid. */
   #readLength(marker: number, max: number): number {
     const buffer = this.#buffer;
     const start = this.#position;
@@ -393,7 +396,7 @@ export class RequestDecoder {
     return this.#readUnusualLength(marker, max);
   }
 
-  /** Incomplete, long, negative or wrong lengths. */
+  /** The slow path for incomplete, long, negative or invalid lengths. */
   #readUnusualLength(marker: number, max: number): number {
     const isCount = marker === ASTERISK;
     const start = this.#position;
@@ -402,7 +405,7 @@ export class RequestDecoder {
       isCount ? TOO_BIG_MULTIBULK_COUNT : TOO_BIG_BULK_COUNT,
       (isCount ? nulHidesCount : nulHidesLength)(this.#version),
     );
-    if (lineEnd < 0 || lineEnd + 1 === this.#end) return NO_LENGTH; // a byte has to follow, but it can be any
+    if (lineEnd < 0 || lineEnd + 1 === this.#end) return NO_LENGTH; // the byte after CR has to arrive too
     if (this.#buffer[start] !== marker) {
       this.#fail(expectedDollar(this.#buffer.latin1Slice(start, start + 1)));
       return NO_LENGTH;
@@ -420,7 +423,7 @@ export class RequestDecoder {
     return value < 0 ? NEGATIVE_LENGTH : Number(value);
   }
 
-  /** None if the line is blank, null if it is not complete or wrong. */
+  /** Reads an inline command. Returns [] for a blank line, and null if it is incomplete or invalid. */
   #readInline(): ByteString[] | null {
     const start = this.#position;
     const lineFeed = this.#findLineEnd(LINE_FEED, TOO_BIG_INLINE_REQUEST, true);
@@ -437,8 +440,8 @@ export class RequestDecoder {
   }
 
   /**
-   * Where `lineBreak` is, or -1. What is too long for Redis depends on the sizes of its reads, here it is as if it read
-   * byte by byte.
+   * The index of `lineBreak`, or -1. In Redis, the length limit depends on the sizes of reads. Here it applies as if
+   * each byte were read separately.
    */
   #findLineEnd(lineBreak: number, tooLong: ErrorReply, nulHides: boolean): number {
     const buffer = this.#buffer;
@@ -466,7 +469,10 @@ export class RequestDecoder {
   }
 }
 
-/** The steps are counted down from the whole, so that the last one copies a small part of it, and not nearly all. */
+/**
+ * The next buffer size for a long bulk. Sizes are divided down from the total, so the last growth copies only a small
+ * part.
+ */
 function stepTowards(bulkBytes: number, needed: number): number {
   let size = bulkBytes;
   while (size > BULK_GROWTH && size >= needed * BULK_GROWTH) size = Math.ceil(size / BULK_GROWTH);

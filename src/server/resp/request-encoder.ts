@@ -4,14 +4,14 @@ import { bulksOf, type LongArgv } from './long-bytes.js';
 import { addPiece } from './pieces.js';
 import { encodeArrayHeader, encodeBulk, encodeBulkHeader } from './reply-encoder.js';
 
-/** For requests without data of users. */
+/** Encodes a request as one string. For user data, which may be too long, use `requestPieces`. */
 export function encodeRequest(argv: readonly ByteString[]): ByteString {
   let bytes = encodeArrayHeader(argv.length);
   for (const argument of argv) bytes += encodeBulk(argument);
   return bytes;
 }
 
-/** A request of any length; all but the longest are one piece. @param pieces what it is added to. */
+/** Encodes a request of any length, usually as one piece. @param pieces the list to append to. */
 export function requestPieces(argv: LongArgv, pieces: ByteString[] = []): ByteString[] {
   addPiece(pieces, encodeArrayHeader(argv.length));
   for (const bulk of bulksOf(argv)) {

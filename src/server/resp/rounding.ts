@@ -1,6 +1,6 @@
 /** Exact arithmetic on m * 2^e with big integers, rounded half to even as C and the processor do. */
 
-/** mantissa * 2^exponent */
+/** The number mantissa * 2^exponent. */
 export interface BinaryParts {
   mantissa: bigint;
   exponent: number;

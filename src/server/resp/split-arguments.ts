@@ -3,10 +3,12 @@ import { DEFAULT_VERSION, type RedisVersion } from '../releases/releases.js';
 import { inValkey, since } from '../releases/since.js';
 import { asCString, type ByteString } from './byte-string.js';
 
-/** An argument goes on behind a closing quote, and may have several parts in quotes: `a"b c"d`. */
+/** An argument continues after a closing quote, and may have several quoted parts: `a"b c"d`. */
 const joinsParts = since({ valkey: '9.0.0' });
 const missesLastEscape = since({ valkey: '9.1.0' });
-/** Its parser uses char -1 for "no character", so a byte 0xff is dropped. Only the escape `"\xff"` produces one. */
+/**
+ * Valkey's parser uses char -1 for "no character", so a byte 0xff is dropped. Only the escape `"\xff"` produces one.
+ */
 const dropsByte255 = inValkey;
 
 const SPACE = 0x20;
@@ -17,12 +19,12 @@ const LOWER_X = 0x78;
 const BYTE_255 = '\xff';
 
 const QUOTE = /["']/;
-/** Any blank comes before an argument, only some end it. */
+/** Any whitespace may precede an argument, but \v and \f do not end one. */
 const PLAIN_ARGUMENT = /[^ \t\n\r\v\f][^ \t\n\r]*/g;
 
 /**
- * The arguments of `line`, none for a blank one; null where quotes are unbalanced or (but in Valkey 9) a closing quote
- * is not followed by space. Arguments are plain, "with \n \r \t \b \a \xHH escapes" or 'with \' only'.
+ * Splits a line into arguments. Returns null for unbalanced quotes or, except in Valkey 9, if no space follows a
+ * closing quote. Arguments are plain, "with \n \r \t \b \a \xHH escapes" or 'with \' only'.
  */
 export function splitArguments(
   line: ByteString,
@@ -31,7 +33,7 @@ export function splitArguments(
   return split(asCString(line), version, false);
 }
 
-/** As `splitArguments`, of a request in one line. */
+/** Like `splitArguments`, for an inline command. */
 export function splitRequestLine(line: ByteString, version: RedisVersion): ByteString[] | null {
   return split(asCString(line), version, missesLastEscape(version));
 }
@@ -59,7 +61,7 @@ class ArgumentSplitter {
   readonly #line: ByteString;
   readonly #joinsParts: boolean;
   readonly #dropsByte255: boolean;
-  /** Up to here a backslash is an escape: Valkey 9.1 does not see the last quote of a request behind one. */
+  /** A backslash escapes only before this index. In Valkey 9.1, a request's last character cannot be escaped. */
   readonly #escapesUntil: number;
   #position = 0;
 
@@ -76,7 +78,7 @@ class ArgumentSplitter {
     return this.#position < this.#line.length;
   }
 
-  /** Quotes may also begin in the middle of an argument; null where they are wrong. */
+  /** Reads the next argument, in which quotes may begin anywhere. Returns null for invalid quoting. */
   next(): ByteString | null {
     const line = this.#line;
     let argument = '';
@@ -99,7 +101,7 @@ class ArgumentSplitter {
     return argument;
   }
 
-  /** What is between the quotes; the position is then at the closing one. */
+  /** Reads the text between double quotes, and stops at the closing one. */
   #doubleQuoted(): ByteString | null {
     const line = this.#line;
     let text = '';
@@ -128,11 +130,11 @@ class ArgumentSplitter {
     return this.#dropsByte255 && char === BYTE_255 ? '' : char;
   }
 
-  /** The char of the escape at the position, which moves to the last char of the escape. */
+  /** Decodes the escape at the current position, and moves to its last character. */
   #escaped(): ByteString {
     const line = this.#line;
     const name = line.charCodeAt(this.#position + 1);
-    // The line ends here: the missing quote is found next.
+    // At the end of the line, a backslash escapes nothing.
     if (Number.isNaN(name) || this.#position >= this.#escapesUntil) return '\\';
     if (name === LOWER_X) {
       const hex = line.slice(this.#position + 2, this.#position + 4);

@@ -52,7 +52,7 @@ export function noPermission(reason: string): ErrorReply {
   return new ErrorReply(`NOPERM ${reason}`);
 }
 
-/** A queued command that its user may not run any more when EXEC comes. */
+/** For a queued command that the user may no longer run at EXEC. */
 export function noPermissionAtExec(reason: 'command' | 'key' | 'channel' | 'database'): ErrorReply {
   const reasons = {
     command: 'no permission to execute the command or subcommand',

@@ -1,4 +1,4 @@
-/** The errors of commands that Redis 7.0 reworded, as 6.2 words them. */
+/** Rewrites the error messages that Redis 7.0 changed back to their 6.2 wording. */
 import { asCString, type ByteString } from '../byte-string.js';
 import { ErrorReply } from '../reply.js';
 

@@ -23,12 +23,15 @@ export function moved(slot: number, endpoint: ByteString, port: number): ErrorRe
   return new ErrorReply(`MOVED ${slot} ${endpoint}:${port}`);
 }
 
-/** As `moved`, for this request only. */
+/** Like `moved`, but redirects only this request. */
 export function ask(slot: number, endpoint: ByteString, port: number): ErrorReply {
   return new ErrorReply(`ASK ${slot} ${endpoint}:${port}`);
 }
 
-/** A client that is blocked on keys or in WAIT while its node turns into a replica; its connection is closed. */
+/**
+ * For a client that is blocked on keys or in WAIT when its node becomes a replica. Its connection is then
+ * closed.
+ */
 export const FORCED_UNBLOCK = new ErrorReply(
   'UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)',
 );
@@ -57,7 +60,7 @@ export const INVALID_CLUSTER_CURSOR = new ErrorReply('ERR Invalid cursor');
 export const CURSOR_OF_OTHER_SLOT = new ErrorReply('ERR Cursor slot mismatch with SLOT argument');
 export const SLOT_GIVEN_TWICE = new ErrorReply('ERR SLOT option can only be specified once');
 
-/** CLUSTER SLOT-STATS; ADDSLOTSRANGE begins with a small letter. */
+/** For CLUSTER SLOT-STATS. The same error of ADDSLOTSRANGE begins in lower case. */
 export function slotStatsRangeReversed(start: number, end: number): ErrorReply {
   return new ErrorReply(`ERR Start slot number ${start} is greater than end slot number ${end}`);
 }
@@ -114,7 +117,7 @@ export const CONFIG_EPOCH_NOT_ALONE = new ErrorReply(
 );
 export const CONFIG_EPOCH_NOT_ZERO = new ErrorReply('ERR Node config epoch is already non-zero');
 
-/** What SETSLOT MIGRATING and IMPORTING call a node they do not find. */
+/** For an unknown node in SETSLOT MIGRATING or IMPORTING. */
 export function nodeNotKnown(id: ByteString): ErrorReply {
   return new ErrorReply(`ERR I don't know about node ${asCString(id)}`);
 }

@@ -3,7 +3,7 @@ import { asCString, type ByteString } from '../byte-string.js';
 import { ErrorReply } from '../reply.js';
 
 export const RESET_NOT_NORMAL = new ErrorReply('ERR can only reset normal client connections');
-/** As 7.0 words it; later releases name the protocol version too. */
+/** The wording of Redis 7.0. Later releases also name the protocol version. */
 export const NO_AUTH_HELLO_70 = new ErrorReply(
   'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time',
 );
@@ -16,7 +16,7 @@ export const CLIENT_ID_NOT_POSITIVE = new ErrorReply('ERR client-id should be gr
 export const NO_SUCH_CLIENT = new ErrorReply('ERR No such client');
 export const BAD_UNBLOCK_REASON = new ErrorReply('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
 export const BAD_PAUSE_MODE = new ErrorReply('ERR CLIENT PAUSE mode must be WRITE or ALL');
-/** What the unblocked client gets. */
+/** The reply to a client that CLIENT UNBLOCK ends with ERROR. */
 export const UNBLOCKED_BY_CLIENT = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK');
 
 export const TRACKING_REDIRECTED_TWICE = new ErrorReply(
@@ -48,7 +48,7 @@ export const CACHING_NO_WITHOUT_OPTOUT = new ErrorReply(
   'ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.',
 );
 
-/** Links of the cluster bus count as clients. */
+/** In cluster mode, bus links count towards `maxclients`. */
 export function maxClientsReached(inClusterMode: boolean): ErrorReply {
   return new ErrorReply(
     inClusterMode
@@ -59,7 +59,7 @@ export function maxClientsReached(inClusterMode: boolean): ErrorReply {
 
 export const NOT_IN_IMPORT_MODE = new ErrorReply('ERR Server is not in import mode');
 
-/** @param filter `maxage`, `DB`: as CLIENT LIST and KILL name it. */
+/** @param filter the filter's name in errors of CLIENT LIST and KILL, such as `maxage` or `DB`. */
 export function clientFilterOutOfRange(filter: string): ErrorReply {
   return new ErrorReply(`ERR ${filter} is not an integer or out of range`);
 }
@@ -72,7 +72,7 @@ export function databaseFilterOutOfRange(filter: string, last: number): ErrorRep
   return new ErrorReply(`ERR ${filter} number should be between 0 and ${last}`);
 }
 
-/** @param filter `FLAGS`, `NOT-CAPA`... */
+/** @param filter such as `FLAGS` or `NOT-CAPA`. */
 export function unknownFilterLetters(filter: string, given: ByteString): ErrorReply {
   const where = filter.startsWith('NOT-') ? `the ${filter} filter` : 'the provided filter';
   const what = filter.endsWith('CAPA') ? 'capa' : 'flags';

@@ -1,4 +1,4 @@
-/** Errors that name the server, as Valkey words them; with `extended-redis-compatibility` it says Redis too. */
+/** Rewords errors that name Redis as Valkey does, unless `extended-redis-compatibility` is on. */
 import { ErrorReply } from '../reply.js';
 
 const reworded = new Map<string, ErrorReply>();

@@ -27,7 +27,7 @@ export const OFFSET_OUT_OF_RANGE = new ErrorReply('ERR offset is out of range');
 export const INCREMENT_OVERFLOW = new ErrorReply('ERR increment or decrement would overflow');
 export const DECREMENT_OVERFLOW = new ErrorReply('ERR decrement would overflow');
 export const NAN_OR_INFINITY = new ErrorReply('ERR increment would produce NaN or Infinity');
-/** Ours: Redis has no such limit. */
+/** Our own error: Redis has no such limit. */
 export const TOO_LONG_HERE = new ErrorReply(
   `ERR in redis-test-cluster only the value of a string key can have more than ${LONGEST_STRING} bytes, and not in a script: split it`,
 );
@@ -66,7 +66,7 @@ export const WATCH_INSIDE_MULTI = new ErrorReply('ERR WATCH inside MULTI is not 
 const NOT_ALLOWED_IN_TRANSACTION = new ErrorReply('ERR Command not allowed inside a transaction');
 const namesCommandInTransaction = since({ valkey: '9.0' });
 
-/** @param command `client|reply` */
+/** @param command the full name, such as `client|reply`. */
 export function notAllowedInTransaction(version: RedisVersion, command: string): ErrorReply {
   return namesCommandInTransaction(version)
     ? new ErrorReply(`ERR Command '${command}' not allowed inside a transaction`)
@@ -75,7 +75,7 @@ export function notAllowedInTransaction(version: RedisVersion, command: string):
 
 // States in which a node refuses commands
 export const READONLY_REPLICA = new ErrorReply("READONLY You can't write against a read only replica.");
-/** To a client that follows them; only outside of cluster mode. */
+/** For clients with CLIENT CAPA redirect, outside cluster mode. */
 export function redirectToMaster(host: ByteString, port: number): ErrorReply {
   return new ErrorReply(`REDIRECT ${host}:${port}`);
 }
@@ -94,8 +94,8 @@ const quotesOfUnknown = perRelease<readonly [string, string]>(["'", ' '], [until
 const reportsMissingArguments = until({ redis: '8.2' });
 
 /**
- * `name` as the client spelled it and its arguments, cut as Redis does: at a NUL, the name at 128 bytes, and
- * arguments for as long as what is quoted of them stays under 128 bytes.
+ * Quotes the name and arguments as Redis does: each is cut at a NUL, the name at 128 bytes, and the list of arguments
+ * at about 128 bytes.
  */
 export function unknownCommand(
   version: RedisVersion,
@@ -124,7 +124,7 @@ export function unknownSubcommand(container: ByteString, subcommand: ByteString)
   );
 }
 
-/** For a subcommand that exists with another number of arguments and is not in the command table as its own. */
+/** For an unknown subcommand or wrong arity that the handler detects, rather than the command table. */
 export function unknownSubcommandOrArity(container: ByteString, subcommand: ByteString): ErrorReply {
   const quoted = asCString(subcommand, QUOTE_LIMIT);
   return new ErrorReply(
@@ -146,7 +146,7 @@ export function outOfRangeBetween(min: number | bigint, max: number | bigint): E
   return new ErrorReply(`ERR value is out of range, value must between ${min} and ${max}`);
 }
 
-/** EXEC that is itself refused: `reason` keeps its error code only when that is not the plain `ERR`. */
+/** For an EXEC that is itself refused. `reason` keeps its error code unless that is `ERR`. */
 export function execAborted(reason: ErrorReply): ErrorReply {
   const text = reason.code === 'ERR' ? reason.text.slice('ERR '.length) : reason.text;
   return new ErrorReply(`EXECABORT Transaction discarded because of: ${text}`);

@@ -15,7 +15,7 @@ export const BOX_NEGATIVE = new ErrorReply('ERR height or width cannot be negati
 const MEMBER_NOT_DECODED = new ErrorReply('ERR could not decode requested zset member');
 const namesMissingMember = since({ valkey: '9.0.0' });
 
-/** The member around which is searched. */
+/** For a search around a member that does not exist. */
 export function memberMissing(member: ByteString, version: RedisVersion): ErrorReply {
   return namesMissingMember(version)
     ? new ErrorReply(`ERR member ${asCString(member)} does not exist`)

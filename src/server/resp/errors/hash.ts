@@ -6,7 +6,7 @@ export const HASH_VALUE_NOT_AN_INTEGER = new ErrorReply('ERR hash value is not a
 export const HASH_VALUE_NOT_A_FLOAT = new ErrorReply('ERR hash value is not a float');
 export const INCREMENT_NAN_OR_INFINITY = new ErrorReply('ERR value is NaN or Infinity');
 
-// Fields with a time to live, in the words of Redis
+// Hash field expiry, in Redis's wording
 export const NEGATIVE_EXPIRE_TIME = new ErrorReply('ERR invalid expire time, must be >= 0');
 export const MISSING_EXPIRE_TIME = new ErrorReply('ERR missing expire time');
 export const FIELDS_MISPLACED = new ErrorReply(
@@ -30,7 +30,7 @@ export const SEVERAL_FIELD_CONDITIONS = new ErrorReply(
 );
 export const UNSUPPORTED_ARGUMENT = new ErrorReply('ERR unknown argument');
 
-/** @param last what the command takes beside times. */
+/** @param last the option that the command accepts besides the expiry times. */
 export function severalExpireTimes(last: 'PERSIST' | 'KEEPTTL'): ErrorReply {
   return new ErrorReply(`ERR Only one of EX, PX, EXAT, PXAT or ${last} arguments can be specified`);
 }
@@ -40,7 +40,7 @@ export function unknownArgument(argument: ByteString): ErrorReply {
   return new ErrorReply(`ERR unknown argument: ${asCString(argument)}`);
 }
 
-/** In the words of Valkey. */
+/** Valkey's error for a wrong numfields. */
 export const FIELD_COUNT_MISMATCH = new ErrorReply(
   'ERR numfields should be greater than 0 and match the provided number of fields',
 );

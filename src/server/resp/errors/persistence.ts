@@ -1,7 +1,7 @@
 /** What SAVE, BGSAVE, BGREWRITEAOF and SHUTDOWN answer, and why writes are refused while nothing can be saved. */
 import { ErrorReply } from '../reply.js';
 
-/** Redis has no words for it; its log does. */
+/** A bare ERR, as Redis replies when a save fails. The reason is in the log. */
 export const UNKNOWN_FAILURE = new ErrorReply('ERR');
 export const BGSAVE_IN_PROGRESS = new ErrorReply('ERR Background save already in progress');
 export const BGSAVE_WHILE_REWRITING = new ErrorReply(
@@ -24,7 +24,7 @@ export const RELOAD_OPTIONS = new ErrorReply(
   'ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.',
 );
 
-/** `reason`: what the system says. */
+/** @param reason the system's error text. */
 export function misconfAof(reason: string): ErrorReply {
   return new ErrorReply(`MISCONF Errors writing to the AOF file: ${reason}`);
 }

@@ -1,4 +1,4 @@
-/** Errors about a request that is no RESP; the connection closes after them. processInputBuffer in networking.c. */
+/** Protocol errors in requests, after which the connection closes (processInputBuffer in networking.c). */
 import type { ByteString } from '../byte-string.js';
 import { ErrorReply } from '../reply.js';
 
@@ -13,10 +13,10 @@ export const UNAUTHENTICATED_BULK_LENGTH = protocolError('unauthenticated bulk l
 
 export const INVALID_LINE_END = protocolError('invalid CRLF in request');
 
-/** Never on the wire, as a master gets no replies: its link is closed. */
+/** Never sent, because a master gets no replies. Its link is closed instead. */
 export const MASTER_SENT_INLINE = protocolError('Master using the inline protocol. Desync?');
 
-/** `got` is the one char that stands where a bulk has to begin. */
+/** `got` is the character found instead of a bulk string's `$`. */
 export function expectedDollar(got: ByteString): ErrorReply {
   return protocolError(`expected '$', got '${got}'`);
 }

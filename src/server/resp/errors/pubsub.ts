@@ -9,12 +9,12 @@ const hasShardChannels = since('7.0');
 
 export const MONITOR_MAY_NOT_BLOCK = new ErrorReply("ERR MONITOR isn't allowed for DENY BLOCKING client");
 
-/** `name` in upper case: SSUBSCRIBE. */
+/** `name` is the command in upper case, such as SSUBSCRIBE. */
 export function notForDenyBlocking(name: ByteString): ErrorReply {
   return new ErrorReply(`ERR ${name} isn't allowed for a DENY BLOCKING client`);
 }
 
-/** A subscriber of RESP2 may do little else. `fullName` in lower case, with a bar before a subcommand. */
+/** For a command that a RESP2 subscriber may not send. `fullName` is in lower case, such as `config|set`. */
 export function notForSubscribers(version: RedisVersion, fullName: ByteString): ErrorReply {
   if (!hasShardChannels(version))
     return new ErrorReply(

@@ -42,7 +42,7 @@ export const SCRIPT_OUT_OF_MEMORY = new ErrorReply(
 // SCRIPT
 export const BAD_SCRIPT_FLUSH = new ErrorReply('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
 export const SCRIPT_DEBUG_IN_PIPELINE = new ErrorReply('ERR SCRIPT DEBUG must be called outside a pipeline');
-/** Our own error: an OK would run a script to its end that the user wants to step through. */
+/** Our own error, because after an OK the script would just run instead of stopping in a debugger. */
 export const NO_SCRIPT_DEBUGGER = new ErrorReply(
   'ERR SCRIPT DEBUG YES and SYNC are not supported. Use a real server to debug scripts',
 );
@@ -52,7 +52,10 @@ export function scriptDoesNotCompile(reason: string): ErrorReply {
   return new ErrorReply(`ERR Error compiling script (new function): ${reason}`);
 }
 
-/** A script that declares flags and may write, while the disk fails. @param misconf what a command that writes is told. */
+/**
+ * For a script with flags that may write, while persistence is failing.
+ * @param misconf the error that write commands get.
+ */
 export function writingScriptRefused(misconf: ErrorReply): ErrorReply {
   const aofFailure = misconf.text.split('MISCONF Errors writing to the AOF file: ')[1];
   const what = aofFailure === undefined ? 'save RDB snapshots' : 'persist data to AOF';

@@ -43,7 +43,7 @@ export const DEBUG_NEEDS_CLUSTER = new ErrorReply(
   'ERR Debug option only available for cluster mode enabled setup!',
 );
 
-/** `reason`: what the system says. */
+/** @param reason the system's error text. */
 export function configFileNotRewritten(reason: string): ErrorReply {
   return new ErrorReply(`ERR Rewriting config file: ${reason}`);
 }

@@ -50,14 +50,14 @@ export function unknownNodeName(id: ByteString): ErrorReply {
   return new ErrorReply(`ERR Unknown node name: ${asCString(id)}`);
 }
 
-/** @param subcommand in small letters. */
+/** @param subcommand in lower case. */
 export function syncSlotsOfStranger(subcommand: ByteString): ErrorReply {
   return new ErrorReply(
     `ERR CLUSTER SYNCSLOTS ${subcommand.toUpperCase()} should only be used by slot migration clients`,
   );
 }
 
-// Redis
+// The errors of Redis 8.4 and later
 export const MIGRATION_ON_REPLICA_OF_REDIS = new ErrorReply('ERR slot migration not allowed on replica.');
 export const UNKNOWN_MIGRATION_ARGUMENT = new ErrorReply('ERR unknown argument');
 export const SLOTS_OWNED_ALREADY = new ErrorReply('ERR this node is already the owner of the slot range');

@@ -76,7 +76,7 @@ export const DOLLAR_IN_XREADGROUP = new ErrorReply(
 export const GREATER_IN_XREAD = new ErrorReply(
   'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
 );
-/** 7.0 */
+/** The wording before Redis 7.2. */
 export const UNBALANCED_XREAD = new ErrorReply(
   "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.",
 );
@@ -87,7 +87,7 @@ export const XCLAIM_INVALID_IDLE = new ErrorReply('ERR Invalid IDLE option argum
 export const XCLAIM_INVALID_TIME = new ErrorReply('ERR Invalid TIME option argument for XCLAIM');
 export const XCLAIM_INVALID_RETRYCOUNT = new ErrorReply('ERR Invalid RETRYCOUNT option argument for XCLAIM');
 
-/** Since 7.2. */
+/** The wording since Redis 7.2. */
 export function unbalancedStreams(command: 'xread' | 'xreadgroup', version: RedisVersion): ErrorReply {
   const ids = command === 'xread' ? idsOfXread(version) : "an ID or '>'";
   return new ErrorReply(

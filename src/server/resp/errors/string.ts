@@ -13,12 +13,12 @@ export const LCS_TABLE_TOO_BIG = new ErrorReply(
   'ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len',
 );
 
-// MSETEX, in the words of Redis and of Valkey
+// MSETEX: Redis and Valkey word these differently
 export const INVALID_KEY_COUNT = new ErrorReply('ERR invalid numkeys value');
 export const INVALID_KEY_COUNT_OR_RANGE = new ErrorReply('ERR invalid numkeys value or out of range');
 export const WRONG_PAIR_COUNT = new ErrorReply('ERR wrong number of key-value pairs');
 
-// Comparisons with the value that is there
+// Conditions on the current value
 export const DIGEST_LENGTH = new ErrorReply('ERR must be exactly 16 hexadecimal characters');
 export const DELEX_NEEDS_STRING = new ErrorReply(
   'ERR Key should be of string type if conditions are specified',
