@@ -5,7 +5,7 @@ import type { ChildProcess } from '../persistence/ports.js';
 
 /** @returns null when no process can be started. */
 export function spawnChild(onKilled: (signal: number) => void): ChildProcess | null {
-  // It exits when its stdin closes, and so whenever this process ends.
+  // `cat` exits when its stdin closes, and so whenever this process ends.
   const child = spawn('cat', { stdio: ['pipe', 'ignore', 'ignore'] });
   child.on('error', () => undefined);
   if (child.pid === undefined) return null;

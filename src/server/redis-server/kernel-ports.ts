@@ -32,7 +32,7 @@ function isOwn(host: string): boolean {
   return Object.values(networkInterfaces()).some((list) => list?.some(({ address }) => address === host));
 }
 
-/** Addresses in the hexadecimal form of the table. */
+/** The addresses that listen on the port, in the table's hexadecimal form. */
 function listenersOn(table: string, port: number): string[] {
   const wanted = port.toString(16).toUpperCase().padStart(4, '0');
   const found: string[] = [];
@@ -44,7 +44,7 @@ function listenersOn(table: string, port: number): string[] {
   return found;
 }
 
-/** The bytes are those of a little-endian number. */
+/** Converts the table's little-endian hexadecimal address to dotted form. */
 function ipv4Of(hex: string): string {
   return Buffer.from(hex, 'hex').reverse().join('.');
 }

@@ -36,7 +36,7 @@ export class ServerListeners {
   readonly #log: ServerLog;
   readonly #process: NodeProcess;
   readonly #tls: TlsSettings | null;
-  /** By address and port. */
+  /** The client listeners by address and port, or by socket path. */
   readonly #clients = new Map<string, ClientListener>();
   /** Closed listeners whose clients are still connected. */
   #former: ClientListener[] = [];
@@ -96,7 +96,7 @@ export class ServerListeners {
     if (unixsocket !== '') await this.#openUnixSocket(unixsocket, values.unixsocketperm);
   }
 
-  /** Clients of the ports are the process's from now on. */
+  /** Starts passing the ports' connections to the node. */
   serve(): void {
     for (const listener of this.#clients.values()) listener.process = this.#process;
     for (const { host, port } of this.#bus) this.#connector.attach(host, port, this.#process);
@@ -168,7 +168,7 @@ export class ServerListeners {
     this.#clients.set(name, listener);
   }
 
-  /** On every address of `bind`; those with a '-' before them may be missing. */
+  /** Listens on every address of `bind`. Those with a leading '-' may be unavailable. */
   async #onEach(
     { bind }: ConfigValues,
     port: number,
@@ -233,7 +233,7 @@ export function busPortOf(values: ConfigValues): number {
   return (values['tls-cluster'] ? values['tls-port'] : values.port) + BUS_PORT_OFFSET;
 }
 
-/** @param word of `bind`. */
+/** @param word an address from `bind`. */
 function hostOf(word: string): string {
   return wildcard(word.replace(/^-/, ''));
 }

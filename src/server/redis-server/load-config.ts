@@ -1,4 +1,7 @@
-/** What Redis does with its configuration before it daemonizes or logs its start, so that the caller sees these errors. */
+/**
+ * Loads and checks the configuration before the server daemonizes or logs its start, as Redis does, so that the caller
+ * sees errors.
+ */
 import { Config, type ConfigLine, type ConfigValues } from '../config/config.js';
 import { ConfigError } from '../config/config-error.js';
 import { type ModuleName, modulesOf } from '../modules/index.js';
@@ -20,7 +23,7 @@ interface Program {
   readonly modules: readonly ModuleName[];
 }
 
-/** Checks the lines, and applies those of the log. @throws ConfigError */
+/** Checks the configuration, and applies its log directives. @throws ConfigError */
 export function loadConfig(lines: readonly ConfigLine[], program: Program, log: ServerLog): ConfigValues {
   const { version, sentinel, modules } = program;
   const { values } = new Config(lines, version, sentinel !== undefined, modulesOf(version, modules));
@@ -33,7 +36,7 @@ export function loadConfig(lines: readonly ConfigLine[], program: Program, log: 
   return values;
 }
 
-/** As loadServerConfigFromString in config.c. */
+/** Refuses a log file that cannot be opened, like loadServerConfigFromString in config.c. */
 function checkLogFile(log: ServerLog): void {
   const { problem } = log;
   if (problem === null) return;
@@ -44,7 +47,7 @@ function checkLogFile(log: ServerLog): void {
 /** Starts a node that has no files, no ports and no peers, and whose clock never moves. */
 function checkOnNode(lines: readonly ConfigLine[], program: Program, log: ServerLog): void {
   if (!lines.some(({ name }) => OF_NODE.test(name))) return;
-  // The default for channels decides which rules of a user are valid.
+  // acl-pubsub-default decides which of a user's rules are valid.
   const tried = lines.filter(({ name }) => OF_NODE.test(name) || name.toLowerCase() === 'acl-pubsub-default');
   const warnings: string[] = [];
   const trial = new NodeProcess(

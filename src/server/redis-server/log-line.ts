@@ -1,4 +1,4 @@
-/** One line of a server's log, as log-format and log-timestamp-format of Valkey want it; Redis has the legacy ones only. */
+/** Formats a log line according to Valkey's log-format and log-timestamp-format. Redis has only the legacy formats. */
 import { escaped } from '../../base/arguments.js';
 import type { ConfigValues } from '../config/config.js';
 import type { LogLevel } from '../node/ports.js';

@@ -5,11 +5,11 @@ import { FAMILY_MISSING } from './listeners.js';
 import { type PortTarget, tryPorts } from './port-trial.js';
 
 export interface Ports {
-  /** 0 = none. */
+  /** The TCP port; 0 if none. */
   readonly port: number;
-  /** 0 = none. */
+  /** The TLS port; 0 if none. */
   readonly tlsPort: number;
-  /** Words of `bind`. */
+  /** The addresses of `bind`. */
   readonly bind: readonly string[];
 }
 
@@ -18,7 +18,7 @@ interface Trial extends PortTarget {
   readonly mayBeMissing: boolean;
 }
 
-/** @returns null if they can be bound. */
+/** @returns null if the wanted ports can be bound. */
 export function portRefusal(
   working: Ports,
   wanted: Ports,

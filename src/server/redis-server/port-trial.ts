@@ -7,7 +7,7 @@ import { codeByKernel } from './kernel-ports.js';
 import { wildcard } from './wildcard.js';
 
 export interface PortTarget {
-  /** As in `bind`, without the '-' of an address that may be missing. */
+  /** An address from `bind`, without the leading '-' that marks it as optional. */
   readonly address: string;
   readonly port: number;
 }
@@ -27,7 +27,7 @@ const codes = [];
 })();
 `;
 
-/** @returns the system's code for each that fails, null for those one can listen on. All null when that cannot be tried. */
+/** @returns each target's error code, or null if it can be bound. All are null if the check cannot run. */
 export function tryPorts(targets: readonly PortTarget[]): (string | null)[] {
   const list = targets.map(({ address, port }) => {
     const host = wildcard(address);

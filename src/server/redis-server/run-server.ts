@@ -1,4 +1,4 @@
-/** `redis-test-cluster server`: from the arguments of a redis-server to a node that serves. */
+/** The `redis-test-cluster server` command: runs a node from redis-server's arguments. */
 
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
@@ -18,7 +18,7 @@ const CRASHES: ReadonlyMap<number, NodeJS.Signals> = new Map([
   [128 + 6, 'SIGABRT'],
   [128 + 11, 'SIGSEGV'],
 ]);
-/** Set for the process that a daemonized server runs in. */
+/** The environment variable that marks the background process of a daemonized server. */
 const IN_BACKGROUND = 'REDIS_TEST_CLUSTER_DAEMON';
 
 /**
@@ -56,7 +56,7 @@ export async function runServer(
   }
   process.on('SIGTERM', () => server.onSignal('SIGTERM'));
   process.on('SIGINT', () => server.onSignal('SIGINT'));
-  // As Redis: the end of a terminal is not the end of a server.
+  // Like Redis, keep running when the terminal closes.
   process.on('SIGHUP', () => undefined);
   process.on('uncaughtException', (error) => {
     log.write('warning', BUG_REPORT);

@@ -1,4 +1,7 @@
-/** What a server is started with: a file, standard input, options of the command line, put together as redis-server does (loadServerConfig of config.c, main of server.c). */
+/**
+ * Assembles a server's configuration from a file, standard input and command-line options, as redis-server does (loadServerConfig
+ * in config.c, main in server.c).
+ */
 import { accessSync, constants, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { ConfigFile } from '../commands/context.js';
@@ -11,10 +14,10 @@ import { systemWords } from '../io/system-words.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { type ByteString, fromByteString, toByteString } from '../resp/byte-string.js';
 
-/** A file that is to be read is not there. The message is a line for the log. */
+/** The configuration cannot be read or used. The message is a line for the log. */
 export class UnreadableConfig extends Error {}
 
-/** For a server that runs within another program, whose standard input and files are not the server's. */
+/** The input and files of a server that runs inside another program, and so cannot use that program's own. */
 export interface ConfigSource {
   readonly stdin: ByteString;
   /** The real path of a file that the server is asked to read. */
@@ -23,13 +26,13 @@ export interface ConfigSource {
 }
 
 export class ServerConfig {
-  /** Absolute; null: the server was started without a file. */
+  /** The configuration file's absolute path; null if there is none. */
   readonly path: string | null;
   readonly #commandLine: CommandLine;
   readonly #workingDirectory: string;
   readonly #version: RedisVersion;
   readonly #source: ConfigSource | undefined;
-  /** What came by standard input, which can be read once only. */
+  /** The text from standard input, which can be read only once. */
   readonly stdin: ByteString;
 
   constructor(
@@ -76,7 +79,7 @@ export class ServerConfig {
     }
   }
 
-  /** For CONFIG REWRITE. */
+  /** The file that CONFIG REWRITE writes; null if there is none. */
   get file(): ConfigFile | null {
     const { path } = this;
     if (path === null) return null;
@@ -91,7 +94,7 @@ export class ServerConfig {
     };
   }
 
-  /** As in Redis each `dir` is entered where it stands, relative to the one before. */
+  /** The final working directory. As in Redis, each `dir` is relative to the previous one. */
   #directoryOf(lines: readonly ConfigLine[]): ByteString {
     const storage = new DirectoryStorage(this.#workingDirectory, () => undefined);
     for (const { name, args, number, text } of lines) {

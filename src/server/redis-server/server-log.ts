@@ -1,4 +1,4 @@
-/** The log of a server: a file or standard output, each line written before the server goes on (serverLogRaw of server.c). */
+/** The server's log, written synchronously to a file or standard output (serverLogRaw in server.c). */
 
 import { appendFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -18,15 +18,15 @@ export class ServerLog {
   /** The directive loglevel. */
   level = 'notice';
   format: LogFormat = { 'log-format': 'legacy', 'log-timestamp-format': 'legacy' };
-  /** The directive logfile; '' = standard output. */
+  /** The directive logfile; '' for standard output. */
   file: ByteString = '';
-  /** Where relative names begin. */
+  /** The base directory for a relative logfile. */
   directory: ByteString = '.';
   isReplica = false;
   isSentinel = false;
-  /** During start-up, lines carry the role letter of a child. */
+  /** During start-up, log lines have the role letter C, as a child process's do. */
   isStarting = true;
-  /** The directive syslog-enabled. */
+  /** The syslog output; null unless syslog-enabled is set. */
   system: SystemLog | null = null;
   readonly terminal: Terminal;
 
@@ -34,7 +34,7 @@ export class ServerLog {
     this.terminal = terminal;
   }
 
-  /** Why nothing can be written to the file; null = it can. */
+  /** Why the log file cannot be written; null if it can. */
   get problem(): string | null {
     try {
       if (this.file !== '') this.#append('');
@@ -67,7 +67,7 @@ export class ServerLog {
     this.writeRaw(`${pid}:signal-handler (${Math.floor(nowMs() / 1000)}) ${text}\n`);
   }
 
-  /** As it is, at whatever level. */
+  /** Writes text without a prefix, whatever the log level. */
   writeRaw(text: string): void {
     try {
       if (this.file === '') this.terminal.print(text);

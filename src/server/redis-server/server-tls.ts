@@ -6,7 +6,7 @@ import { followTlsDirectives, type TlsSettings, usableTlsSettingsOf } from '../i
 import type { ServerLog } from './server-log.js';
 
 const UNUSED: TlsSettings = { server: {}, client: {}, isWelcome: () => false };
-/** A day: timers of Node.js do not reach as far as the directive. */
+/** Caps tls-auto-reload-interval at a day, because it can exceed the range of Node.js timers. */
 const LONGEST_INTERVAL_S = 86_400;
 
 export class ServerTls implements TlsSettings {
@@ -30,7 +30,7 @@ export class ServerTls implements TlsSettings {
     return this.#current.isWelcome(socket);
   }
 
-  /** @returns false when no connection could be made with them: the log says why, and the former settings stay. */
+  /** Loads the TLS settings. @returns false if they are unusable; it logs why and keeps the old ones. */
   load(values: ConfigValues): boolean {
     if (values['tls-port'] === 0 && !values['tls-replication'] && !values['tls-cluster']) return true;
     const settings = usableTlsSettingsOf(values, null, (problem) => this.#log.write('warning', problem));
@@ -38,7 +38,7 @@ export class ServerTls implements TlsSettings {
     return settings !== null;
   }
 
-  /** @param config of the node that has just started. */
+  /** @param config the configuration of the node that has just started. */
   follow(config: Config): void {
     this.#planReloads(config.values);
     followTlsDirectives(config, () => {

@@ -37,7 +37,7 @@ const KILLED = 128 + 9;
 /** What a server gets from a program that runs several of them on one clock. */
 export interface SharedProcess {
   readonly pump: RealTimePump;
-  /** It carries replication and the cluster bus between these servers. */
+  /** Carries replication and the cluster bus between the servers. */
   readonly network: Network;
   readonly ip: string;
   /** Called before the server reads what a client has sent. */
@@ -46,7 +46,7 @@ export interface SharedProcess {
   onConfigured?(values: ConfigValues): void;
   /** Called at the instant at which the server ends. Its ports close a little later. */
   onExit?(): void;
-  /** In place of the ports of this machine. */
+  /** Provides listeners to use instead of this machine's ports. */
   listenersOf?(process: NodeProcess, tls: ServerTls): Listeners;
 }
 
@@ -112,7 +112,7 @@ export class Server {
     return this.#process;
   }
 
-  /** Starts serving. @param onUp connections are accepted. @returns the exit code, when the server ends. */
+  /** Starts serving. @param onUp called once connections are accepted. @returns the exit code, when the server ends. */
   async run(onUp: () => void): Promise<number> {
     const ended = new Promise<number>((end) => {
       this.#exit = (code) => {
@@ -127,7 +127,7 @@ export class Server {
       await this.#listeners.open(this.#values);
       this.#pump.input(() => this.#process.start());
     } catch (error) {
-      // Why a start failed is in the log already.
+      // A StartError has already been logged.
       if (error instanceof ConfigError && this.#sentinel !== undefined)
         reportBadConfig(error, this.#version, this.#log);
       else if (!(error instanceof StartError))
@@ -336,7 +336,7 @@ export class Server {
     try {
       withUmask(umask, () => writeFileSync(file, `${pid}\n`));
     } catch {
-      // As Redis, the server goes on without it.
+      // Like Redis, continue without a pid file.
     }
   }
 
@@ -346,7 +346,7 @@ export class Server {
     try {
       unlinkSync(this.#pidFile);
     } catch {
-      // It is gone already.
+      // The pid file is already gone.
     }
   }
 
@@ -362,14 +362,14 @@ export class Server {
 
 function ownPump(): RealTimePump {
   const pump = new RealTimePump(new VirtualClock(realNowMs()), 'flowing');
-  // The clock starts on a whole millisecond. Without this it stays behind that of other processes by the fraction.
+  // The clock starts on a whole millisecond. Without this call, it would lag other processes by the remaining fraction.
   pump.flowWithRealTime();
   pump.skipsLostTime = true;
   pump.clock.cronsSleep = false;
   return pump;
 }
 
-/** It comes before the configuration applies, so it goes to standard output whatever `logfile` says. */
+/** This line is logged before the configuration applies, so it goes to standard output despite `logfile`. */
 export function announceStdin(version: RedisVersion, log: ServerLog): void {
   log.write(lifecycleLogLevel(version), 'Reading config from stdin');
 }

@@ -27,7 +27,7 @@ function usageOf(name: string): string {
   return USAGE.replaceAll('redis', name);
 }
 
-/** @returns the exit code, or null: the arguments ask for a server. */
+/** @returns the exit code, or null if the arguments ask for a server. */
 export function runSpecialOption(argv: readonly string[], version: RedisVersion): number | null {
   switch (argv[0]) {
     case '-v':
@@ -74,7 +74,7 @@ function testMemory(argv: readonly string[]): number {
 interface SystemCheck {
   readonly name: string;
   readonly file: string;
-  /** What is wrong with the content; null: nothing. */
+  /** What is wrong with the file's content; null if nothing is. */
   problem(content: string): string | null;
 }
 

@@ -1,8 +1,11 @@
-/** syslog-enabled: the lines of the log for the system as well. Node.js cannot reach syslog(3), so the program logger(1) hands them on; without it they are lost. */
+/**
+ * Copies log lines to syslog, for syslog-enabled. Node.js cannot call syslog(3), so they go through logger(1), and are lost
+ * without it.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { LogLevel } from '../node/ports.js';
 
-/** Numbers of <syslog.h>. */
+/** Facility numbers from <syslog.h>. */
 const USER = 1;
 const LOCAL0 = 16;
 const SEVERITIES: Readonly<Record<LogLevel, number>> = { debug: 7, verbose: 6, notice: 5, warning: 4 };

@@ -6,7 +6,7 @@ export interface Terminal {
   readonly pid: number;
   readonly hasArguments: boolean;
   readonly isTty: boolean;
-  /** Undefined if it is that of this process. */
+  /** The server's umask; undefined to use this process's. */
   readonly umask?: number | undefined;
   nowMs(): number;
   print(text: ByteString): void;

@@ -1,4 +1,4 @@
-/** The address that a word of `bind` stands for: `*` and `::*` are all of IPv4 and of IPv6. */
+/** Resolves the wildcards of `bind`: `*` means all IPv4 addresses, and `::*` all IPv6 ones. */
 export function wildcard(address: string): string {
   if (address === '*') return '0.0.0.0';
   return address === '::*' ? '::' : address;
