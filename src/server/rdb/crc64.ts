@@ -3,14 +3,14 @@
 const POLYNOMIAL_HIGH = 0x95ac9329;
 const POLYNOMIAL_LOW = 0xac4bc9b5;
 
-/** Bytes handled in one step; table n holds the effect of a byte that n more bytes follow. */
+/** Bytes processed per step. Table n holds the CRC of a byte followed by n zero bytes. */
 const SLICES = 8;
 
 const HIGH: Int32Array[] = [];
 const LOW: Int32Array[] = [];
 buildTables();
 
-/** A 64-bit checksum in two halves: no BigInt, as whole snapshots go through here. */
+/** A 64-bit checksum in two halves, because BigInt is too slow for whole snapshots. */
 export interface Crc64 {
   /** Unsigned upper 32 bits. */
   readonly high: number;
@@ -19,7 +19,7 @@ export interface Crc64 {
 
 export const CRC64_START: Crc64 = { high: 0, low: 0 };
 
-/** Checksum of bytes[start..end), going on from `from`. */
+/** The checksum of bytes[start..end), continuing the checksum `from`. */
 export function crc64(
   bytes: Uint8Array,
   start = 0,

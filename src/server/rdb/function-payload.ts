@@ -6,7 +6,7 @@ import { RdbFormatError } from './rdb-format-error.js';
 import { RdbReader } from './rdb-reader.js';
 import { RdbWriter } from './rdb-writer.js';
 
-/** @param codes of the libraries */
+/** @param codes the source code of each library. */
 export function createFunctionPayload(
   codes: Iterable<ByteString>,
   rdbVersion: number,
@@ -22,7 +22,7 @@ export function createFunctionPayload(
   return writer.finish();
 }
 
-/** The codes in a payload that was verified before. Throws RdbFormatError, whose message RESTORE answers. */
+/** Yields each library's source from a verified payload. Throws RdbFormatError, whose message FUNCTION RESTORE sends. */
 export function* readFunctionPayload(payload: Uint8Array): Iterable<ByteString> {
   const reader = new RdbReader(payload, 0, payload.length - FOOTER_LENGTH);
   while (reader.remaining > 0) {

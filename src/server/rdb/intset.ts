@@ -18,7 +18,7 @@ export function encodeIntset(members: readonly string[], width: IntWidth): Uint8
   return buffer;
 }
 
-/** Throws RdbFormatError for what is none, is empty or is not sorted. */
+/** Throws RdbFormatError if the intset is malformed, empty or unsorted. */
 export function decodeIntset(bytes: Uint8Array): IntSet {
   const fail = (): RdbFormatError => new RdbFormatError('Intset integrity check failed.');
   const buffer = asBuffer(bytes);

@@ -1,4 +1,4 @@
-/** What list-compress-depth does to a list: nodes far from both ends are kept compressed (quicklistCompress of quicklist.c). */
+/** Implements list-compress-depth: nodes far from both ends are compressed (quicklistCompress of quicklist.c). */
 import type { ListValue } from '../keyspace/values/list-value.js';
 import { byteStringToBytes } from '../resp/byte-string.js';
 import { encodeListpack } from './listpack.js';
@@ -12,7 +12,7 @@ export function contentOfNode(list: ListValue, index: number): Uint8Array {
   return list.isPlain(index) ? byteStringToBytes(elements[0]!) : encodeListpack(elements);
 }
 
-/** The compressed form of a node, or null where it is kept as it is. */
+/** The compressed form of a node, or null if it stays uncompressed. */
 export function compressedNodeOf(list: ListValue, index: number): Uint8Array | null {
   const { compressDepth, nodeCount } = list;
   const isAtEnd = index < compressDepth || index >= nodeCount - compressDepth;

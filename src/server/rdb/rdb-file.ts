@@ -1,15 +1,15 @@
-/** What an RDB file is made of besides values: magic, opcodes, and the facts that its AUX fields tell (rdb.h). */
+/** The parts of an RDB file besides values: versions, signature, opcodes and AUX fields (rdb.h). */
 
 /** Redis 7.0 writes 10 and Redis 7.2 writes 11; each reads everything up to its own version. */
 export const RDB_VERSION_70 = 10;
 export const RDB_VERSION_72 = 11;
 /** Redis 7.4: hashes may have fields that expire. */
 export const RDB_VERSION_74 = 12;
-/** Redis 8.6: streams know which entries producers sent twice. */
+/** Redis 8.6: streams store idempotent producers, to detect duplicate entries. */
 export const RDB_VERSION_86 = 13;
 /** Redis 8.8: arrays, and stream entries released by XNACK. */
 export const RDB_VERSION_88 = 14;
-/** Valkey 9. Versions between that of 7.2 and this one belong to Redis alone. */
+/** The RDB version of Valkey 9. Only Redis uses the versions above 11 and below this one. */
 export const RDB_VERSION_VALKEY = 80;
 
 /** The first nine bytes of a file. */
@@ -18,9 +18,9 @@ export function signatureOf(rdbVersion: number): string {
   return (isValkey ? 'VALKEY' : 'REDIS') + String(rdbVersion).padStart(isValkey ? 3 : 4, '0');
 }
 
-/** Whether a node that writes files of version `own` reads those of the other. */
+/** Whether a node that writes RDB version `own` can read `rdbVersion`. */
 export function isReadable(rdbVersion: number, own: number, isRelaxed = false): boolean {
-  // Valkey's relaxed rdb-version-check: from 9 on it tries any version, and before that later Valkey versions.
+  // With `rdb-version-check relaxed`, Valkey 9 tries any version, and older releases try those of Valkey 9 and later.
   if (isRelaxed && rdbVersion >= 1 && Math.max(own, rdbVersion) >= RDB_VERSION_VALKEY) return true;
   if (rdbVersion < 1 || rdbVersion > own) return false;
   return own < RDB_VERSION_VALKEY || rdbVersion <= RDB_VERSION_72 || rdbVersion >= RDB_VERSION_VALKEY;
@@ -63,11 +63,11 @@ export interface ReplicationPoint {
   readonly replicationOffset: number;
 }
 
-/** The first type of values that came when Redis and Valkey had parted, and the last opcode that is not of both. */
+/** The range of value types and opcodes whose numbers Redis and Valkey do not share. */
 const FIRST_UNSHARED = 22;
 const LAST_UNSHARED = 243;
 
-/** In a version that is read only because the check is relaxed, this type or opcode may mean anything. */
+/** Whether a type or opcode has an unknown meaning, in a file that only the relaxed version check admits. */
 export function isForeignType(type: number, rdbVersion: number, own: number): boolean {
   if (type < FIRST_UNSHARED || type > LAST_UNSHARED || isReadable(rdbVersion, own)) return false;
   return Math.min(own, rdbVersion) < RDB_VERSION_VALKEY;

@@ -1,11 +1,11 @@
-/** The errors that reading malformed RDB data throws. */
+/** The errors thrown for malformed RDB data. */
 
 export class RdbFormatError extends Error {
   override readonly name = 'RdbFormatError';
 }
 
-/** Redis would load the value, so RESTORE says why a built-in node does not. */
+/** A value that Redis would load but a built-in node cannot. RESTORE replies with the reason. */
 export class UnsupportedValueError extends RdbFormatError {}
 
-/** Fatal in Redis, even in DEBUG RELOAD. */
+/** A key occurs twice. This is fatal in Redis, even in DEBUG RELOAD. */
 export class DuplicateKeyError extends RdbFormatError {}

@@ -1,4 +1,7 @@
-/** Reads the primitives of the RDB format. Every step is checked against what is there, so no forged length makes it allocate or hang. */
+/**
+ * Reads the primitives of the RDB format. Every length is checked against the remaining input, so a forged one causes no
+ * huge allocation or hang.
+ */
 import { asBuffer, type ByteString, type SliceableBuffer } from '../resp/byte-string.js';
 import { type Bulk, bytesToBulk } from '../resp/long-bytes.js';
 import { LONGEST_STRING } from '../resp/longest-string.js';
@@ -45,7 +48,7 @@ export class RdbReader {
     return this.#buffer.subarray(start, start + count);
   }
 
-  /** The next `count` bytes as they are. */
+  /** The next `count` bytes, without decoding. */
   rawString(count: number): ByteString {
     const start = this.#advance(count);
     return this.#buffer.latin1Slice(start, start + count);
@@ -66,14 +69,14 @@ export class RdbReader {
     return Number.isSafeInteger(value) ? value : this.#buffer.readBigInt64LE(start);
   }
 
-  /** A length; beyond 2^53 the nearest number. */
+  /** Reads a length, which is rounded if it exceeds 2^53. */
   len(): number {
     const first = this.byte();
     if (first >= ENCODED) throw new RdbFormatError(`Unknown length encoding ${first & 63} in rdbLoadLen()`);
     return this.#lenAfter(first);
   }
 
-  /** A length that uses all of its 64 bits. */
+  /** Reads a length with full 64-bit precision. */
   length64(): bigint {
     if (this.#end - this.#position > 8 && this.#buffer[this.#position] === LENGTH_64) {
       return this.#buffer.readBigUInt64BE(this.#advance(9) + 1);
@@ -81,7 +84,7 @@ export class RdbReader {
     return BigInt(this.len());
   }
 
-  /** A length of something whose parts take at least `minBytesEach`: what cannot be there is refused before anything is made of it. */
+  /** Reads an item count. Throws if that many items of `minBytesEach` exceed the remaining input. */
   count(minBytesEach: number): number {
     const count = this.len();
     if (count * minBytesEach > this.remaining) throw shortRead();
@@ -97,7 +100,7 @@ export class RdbReader {
     );
   }
 
-  /** As `string`, of any length. */
+  /** Like string(), but without a length limit. */
   bulk(): Bulk {
     const first = this.byte();
     if (first < ENCODED) {
@@ -109,7 +112,7 @@ export class RdbReader {
     return String(this.#integer(encoding));
   }
 
-  /** As `string`, for what holds a structure; a view when it is not compressed. */
+  /** Reads a string as bytes, such as a listpack. The result is a view, unless it had to be decoded. */
   blob(): Uint8Array {
     const first = this.byte();
     if (first < ENCODED) return this.bytes(this.#lenAfter(first));

@@ -31,7 +31,7 @@ export function beginsAsRdb(file: Uint8Array): boolean {
   return MAGICS.some((magic) => start.startsWith(magic));
 }
 
-/** How long ago, or how often, a key was used, where the file tells. */
+/** A key's LRU idle time or LFU counter, if the file has one. */
 export interface KeyUse {
   readonly idleSeconds?: number;
   /** The LFU counter. */
@@ -45,7 +45,7 @@ export interface EncodedValue {
   readonly end: number;
 }
 
-/** Takes what a file holds, in the order of the file. */
+/** Receives the contents of an RDB file, in file order. */
 export interface RdbSink {
   /** The RDB version in the file's header. */
   onVersion?(rdbVersion: number): void;
@@ -53,7 +53,10 @@ export interface RdbSink {
   onAux?(name: ByteString, value: ByteString): void;
   /** Lets the sink pass over a key. @returns true if it has moved the reader past the value. */
   skipsValue?(dbIndex: number, key: ByteString, type: number, reader: RdbReader): boolean;
-  /** A key; Unix ms, null = no expiry. Keys that expired are handed over too. @returns false when it was there already. */
+  /**
+   * Receives a key, even an expired one. `expiresAtMs` is null without a TTL, else Unix ms. @returns false for a
+   * duplicate.
+   */
   onKey(
     dbIndex: number,
     key: ByteString,
@@ -62,7 +65,7 @@ export interface RdbSink {
     use: KeyUse | null,
     encoded: EncodedValue,
   ): boolean;
-  /** Code of a function library. */
+  /** Receives the source code of a function library. */
   onFunction?(code: ByteString): void;
   /** A command that recreates something which a module keeps outside of keys. */
   onDefinition?(argv: readonly ByteString[]): void;
@@ -73,12 +76,12 @@ export interface RdbSink {
 export interface ReadRdbOptions {
   /** The newest version that is accepted. */
   readonly rdbVersion: number;
-  /** rdb-version-check: others are tried too. */
+  /** Whether rdb-version-check is `relaxed`, so that other versions are tried too. */
   readonly isRelaxed?: boolean;
   /** The `databases` directive. */
   readonly databaseCount: number;
   readonly limits: ValueLimits;
-  /** Directive rdbchecksum; yes by default. */
+  /** The `rdbchecksum` directive; true by default. */
   readonly checksum?: boolean;
   /** Receives the full length of each compressed string, and may throw to enforce a limit. */
   readonly onDecompress?: (bytes: number) => void;
@@ -90,17 +93,17 @@ export interface RdbInfo {
   readonly aux: ReadonlyMap<ByteString, ByteString>;
   readonly slotImports: readonly SlotImportRecord[];
   readonly keys: number;
-  /** Where the RDB ends: what follows in the file is no part of it. */
+  /** The length of the RDB data; the file may continue after it. */
   readonly bytes: number;
-  /** Empty collections, which Redis leaves out. */
+  /** The number of empty collections, which Redis does not load. */
   readonly emptyKeysSkipped: number;
-  /** From repl-stream-db, repl-id and repl-offset; null where the file does not tell. */
+  /** From the AUX fields repl-stream-db, repl-id and repl-offset; null if missing. */
   readonly streamDbIndex: number | null;
   readonly replicationId: string | null;
   readonly replicationOffset: number | null;
 }
 
-/** Throws RdbFormatError when the file is malformed; the sink may have got a part of it by then. */
+/** Throws RdbFormatError if the file is malformed, possibly after the sink has received part of it. */
 export function readRdb(file: Uint8Array, sink: RdbSink, options: ReadRdbOptions): RdbInfo {
   const reader = new RdbReader(file);
   reader.onDecompress = options.onDecompress;
@@ -196,7 +199,7 @@ function readHeader(reader: RdbReader, { rdbVersion: newestVersion, isRelaxed }:
   const signature = reader.rawString(HEADER_LENGTH);
   const magic = MAGICS.find((name) => signature.startsWith(name));
   if (magic === undefined) throw new RdbFormatError('Wrong signature trying to load DB from file');
-  // As C's atoi: the digits at the beginning, none is 0.
+  // Like C's atoi: parses the leading digits, and gives 0 without any.
   const version = Number(/^\d*/.exec(signature.slice(magic.length))?.[0] ?? 0);
   const isOfValkey = version >= RDB_VERSION_VALKEY;
   if (!isReadable(version, newestVersion, isRelaxed) || isOfValkey !== (magic === 'VALKEY'))

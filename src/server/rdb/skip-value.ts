@@ -10,7 +10,7 @@ import { RDB_TYPE } from './value-codec.js';
 const ID_BYTES = 16;
 const TIME_BYTES = 8;
 const DOUBLE_BYTES = 8;
-/** The lengths from which a score in text form is NaN or infinite, and has no further bytes. */
+/** In a score stored as text, a length byte from this value up means NaN or infinity, and no text follows. */
 const FIRST_SPECIAL_SCORE = 253;
 const PLAIN_LIST_NODE = 1;
 /** The tags of array elements that are an integer or a double. */
@@ -22,8 +22,8 @@ export interface ValueSize {
   /** The name of the module type; null for a type of Redis itself. */
   readonly moduleType: string | null;
   /**
-   * The number of strings and numbers, or an upper bound where a compact encoding does not tell. It is 0 only
-   * for an empty collection other than a stream.
+   * The number of strings and numbers, or an upper bound if a compact encoding has no count. It is 0 only for
+   * an empty collection other than a stream.
    */
   readonly elements: number;
   /** The number of a stream's groups, consumers, pending entries and idempotent ids. */
@@ -174,11 +174,12 @@ class Skipper implements ValueSize {
       this.#string();
       this.#compact('listpack');
     });
-    // The length and the last id. Later types add the first id, the highest deleted id and a counter.
+    // Skip the stream's length and last id. Later types add the first id, the highest deleted id and a
+    // counter.
     this.#lengths(type === RDB_TYPE.streamListpacks ? 3 : 8);
     this.#records(() => this.#group(type));
     if (type < RDB_TYPE.streamListpacks5) return;
-    // The producers, between their two limits and their two counters.
+    // Skip two limits, then the idempotent producers, then two counters.
     this.#lengths(2);
     this.#records(() => {
       this.#string();
@@ -194,7 +195,7 @@ class Skipper implements ValueSize {
     const reader = this.#reader;
     const skipIds = (): void => reader.skip(ID_BYTES * reader.len());
     this.#string();
-    // The last delivered id, and in later types the number of entries read.
+    // Skip the group's last delivered id and, in later types, the number of entries read.
     this.#lengths(type === RDB_TYPE.streamListpacks ? 2 : 3);
     // The pending entries.
     this.#records(() => {
@@ -218,7 +219,7 @@ class Skipper implements ValueSize {
   #array(): void {
     const reader = this.#reader;
     const count = reader.count(3);
-    // The insert cursor follows a flag.
+    // A flag tells whether the array's insert cursor follows.
     if (reader.len() === 1) reader.len();
     for (let left = count; left > 0; left--) {
       reader.len();

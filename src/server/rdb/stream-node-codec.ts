@@ -1,4 +1,7 @@
-/** A node of a stream as the listpack that Redis keeps it in: a head with the counts and names, then entry after entry (t_stream.c). */
+/**
+ * Converts a stream node to and from Redis's listpack: a master entry with counts and field names, then the entries
+ * (t_stream.c).
+ */
 import type { ByteString } from '../resp/byte-string.js';
 import { parseInteger } from '../resp/integer.js';
 import { millisecondsOf, type StreamId, sequenceOf, streamId } from '../structures/stream-id.js';
@@ -33,7 +36,7 @@ export function encodeStreamNode(node: StreamNode): Uint8Array {
   return encodeListpack(elements);
 }
 
-/** Throws RdbFormatError for what is no node of a stream. */
+/** Throws RdbFormatError if the bytes are not a valid stream node. */
 export function decodeStreamNode(masterId: StreamId, bytes: Uint8Array): StreamNode {
   const elements = new Elements(decodeListpack(bytes, 'Stream'));
   const live = elements.count();
@@ -82,7 +85,7 @@ class Elements {
     return value;
   }
 
-  /** A count of elements that must follow. */
+  /** Reads a count, which must not exceed the number of elements in the listpack. */
   count(): number {
     const value = this.integer();
     if (value < 0 || value > this.#elements.length) throw broken();

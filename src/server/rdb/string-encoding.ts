@@ -1,6 +1,8 @@
 /** How lengths and encoded strings begin in RDB data (rdb.h). The upper two bits of the first byte tell the kind. */
 
-/** Upper bits 11: no length but an encoded string; the lower six bits tell which encoding. */
+/**
+ * If both upper bits are set, an encoded string follows instead of a length. The lower six bits name the encoding.
+ */
 export const ENCODED = 0xc0;
 export const LENGTH_32 = 0x80;
 export const LENGTH_64 = 0x81;

@@ -1,4 +1,7 @@
-/** What a value type brings to RDB files and DUMP payloads. A new type is one file in codecs/ and one line in value-codecs.ts. */
+/**
+ * The interface that encodes a value type for RDB and DUMP. A new type needs a file in codecs/ and a line in
+ * value-codecs.ts.
+ */
 
 import type { HashLimits } from '../keyspace/values/hash-value.js';
 import type { ListLimits } from '../keyspace/values/list-value.js';
@@ -32,14 +35,14 @@ export const RDB_TYPE = {
   streamListpacks2: 19,
   setListpack: 20,
   streamListpacks3: 21,
-  /** Valkey 9: with the times to live of fields. */
+  /** Valkey 9: a hash with field TTLs. */
   hash2: 22,
-  /** Redis 7.4: the same, as a table and as a listpack. */
+  /** Redis 7.4: a hash with field TTLs, as a hash table and as a listpack. */
   hashMetadata: 24,
   hashListpackEx: 25,
-  /** Redis 8.6 */
+  /** Redis 8.6: a stream with idempotent producers. */
   streamListpacks5: 26,
-  /** Redis 8.8: a stream with released entries, and an array. */
+  /** Redis 8.8: a stream with entries released by XNACK, and an array. */
   streamReleased: 27,
   array: 28,
 } as const;
@@ -63,7 +66,7 @@ export interface RdbValueCodec {
   handles(value: StoredValue): boolean;
   /** @param type one of `types`. @returns null for an empty collection, which Redis skips. Throws RdbFormatError. */
   read(type: number, reader: RdbReader, limits: ValueLimits): StoredValue | null;
-  /** The RDB type a value is written as. @param rdbVersion what the reader has to understand at least. */
+  /** The RDB type that a value is written as. @param rdbVersion the version being written. */
   typeOf(value: StoredValue, rdbVersion: number): number;
   /** Writes the value without its type. */
   write(value: StoredValue, writer: RdbWriter, rdbVersion: number): void;

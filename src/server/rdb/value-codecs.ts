@@ -16,14 +16,14 @@ import type { RdbReader } from './rdb-reader.js';
 import type { RdbWriter } from './rdb-writer.js';
 import { RDB_TYPE, type RdbValueCodec, type ValueLimits } from './value-codec.js';
 
-/** A function, so that the package loads them with the first value that is not a string. */
+/** This is a function so that these codecs load only with the first value that is not a string. */
 const collectionCodecs = (): readonly RdbValueCodec[] => [
   listCodec,
   setCodec,
   hashCodec,
   sortedSetCodec,
   streamCodec,
-  // The code of these two loads with the first value of their type.
+  // The module and array codecs load only with the first value of their type.
   {
     types: [RDB_TYPE.module2],
     handles: (value) => typeOfValue(value) === 'module',
@@ -51,14 +51,14 @@ function findCodec(matches: (codec: RdbValueCodec) => boolean): RdbValueCodec | 
   return collections.find(matches);
 }
 
-/** Reads a value of that RDB type. Null: an empty collection. Throws RdbFormatError. */
+/** Reads a value of the given RDB type; null for an empty collection. Throws RdbFormatError. */
 export function readValue(type: number, reader: RdbReader, limits: ValueLimits): StoredValue | null {
   const codec = findCodec(({ types }) => types.includes(type));
   if (codec === undefined) throw new RdbFormatError(`Unknown RDB encoding type ${type}`);
   return codec.read(type, reader, limits);
 }
 
-/** A value that is ready to be written: its RDB type comes first, in a file even before the key. */
+/** A value to write. Its RDB type is separate, because a file has the key between type and value. */
 export interface WritableValue {
   readonly type: number;
   write(writer: RdbWriter): void;

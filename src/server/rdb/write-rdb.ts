@@ -8,7 +8,7 @@ import { AUX_OPEN_SLOTS, DEFINITIONS_ID, OPCODE, type ReplicationPoint, signatur
 import { RdbWriter } from './rdb-writer.js';
 import { writableValue } from './value-codecs.js';
 
-/** A database as the writer sees it; keyspace/database.ts is one. */
+/** The part of keyspace/database.ts that the writer needs. */
 export interface WritableDatabase {
   readonly index: number;
   readonly size: number;
@@ -16,17 +16,17 @@ export interface WritableDatabase {
   entries(): Iterable<readonly [ByteString, StoredValue]>;
   /** Unix ms, or null for a key without expiry. */
   exactExpiry(key: ByteString): bigint | number | null;
-  /** What eviction knows of the key's use. */
+  /** The key's LRU idle time and LFU counter. */
   idleSeconds(key: ByteString): number;
   frequency(key: ByteString): number;
 }
 
 export interface WriteRdbOptions {
-  /** See rdb-file.ts. */
+  /** The RDB version to write; see rdb-file.ts. */
   readonly rdbVersion: number;
-  /** Release that the file says it comes from, e.g. 7.2.4. */
+  /** The server version to record in the file, e.g. 7.2.4. */
   readonly redisVersion: string;
-  /** Whose release that is; `redis` by default. */
+  /** Names the AUX field `redis-ver` (the default) or `valkey-ver`. */
   readonly family?: 'redis' | 'valkey';
   readonly nowMs: number;
   readonly usedMemoryBytes: number;
@@ -34,21 +34,21 @@ export interface WriteRdbOptions {
   readonly replication?: ReplicationPoint | undefined;
   /** The file is the base of an AOF. */
   readonly isAofBase?: boolean;
-  /** Slots that the master has open for a move; see cluster/slots/open-slots-text.ts. */
+  /** The master's migrating and importing slots; see cluster/slots/open-slots-text.ts. */
   readonly openSlots?: string | null;
   readonly slotImports?: readonly SlotImportRecord[];
   /** Code of the function libraries. */
   readonly functions?: Iterable<ByteString>;
   /** Commands that recreate what modules keep outside of keys. */
   readonly definitions?: readonly (readonly ByteString[])[];
-  /** What eviction goes by is kept with each key; absent: neither (maxmemory-policy). */
+  /** Whether each key's LRU idle time or LFU counter is saved (maxmemory-policy); neither if absent. */
   readonly use?: 'idle' | 'frequency' | undefined;
   /** Directives rdbcompression and rdbchecksum; both yes by default. */
   readonly compress?: boolean;
   readonly checksum?: boolean;
 }
 
-/** An RDB file with the keys of these databases, those that expired included. */
+/** Builds an RDB file from these databases, including expired keys. */
 export function writeRdb(databases: Iterable<WritableDatabase>, options: WriteRdbOptions): Uint8Array {
   const writer = new RdbWriter(options.compress ?? true);
   writer.rawString(signatureOf(options.rdbVersion));
@@ -60,7 +60,8 @@ export function writeRdb(databases: Iterable<WritableDatabase>, options: WriteRd
   for (const argv of options.definitions ?? []) {
     writer.byte(OPCODE.moduleAux);
     writer.length64(DEFINITIONS_ID);
-    // Typed fields, as of any module, so that other tools can skip them: when (before the keys), the count, the strings, the end.
+    // Written as typed module fields, so that other tools can skip them: when to load (before the keys), the argument count,
+    // the arguments and the end mark.
     for (const field of [2, 1, 2, argv.length]) writer.len(field);
     for (const argument of argv) {
       writer.len(5);

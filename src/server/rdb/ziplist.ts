@@ -48,7 +48,7 @@ interface EntryBody {
   readonly text: ByteString | null;
 }
 
-/** The part of an entry behind the previous entry's length; null when it is no valid one. */
+/** Decodes the part of an entry after the previous entry's length; null if it is invalid. */
 function entryBody(buffer: SliceableBuffer, position: number, last: number): EntryBody | null {
   const first = buffer[position]!;
   const start = position + 1;

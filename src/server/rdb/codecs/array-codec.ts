@@ -9,7 +9,7 @@ import type { RdbWriter } from '../rdb-writer.js';
 
 const TAG = { string: 0, integer: 1, double: 2, shortString: 3 } as const;
 const LONGEST_SHORT_STRING = 7;
-/** Numbers get their own tag only if they fit into 62 bits. */
+/** An integer is written with the integer tag only if it fits into 62 bits. */
 const INTEGER_LIMIT = 2n ** 61n;
 const bits = new DataView(new ArrayBuffer(8));
 
@@ -33,7 +33,7 @@ export function writeArray(array: ArrayValue, writer: RdbWriter): void {
   }
 }
 
-/** The number in an element that Redis stores as a double; null for any other element. */
+/** The element's numeric value if Redis stores it as a double; otherwise null. */
 export function storedDouble(value: ByteString): number | null {
   if (!/^-?\d{1,30}\.\d{1,30}$/.test(value)) return null;
   const number = Number(value);

@@ -10,7 +10,7 @@ import type { RdbWriter } from '../rdb-writer.js';
 import { RDB_TYPE, type RdbValueCodec, type ValueLimits } from '../value-codec.js';
 import { decodeZiplist } from '../ziplist.js';
 
-/** How a node is stored: one large element as it is, or a listpack. */
+/** The container of a quicklist node: PLAIN is one large element, PACKED is a listpack. */
 const PLAIN = 1;
 const PACKED = 2;
 
@@ -25,7 +25,7 @@ export const listCodec: RdbValueCodec = {
     else if (type === RDB_TYPE.listZiplist) pushAll(list, decodeZiplist(reader.blob(), 'List'));
     else readNodes(reader, list, type);
     if (list.size === 0) return null;
-    // A list of that oldest form stays a quicklist, however small it is.
+    // A list loaded from a single ziplist stays a quicklist, however small it is.
     if (type !== RDB_TYPE.listZiplist) list.afterLoading(limits);
     return list;
   },

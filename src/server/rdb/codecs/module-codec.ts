@@ -89,7 +89,7 @@ export function writeModuleValue(value: ModuleValue, writer: RdbWriter): void {
   next(FIELD.end);
 }
 
-/** The uncompressed encoding. */
+/** The uncompressed RDB encoding of a module value. */
 export function moduleValueBytes(value: ModuleValue): Uint8Array {
   const writer = new RdbWriter(false);
   writeModuleValue(value, writer);

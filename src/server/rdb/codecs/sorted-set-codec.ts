@@ -57,7 +57,7 @@ export const sortedSetCodec: RdbValueCodec = {
   },
 };
 
-/** A member takes a byte at least, and a score too. */
+/** A member and its score take at least one byte each. */
 const MIN_BYTES_OF_MEMBER = 2;
 
 function readMembers(
@@ -93,7 +93,7 @@ function textScore(reader: RdbReader): number {
   return score;
 }
 
-/** Only the number of members decides whether it stays a listpack. */
+/** Builds a sorted set from member-score pairs. Only their number decides whether it stays a listpack. */
 function fromPairs(
   pairs: readonly ByteString[],
   broken: string,
@@ -105,7 +105,7 @@ function fromPairs(
   for (let index = 0; index < pairs.length; index += 2) {
     const member = pairs[index]!;
     if (set.has(member)) throw new RdbFormatError(broken);
-    // What does not begin as a number counts as 0, as strtod has it.
+    // As with strtod, a score that does not begin with a number is 0.
     // Every release keeps the stored text of a score, so a -0 that Redis 6.2 has written survives.
     set.add(member, parseLooseDouble(pairs[index + 1]!) ?? 0, true);
   }

@@ -1,4 +1,7 @@
-/** Streams in RDB data: types 15, 19 (since 7.0: counters), 21 (since 7.2: active times), 26 (Redis 8.6: producers) and 27 (8.8: released entries), all with listpacks. */
+/**
+ * Streams in RDB data, all with listpacks: types 15, 19 (since 7.0: counters), 21 (since 7.2: active times), 26 (Redis 8.6:
+ * idempotent producers) and 27 (8.8: entries released by XNACK).
+ */
 import { type Consumer, ConsumerGroup, type PendingEntry } from '../../keyspace/values/consumer-group.js';
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import type { StreamProducers } from '../../keyspace/values/stream-producers.js';
@@ -180,7 +183,7 @@ function readConsumer(
   const name = reader.string();
   if (group.consumers.has(name)) throw new RdbFormatError('Duplicate stream consumer detected.');
   const consumer: Consumer = group.addConsumer(name, Number(reader.int64LE()));
-  // Older files lack the active time, so the seen time is used.
+  // RDB files before Redis 7.2 lack a consumer's active time, so its seen time is used.
   consumer.activeAtMs = type >= RDB_TYPE.streamListpacks3 ? Number(reader.int64LE()) : consumer.seenAtMs;
   for (let left = reader.count(ID_BYTES); left > 0; left--) {
     const id = rawId(reader.bytes(ID_BYTES));
