@@ -1,6 +1,6 @@
 /**
- * pcall(), xpcall() and coroutines for scripts (luaB_* in lbaselib.c, luaRedisPcall in script_lua.c). Each call is a link of
- * the thread chain, so that the script can yield inside it.
+ * pcall(), xpcall() and coroutines for scripts (luaB_* in lbaselib.c, luaRedisPcall in script_lua.c). Each call runs in a
+ * coroutine (a link of thread-chain.ts), so that the script can yield inside it.
  */
 
 import { LuaError, LuaErrorValue } from '../lua/engine.js';
@@ -10,16 +10,16 @@ import type { ByteString } from '../resp/byte-string.js';
 import { environmentOf } from './environment-of.js';
 import type { Link } from './thread-chain.js';
 
-/** As deep as Lua lets C functions call each other. */
+/** Mirrors Lua's limit on nested C calls. */
 const DEEPEST_CALL = 195;
 const TOO_DEEP = 'C stack overflow';
 
-/** The global functions. */
+/** Our replacements for pcall() and xpcall(). */
 export const CHAINED_CALLS: Readonly<Record<'pcall' | 'xpcall', HostFunction>> = {
   pcall(lua) {
     const { chain } = environmentOf(lua);
     const count = lua.top;
-    // The wrapper in Redis calls what it happens to find on the stack.
+    // Without arguments, Redis's pcall() wrapper calls the `true` that it has pushed as its result.
     if (count === 0) return refuse(lua, 'attempt to call a boolean value');
     if (chain.depth >= DEEPEST_CALL) return refuse(lua, TOO_DEEP);
     return run(lua, chain.enter(lua.thread, count, 'pcall'), count - 1);
@@ -36,7 +36,7 @@ export const CHAINED_CALLS: Readonly<Record<'pcall' | 'xpcall', HostFunction>> =
   },
 };
 
-/** Behind a guard: error() with a level, which counts the functions around a protected call as well. */
+/** Wraps error(message, level), so that `level` also counts the callers outside a pcall() or xpcall(). */
 export const raiseAtLevel: HostFunction = (lua) => {
   const type = lua.type(1);
   if ((type !== LuaType.string && type !== LuaType.number) || !lua.isNumeric(2)) return UNGUARDED;
@@ -59,14 +59,14 @@ export const raiseAtLevel: HostFunction = (lua) => {
   throw new LuaErrorValue();
 };
 
-/** How many functions the current thread is inside of, tail calls included. */
+/** The call depth of the current thread, including tail calls. */
 function depthOf(lua: LuaState): number {
   let depth = 0;
   while (lua.activation(depth) !== null) depth++;
   return depth;
 }
 
-/** Those of the library `coroutine`. */
+/** Our replacements in the `coroutine` library. */
 export const COROUTINE_CALLS: Readonly<Record<'resume' | 'wrap' | 'running' | 'status', HostFunction>> = {
   resume(lua) {
     const co = lua.toThread(1);
@@ -111,7 +111,7 @@ export function proceed(lua: LuaState, root: number): number {
   let isFailing = false;
   for (;;) {
     const link = chain.takeYielded();
-    // One that only called a C function has that one's results.
+    // A coroutine that only called a C function is finished, and has that function's results.
     const isOver = lua.runsOnlyC(link.thread) && link.thread !== root;
     const ended = isFailing ? LuaStatus.runtimeError : LuaStatus.ok;
     const status = isOver ? ended : chain.resume(link, valueCount);
@@ -153,7 +153,7 @@ function resumeOwn(lua: LuaState, co: number, argumentCount: number, kind: 'resu
   return run(lua, chain.enterOwn(co, lua.thread, kind), argumentCount);
 }
 
-/** Runs a link for the function of the host that made it. @returns what that function returns */
+/** Runs the coroutine of a pcall(), xpcall() or resume. @returns what that host function must return. */
 function run(lua: LuaState, link: Link, argumentCount: number): number {
   const { chain } = environmentOf(lua);
   const status = chain.resume(link, argumentCount);
@@ -169,15 +169,16 @@ function watchCaller(lua: LuaState): void {
 }
 
 /**
- * Gives the results of a link that ended, or that its own function yields, to the current thread, and ends the link.
- * @param valueCount of its results, where that is known. @returns how many values the current thread got
+ * When a coroutine has returned, failed or called coroutine.yield(), moves its results to the current thread and ends its
+ * link.
+ * @param valueCount the number of results, if known. @returns the number of values pushed.
  */
 function takeResults(lua: LuaState, link: Link, status: number, valueCount: number | null): number {
   const { chain } = environmentOf(lua);
   const { thread, kind } = link;
   const caller = lua.thread;
   const failed = status !== LuaStatus.ok && status !== LuaStatus.yield;
-  // Below the results of xpcall() lies its handler.
+  // The handler of xpcall() is on the stack below the results.
   const count = failed ? 1 : (valueCount ?? lua.topOf(thread) - (kind === 'xpcall' ? 1 : 0));
   const before = lua.top;
   if (!lua.reserve(count + 3)) {
@@ -224,7 +225,7 @@ function pushThread(lua: LuaState, thread: number): void {
   lua.move(thread, caller, 1);
 }
 
-/** Errors are tables since 7.0; scripts that catch one are given its text, as before. */
+/** Errors are tables since Redis 7.0, but pcall() still returns only their text. */
 function simplifyError(lua: LuaState): void {
   if (lua.type(-1) !== LuaType.table) return;
   lua.getField(-1, 'err');

@@ -1,4 +1,6 @@
-/** Finds what belongs to a Lua state: host functions are shared by all of them. */
+/**
+ * Finds the environment that belongs to a Lua state. Host functions need this, because all states share them.
+ */
 
 import type { LuaState } from '../lua/state.js';
 import type { RedisVersion } from '../releases/releases.js';
@@ -9,20 +11,19 @@ import type { Random48 } from './random48.js';
 import type { LogLevel, ScriptRun } from './script-run.js';
 import type { ThreadChain } from './thread-chain.js';
 
-/** What host functions need to know. */
+/** The per-state data that host functions use. */
 export interface HostEnvironment {
   readonly version: RedisVersion;
   readonly random: Random48;
-  /** The functions that a library has registered while it is loaded; null = none is. */
+  /** The functions registered so far by the library being loaded; null if none is loading. */
   readonly registered: Map<ByteString, LibraryFunction> | null;
   /** Records an error to report after the library has run. */
   refuseAtEnd(error: LibraryError): void;
-  /** redis.log() */
+  /** Implements redis.log(). */
   log(level: LogLevel, text: ByteString): void;
   readonly chain: ThreadChain;
-  /** The running script was killed. */
+  /** Whether the running script was killed. */
   readonly isKilled: boolean;
-  /** The script that runs now. */
   readonly run: ScriptRun;
 }
 

@@ -1,4 +1,4 @@
-/** The Lua state of one node, with what scripts find in it, and how a script runs there. */
+/** The Lua state of one node: sets up its libraries and sandbox, and runs scripts in it. */
 
 import type { LuaEngine } from '../lua/engine.js';
 import { openRedisLibraries } from '../lua/libraries/open-libraries.js';
@@ -22,7 +22,7 @@ import { type LogLevel, type ScriptRun, SUSPENDED } from './script-run.js';
 import { type Link, ThreadChain } from './thread-chain.js';
 import { openWideIntegers } from './wide-integers.js';
 
-/** Scripts between two steps of garbage collection, and the size of a step. */
+/** The number of scripts between steps of garbage collection, and also the step size. */
 const COLLECTION_PERIOD = 50;
 
 const reseedsEachScript = until('7.0');
@@ -31,24 +31,23 @@ const deprecatesNothing = until({ redis: '7.4.0', valkey: '8.0.0' });
 export interface EnvironmentOptions {
   readonly version: RedisVersion;
   readonly random: Random48;
-  /** Of functions, which get their keys and arguments as parameters; else of scripts, which find them in globals. */
+  /** True for functions, which get keys and arguments as parameters. EVAL scripts use KEYS and ARGV. */
   readonly forFunctions?: boolean;
-  /** lua-enable-deprecated-api */
+  /** The `lua-enable-deprecated-api` directive. */
   readonly enablesDeprecated?: boolean;
 }
 
-/** What a script is started with. */
 export interface ScriptCall {
-  /** Reference of the compiled function, see load(). */
+  /** The reference to the compiled script; see load(). */
   readonly script: number;
-  /** Its SHA1, for error texts. */
+  /** The script's SHA1 or the function's name, for error messages. */
   readonly name: string;
   readonly keys: readonly ByteString[];
   readonly args: readonly ByteString[];
   readonly run: ScriptRun;
-  /** How its reply is written. */
+  /** Decides how the reply is encoded. */
   readonly client: { readonly protocol: 2 | 3; readonly version: RedisVersion };
-  /** An error in what the script returned. @param isCounted INFO errorstats knows of it. */
+  /** Receives an error in the script's reply. @param isCounted whether INFO errorstats already counts it. */
   onError(error: ErrorReply, isCounted: boolean): void;
 }
 
@@ -56,17 +55,17 @@ export class ScriptEnvironment implements HostEnvironment {
   readonly version: RedisVersion;
   readonly random: Random48;
   readonly lua: LuaState;
-  /** Of functions that a library has registered while it is loaded; null = none is. */
+  /** The functions registered so far by the library being loaded; null if none is loading. */
   registered: Map<ByteString, LibraryFunction> | null = null;
   /** Reference to the table of globals. */
   protected readonly globals: number;
   readonly #forFunctions: boolean;
   #call: ScriptCall | null = null;
   readonly chain: ThreadChain;
-  /** Of the script that runs. */
+  /** The coroutine of the running script. */
   #link: Link | null = null;
   #runs = 0;
-  /** The script was told to stop, and may be trying to continue. */
+  /** Set once the script was ordered to stop, although it may catch the error. */
   #isEnded = false;
 
   constructor(engine: LuaEngine, options: EnvironmentOptions) {
@@ -108,7 +107,7 @@ export class ScriptEnvironment implements HostEnvironment {
     return this.#call.run;
   }
 
-  /** @returns a reference to the compiled script, or what is wrong with it. */
+  /** @returns a reference to the compiled script, or the compile error. */
   load(source: ByteString): { reference: number } | { error: ByteString } {
     const { lua } = this;
     if (lua.load(source, '@user_script') === LuaStatus.ok) return { reference: lua.ref() };

@@ -14,9 +14,12 @@ const INTERRUPT_INTERVAL = 100_000;
 const CHUNK_NAME = '@user_function';
 
 export interface LibraryLoad {
-  /** The library comes from a dump, which other nodes and later tests restore too, so its bytecode is cached. */
+  /**
+   * Whether the library comes from a dump. Other nodes and later tests restore it too, so its bytecode is
+   * cached.
+   */
   readonly isRestored: boolean;
-  /** Asked from time to time. @returns true: the library takes too long. */
+  /** Polled during the load. @returns true if it has taken too long. */
   isTimedOut(): boolean;
   log(level: LogLevel, text: ByteString): void;
 }
@@ -92,7 +95,7 @@ export class FunctionEnvironment extends ScriptEnvironment {
     }
   }
 
-  /** The text of an error table, or else the message with this code before it. */
+  /** Pops an error. @returns the `err` field of a table, or else the message prefixed with `code`. */
   #popError(code: string): ByteString {
     const { lua } = this;
     let text: ByteString | null;

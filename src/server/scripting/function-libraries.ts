@@ -7,20 +7,20 @@ export interface LibraryFunction {
   readonly name: ByteString;
   readonly description: ByteString | null;
   readonly flags: ReadonlySet<ScriptFlag>;
-  /** Of the Lua function, in the state that the library was loaded into. */
+  /** The registry reference to the Lua function, in the state that loaded the library. */
   readonly reference: number;
 }
 
 export interface FunctionLibrary {
   readonly name: ByteString;
-  /** As it was loaded, first line included. */
+  /** The source code, including the shebang line. */
   readonly code: ByteString;
   readonly functions: ReadonlyMap<ByteString, LibraryFunction>;
 }
 
 const NAME = /^[A-Za-z0-9_]+$/;
 
-/** Redis speaks of the names of libraries where those of functions are meant. */
+/** Validates a name. Redis's error says "Library names" even for a function. */
 export function checkName(name: ByteString, what: 'Library' | 'Function' = 'Library'): void {
   if (NAME.test(name)) return;
   throw new LibraryError(
@@ -30,7 +30,7 @@ export function checkName(name: ByteString, what: 'Library' | 'Function' = 'Libr
 
 export class FunctionLibraries {
   readonly #libraries = new Map<ByteString, FunctionLibrary>();
-  /** Case-insensitive. */
+  /** The functions of all libraries, by lowercase name. */
   readonly #functions = new Map<ByteString, LibraryFunction>();
 
   get size(): number {
@@ -53,7 +53,7 @@ export class FunctionLibraries {
     return this.#functions.get(name) ?? this.#functions.get(toLowerAscii(name));
   }
 
-  /** Throws LibraryError when a function of another library has the name of one of these. */
+  /** Throws LibraryError if another library already has one of the function names. */
   add(library: FunctionLibrary): void {
     this.#checkFunctions(library);
     this.#link(library);
@@ -64,7 +64,7 @@ export class FunctionLibraries {
     for (const name of library.functions.keys()) this.#functions.delete(toLowerAscii(name));
   }
 
-  /** Puts a library in the place of another of its name. Throws LibraryError as add() does; nothing changes then. */
+  /** Replaces a library of the same name. If add() throws, the old one stays. */
   replace(old: FunctionLibrary, library: FunctionLibrary): void {
     this.remove(old);
     try {
@@ -76,8 +76,8 @@ export class FunctionLibraries {
   }
 
   /**
-   * Takes every library of `others`, all or none. Throws LibraryError when a library is there already, unless it is to be
-   * replaced, or a function is. @returns those that were replaced
+   * Adds all libraries of `others`, or none. Throws LibraryError if a function name is taken, or a library name without
+   * `replaces`. @returns the replaced libraries.
    */
   join(others: FunctionLibraries, replaces: boolean): FunctionLibrary[] {
     const replaced: FunctionLibrary[] = [];

@@ -1,4 +1,4 @@
-/** Why a function library cannot be loaded; the message is what the client is told. */
+/** Why a function library cannot be loaded. The message is sent to the client. */
 export class LibraryError extends Error {
   override readonly name = 'LibraryError';
 }

@@ -5,9 +5,9 @@ import { LibraryError } from './library-error.js';
 
 export interface LibraryHeader {
   readonly name: ByteString;
-  /** As it was written. */
+  /** The engine's name, in its original case. */
   readonly engine: ByteString;
-  /** What is compiled: everything behind the line, with its end, so that line numbers are right. */
+  /** The code after the header. It includes the header's newline, so that line numbers stay right. */
   readonly source: ByteString;
 }
 

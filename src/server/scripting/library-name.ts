@@ -1,4 +1,4 @@
-/** The name of the Lua API in error messages. Valkey offers it under both names. */
+/** The name of the Lua API in error messages: `redis`, or `server` in Valkey, which offers both. */
 import { inValkey, perRelease } from '../releases/since.js';
 
 export const nameOfLibrary = perRelease('redis', [inValkey, 'server']);

@@ -1,4 +1,7 @@
-/** What a script returns, as a reply (luaReplyToRedisReply of script_lua.c). https://redis.io/docs/latest/develop/interact/programmability/lua-api/#lua-to-redis-type-conversion */
+/**
+ * Converts a script's return value to a reply (luaReplyToRedisReply of script_lua.c).
+ * https://redis.io/docs/latest/develop/interact/programmability/lua-api/#lua-to-redis-type-conversion
+ */
 
 import { type LuaState, LuaType } from '../lua/state.js';
 import type { RedisVersion } from '../releases/releases.js';
@@ -24,18 +27,18 @@ const LINE_BREAKS = /[\r\n]/g;
 const FORMAT_LENGTH = 3;
 
 export interface ReturnStyle {
-  /** The protocol that the script asked for: booleans are a type of their own in RESP3 only. */
+  /** The protocol set by redis.setresp(). Only RESP3 has a boolean type. */
   readonly protocol: 2 | 3;
   /** The client's protocol, for deeply nested replies that are encoded directly. */
   readonly client: { readonly protocol: 2 | 3; readonly version: RedisVersion };
-  /** An error was met, at any depth. @param isCounted INFO errorstats knows of it. */
+  /** Receives each error reply, at any depth. @param isCounted whether INFO errorstats already counts it. */
   onError(error: ErrorReply, isCounted: boolean): void;
 }
 
 /** Deeper replies are encoded without recursion, because Lua's stack is deeper than JavaScript's. */
 const DEEPEST_CALL = 100;
 
-/** Pops the value on top of the stack. */
+/** Pops the value on top of the stack, and converts it to a reply. */
 export function popReply(lua: LuaState, style: ReturnStyle): Reply {
   return new ReplyReader(lua, style).pop();
 }
@@ -47,7 +50,7 @@ function toInteger(value: number): number | bigint {
   return whole >= -TWO_TO_63 && whole < TWO_TO_63 ? BigInt(whole) : INT64_MIN;
 }
 
-/** Stands for a null reply where null means something else. */
+/** Represents a null reply in methods where null means "not a scalar". */
 const NIL = Symbol('nil');
 
 class ReplyReader {
@@ -60,7 +63,7 @@ class ReplyReader {
     this.#style = style;
   }
 
-  /** Pops the value on top of the stack. */
+  /** Pops the value on top of the stack, and converts it to a reply. */
   pop(): Reply {
     const lua = this.#lua;
     if (!lua.reserve(4)) return this.#popBeyondLimit();
@@ -76,7 +79,7 @@ class ReplyReader {
     return this.#reported('ERR reached lua stack limit', false);
   }
 
-  /** What the value on top is; null for a table with more values in it. */
+  /** Converts the value on top of the stack; null if it is an array, map or set. */
   #scalar(): Exclude<Reply, null> | typeof NIL | null {
     const lua = this.#lua;
     switch (lua.type(-1)) {
@@ -155,7 +158,7 @@ class ReplyReader {
     return new SetReply(items);
   }
 
-  /** The array on top with the arrays in it, without a call for each. It stays on the stack. */
+  /** Encodes the array on top of the stack and its nested arrays, without recursion. Does not pop it. */
   #encodeArray(): ByteString {
     const lua = this.#lua;
     const out: ByteString[] = [''];
@@ -212,7 +215,7 @@ class ReplyReader {
   }
 }
 
-/** Pushes a field that is a table, or nothing. */
+/** Pushes the field only if it is a table. @returns whether it did. */
 function pushTableField(lua: LuaState, name: string): boolean {
   lua.rawGetField(-1, name);
   if (lua.type(-1) === LuaType.table) return true;
@@ -220,7 +223,7 @@ function pushTableField(lua: LuaState, name: string): boolean {
   return false;
 }
 
-/** A field that is a string, not a number. */
+/** The field's value if it is a string; null otherwise, even for a number. */
 function stringField(lua: LuaState, name: string): ByteString | null {
   lua.rawGetField(-1, name);
   const value = lua.type(-1) === LuaType.string ? lua.toBytes(-1) : null;

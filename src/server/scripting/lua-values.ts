@@ -1,10 +1,10 @@
-/** Values that scripts and hosts exchange in Redis's own way: errors as tables, numbers as arguments. */
+/** Builds the error tables that Redis gives to scripts. */
 import type { LuaState } from '../lua/state.js';
 import { until } from '../releases/since.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
 import { environmentOf } from './environment-of.js';
 
-/** Errors in scripts have no code, and are raised as strings. */
+/** Before Redis 7.0, script errors have no code, and are raised as strings. */
 export const hasPlainErrors = until('7.0');
 
 const LINE_ENDS = /^[\r\n]+|[\r\n]+$/g;
@@ -37,7 +37,7 @@ export function pushErrorTable(lua: LuaState, text: ByteString): void {
   lua.setField(-2, 'err');
 }
 
-/** The error on top of the stack was counted already, where it arose. */
+/** Marks the error table on top of the stack as already counted in INFO errorstats. */
 export function markCounted(lua: LuaState): void {
   if (hasPlainErrors(environmentOf(lua).version)) return;
   lua.pushBoolean(true);

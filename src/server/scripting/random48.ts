@@ -9,18 +9,18 @@ const INCREMENT = 0xb;
 const FIRST_STATE = 0x1234abcd330e;
 const SEED_LOW = 0x330e;
 
-/** Numbers below this one. */
+/** The largest result of next(). */
 export const RANDOM48_LIMIT = 0x7fffffff;
 
 export class Random48 {
   #state = FIRST_STATE;
 
-  /** @param value 32 bits. */
+  /** @param value a 32-bit seed. */
   seed(value: number): void {
     this.#state = (value >>> 0) * 65536 + SEED_LOW;
   }
 
-  /** 31 bits. */
+  /** @returns a random 31-bit integer. */
   next(): number {
     const low = this.#state % HALF;
     const high = Math.floor(this.#state / HALF);

@@ -18,7 +18,7 @@ import { LOG_LEVELS, ReplicationFlag } from './script-run.js';
 
 const namesHowItDied = since({ valkey: '8.1.0' });
 
-/** Whole numbers to their last digit, and no -0. */
+/** These releases pass whole numbers (up to 2^62) to commands with all their digits, and -0 as 0. */
 const printsIntegers = since({ redis: '7.4.0', valkey: '7.2.6' });
 const badLogLevel = perRelease('Invalid debug level.', [
   since({ redis: '7.4.0', valkey: '8.0.0' }),
@@ -81,7 +81,7 @@ export function openRedisLibrary(lua: LuaState, version: RedisVersion, forFuncti
   lua.setGlobal('redis');
 }
 
-/** Pushes the table `redis` as a function library finds it while it is loaded. */
+/** Pushes the restricted `redis` table that a function library sees while it loads. */
 export function pushLibraryApi(lua: LuaState, version: RedisVersion): void {
   lua.newTable(0, 8);
   lua.pushFunction(registerFunction);
@@ -91,7 +91,7 @@ export function pushLibraryApi(lua: LuaState, version: RedisVersion): void {
   setReleaseAndLevels(lua, version);
 }
 
-/** Of the table on top of the stack. */
+/** Adds the log levels and version fields to the table on top of the stack. */
 function setReleaseAndLevels(lua: LuaState, version: RedisVersion): void {
   const levels = ['LOG_DEBUG', 'LOG_VERBOSE', 'LOG_NOTICE', 'LOG_WARNING'];
   for (const [level, name] of levels.entries()) {
@@ -129,7 +129,7 @@ function raisePushed(lua: LuaState, version: RedisVersion): never {
   throw new LuaErrorValue();
 }
 
-/** redis.call() raises what redis.pcall() returns. */
+/** Runs a command for redis.call(), which raises errors, or redis.pcall(), which returns them. */
 function callCommand(lua: LuaState, raises: boolean): number {
   const { run, version } = environmentOf(lua);
   const argv = commandArguments(lua, version);
@@ -161,7 +161,7 @@ const noArguments = perRelease(
   [until('7.0'), 'Please specify at least one argument for redis.call()'],
 );
 
-/** @returns an error text when the arguments make no command. */
+/** @returns the command's arguments, or an error text if they are missing or have a wrong type. */
 function commandArguments({ engine, thread }: LuaState, version: RedisVersion): ByteString[] | ByteString {
   // Reads the interpreter's memory directly, because one call per argument would dominate the cost.
   const { memory } = engine;
@@ -172,7 +172,7 @@ function commandArguments({ engine, thread }: LuaState, version: RedisVersion): 
     const value = memory.argument(thread, index);
     const type = memory.tag(value);
     if (type === LuaType.string) argv.push(memory.text(memory.pointer(value)));
-    // Lua itself prints fourteen digits of a number only.
+    // Numbers are formatted here, because Lua's own conversion keeps only 14 digits.
     else if (type === LuaType.number) argv.push(formatNumber(memory.number(value), version));
     else return wrongArguments(version);
   }
@@ -272,7 +272,7 @@ export function raiseKilled(lua: LuaState, isFunction: boolean): never {
   return raise(lua, `Script killed by user with ${isFunction ? 'FUNCTION' : 'SCRIPT'} KILL.`);
 }
 
-/** Our own error: in Redis the script would continue, and the server reply BUSY. */
+/** Ends a long script that cannot yield. In Redis it would continue, and the server would reply BUSY. */
 export function raiseStuck(lua: LuaState): never {
   return raise(lua, 'Script ended: it ran for 10 s where nothing else of this process could run beside it');
 }

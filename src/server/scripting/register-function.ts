@@ -1,4 +1,7 @@
-/** redis.register_function(), by which a library that is loaded names its functions (function_lua.c). https://redis.io/docs/latest/develop/interact/programmability/lua-api/#redis.register_function */
+/**
+ * redis.register_function(), which a library calls while it loads (function_lua.c).
+ * https://redis.io/docs/latest/develop/interact/programmability/lua-api/#redis.register_function
+ */
 
 import { LuaErrorValue } from '../lua/engine.js';
 import { type LuaState, LuaType } from '../lua/state.js';
@@ -15,7 +18,9 @@ function prefixOf(lua: LuaState): string {
   return `${nameOfLibrary(environmentOf(lua).version)}.register_function`;
 }
 
-/** The engine only collects the functions of a library; the server looks at them when the library has run. */
+/**
+ * Since Valkey 8.1, an invalid or duplicate function name is reported only after the library's code has run.
+ */
 const checksAtEnd = since({ valkey: '8.1.0' });
 
 export function registerFunction(lua: LuaState): number {
@@ -127,7 +132,7 @@ function readNamedArguments(lua: LuaState): LibraryFunction {
   }
 }
 
-/** The key below the value on top of the stack. A number would count as a string, and becomes an unknown name. */
+/** The table key below the top of the stack. A numeric key gives '', which is an unknown name. */
 function argumentName(lua: LuaState): ByteString {
   const type = lua.type(-2);
   if (type !== LuaType.string && type !== LuaType.number) {
@@ -142,13 +147,13 @@ function requiredString(lua: LuaState, name: string): ByteString {
   return value;
 }
 
-/** A string, or what a number looks like. */
+/** The text of a string or a number; null for other types. */
 function stringAt(lua: LuaState, index: number): ByteString | null {
   const type = lua.type(index);
   return type === LuaType.string || type === LuaType.number ? lua.toBytes(index) : null;
 }
 
-/** Of the array on top of the stack. */
+/** Reads the flags from the array on top of the stack. */
 function readFlags(lua: LuaState): ReadonlySet<ScriptFlag> {
   const flags = new Set<ScriptFlag>();
   for (let position = 1; ; position++) {

@@ -1,4 +1,7 @@
-/** What redis.call() returns to a script: a reply as a Lua value (redisProtocolToLuaType of script_lua.c). https://redis.io/docs/latest/develop/interact/programmability/lua-api/#redis-to-lua-type-conversion */
+/**
+ * Converts a reply to the Lua value that redis.call() returns (redisProtocolToLuaType of script_lua.c).
+ * https://redis.io/docs/latest/develop/interact/programmability/lua-api/#redis-to-lua-type-conversion
+ */
 
 import type { LuaState } from '../lua/state.js';
 import type { RedisVersion } from '../releases/releases.js';
@@ -14,7 +17,7 @@ export interface ReplyStyle {
   readonly version: RedisVersion;
 }
 
-/** Tables are made in the size that they will have. */
+/** These releases preallocate a reply's tables at their final size. */
 const sizesArrays = since({ valkey: '8.1.0' });
 const sizesMaps = since({ valkey: '9.1.0' });
 
@@ -60,7 +63,8 @@ function pushNull(lua: LuaState, style: ReplyStyle): void {
 }
 
 function pushArray(lua: LuaState, items: readonly Reply[], style: ReplyStyle): void {
-  // With nil elements, the # operator depends on how the table grew. RESP2 replies have none.
+  // With nil elements, the # operator depends on how the table grew. RESP2 has no nil elements, so
+  // preallocating is safe.
   lua.newTable(style.protocol === 2 || sizesArrays(style.version) ? items.length : 0);
   let position = 1;
   for (const item of items) {
@@ -69,7 +73,7 @@ function pushArray(lua: LuaState, items: readonly Reply[], style: ReplyStyle): v
   }
 }
 
-/** A table with one string. */
+/** Pushes a table with one string field. */
 function pushField(lua: LuaState, name: string, value: ByteString): void {
   lua.newTable(0, 1);
   lua.pushBytes(value);
@@ -136,7 +140,7 @@ function pushAsResp3(lua: LuaState, reply: Typed, style: ReplyStyle): void {
 
 function pushMap(lua: LuaState, flat: readonly Reply[], style: ReplyStyle): void {
   lua.newTable(0, 1);
-  // In what order pairs() gives the entries depends on the size.
+  // The order of pairs() depends on the table's initial size.
   lua.newTable(0, sizesMaps(style.version) ? flat.length / 2 : 0);
   for (const item of flat.keys()) {
     pushReply(lua, flat[item] as Reply, style);

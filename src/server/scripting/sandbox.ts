@@ -13,10 +13,10 @@ import { CHAINED_CALLS, COROUTINE_CALLS, raiseAtLevel } from './chained-calls.js
 const BAD_PIECE = 'reader function must return a string';
 const READONLY = 'Attempt to modify a readonly table';
 
-/** Every global that is left to scripts, KEYS and ARGV apart. */
+/** The globals that scripts may use, besides KEYS and ARGV. */
 const ALLOWED = [
   ...['string', 'cjson', 'bit', 'cmsgpack', 'math', 'table', 'struct', 'redis', '__redis__err__handler'],
-  // Of some releases.
+  // Only some releases have these.
   ...['server', '__server__err__handler', 'os'],
   ...['xpcall', 'tostring', 'setmetatable', 'next', 'assert', 'tonumber', 'rawequal'],
   ...['collectgarbage', 'getmetatable', 'rawset', 'pcall', 'coroutine', 'type', '_G', 'select', 'unpack'],
@@ -26,8 +26,8 @@ const ALLOWED = [
 const DEPRECATED = ['getfenv', 'setfenv', 'newproxy'] as const;
 
 /**
- * Runs once in each state, with its own globals. Lua's own `debug` is at hand here; what a level of the call stack means
- * to the error handler: 2 is the function that failed.
+ * Lua code that locks the globals, once per state. It can still use `debug`. In the error handler, stack level 2 is the
+ * function that failed.
  */
 const PRELUDE = `
 local allowed, host, lock = ...
@@ -81,8 +81,8 @@ end
 `;
 
 /**
- * Functions have an empty, locked table for globals; what they find behind it is one thing while their library is loaded,
- * and another while they run.
+ * Gives functions an empty, read-only table of globals. It forwards to the library API while a library loads, and to the
+ * script globals otherwise.
  */
 const FUNCTION_PRELUDE = `
 local globals, api, nonexistent, readonly, lock = ...
@@ -109,16 +109,16 @@ return user, metatable, library
 /** A proxy of a read-only table. It lives as long as its Lua state. */
 interface Lock {
   readonly inner: number;
-  /** What getmetatable() shows; null = nothing. */
+  /** A reference to the table that getmetatable() returns; null if it returns nil. */
   readonly metatable: number | null;
 }
 
 const locksOf = new WeakMap<LuaState, Map<number, Lock>>();
-/** References to functions of Lua itself, and to one of the prelude. */
+/** Registry references to Lua's original next() and load(), and to a helper from PRELUDE. */
 interface OwnFunctions {
   readonly next: number;
   readonly load: number;
-  /** Gives a reader for load() whose text is no compiled chunk. */
+  /** Wraps a reader function of load(), so that its output is never taken for bytecode. */
   readonly asText: number;
 }
 
@@ -146,7 +146,7 @@ export function lockGlobals(lua: LuaState, withDeprecated: boolean): number {
   return globals;
 }
 
-/** Pushes the table `host` of the prelude. */
+/** Pushes the table of replacement functions that PRELUDE receives as `host`. */
 function pushHost(lua: LuaState, next: number): void {
   lua.newTable(0, 32);
   for (const [name, run] of Object.entries({ ...HOST, ...CHAINED_CALLS, ...COROUTINE_CALLS })) {
@@ -158,7 +158,7 @@ function pushHost(lua: LuaState, next: number): void {
   lua.pushGuarded(raiseAtLevel, 'several');
   lua.setField(-2, 'error');
   for (const [name, run] of Object.entries(GUARDS)) {
-    // What pairs() gives for the loop.
+    // Push next() as the guarded function's upvalue, because pairs() returns that as its iterator.
     lua.pushRef(next);
     lua.getGlobal(name in TABLE_GUARDS ? 'table' : '_G');
     lua.getField(-1, name);
@@ -168,14 +168,17 @@ function pushHost(lua: LuaState, next: number): void {
   }
 }
 
-/** What is behind the globals of functions. */
+/** Switches the globals that function libraries see, between loading and running. */
 export class FunctionGlobals {
   readonly #lua: LuaState;
   readonly #globals: number;
   readonly #metatable: number;
   readonly #library: number;
 
-  /** Changes the globals of the state from those of scripts, locked before. @param globals a reference to them. Pops the table `redis` of libraries. */
+  /**
+   * Replaces the locked script globals with those for functions. Pops the libraries' `redis` table. @param globals a
+   * reference to the script globals.
+   */
   constructor(lua: LuaState, globals: number) {
     this.#lua = lua;
     this.#globals = globals;
@@ -192,7 +195,7 @@ export class FunctionGlobals {
     lua.replace(GLOBALS);
   }
 
-  /** Shows what a library finds while it is loaded, or what functions find. */
+  /** Selects the globals for loading a library, or for running functions. */
   show(what: 'library' | 'function'): void {
     const lua = this.#lua;
     lua.pushRef(this.#metatable);
@@ -228,7 +231,8 @@ const HOST: Readonly<Record<string, HostFunction>> = {
     lua.call(1, 1);
     lua.pushBytes(name);
     lua.call(2, 2);
-    // Lua names the caller, which is this function now.
+    // Lua takes this error's position from the caller of load(), which is now our wrapper. Add the script's position
+    // instead.
     if (lua.type(-1) !== LuaType.string || lua.toBytes(-1) !== BAD_PIECE) return 2;
     lua.pushPlace(1);
     lua.pushBytes(`${lua.toBytes(-1) ?? ''}${BAD_PIECE}`);
@@ -238,7 +242,7 @@ const HOST: Readonly<Record<string, HostFunction>> = {
   },
 };
 
-/** Functions of Lua's library `table` that look past metatables; see GUARDS. */
+/** Guards for the `table` functions that bypass metatables; see GUARDS. */
 const TABLE_GUARDS: Readonly<Record<string, HostFunction>> = {
   insert: (lua) => {
     const isCall = lua.top === 2 || (lua.top === 3 && lua.isNumeric(2));
@@ -252,7 +256,7 @@ const TABLE_GUARDS: Readonly<Record<string, HostFunction>> = {
   },
 };
 
-/** What the functions that look past metatables do with a locked table; in calls that fail anyway they fail themselves. */
+/** Make the functions that bypass metatables respect read-only tables. Invalid calls are left to Lua's own errors. */
 const GUARDS: Readonly<Record<string, HostFunction>> = {
   ...TABLE_GUARDS,
   getmetatable: (lua) => {
@@ -272,7 +276,7 @@ const GUARDS: Readonly<Record<string, HostFunction>> = {
   pairs: (lua) => {
     if (lockOf(lua, 1) === undefined) return UNGUARDED;
     lua.pushRef(ownOf(lua).next);
-    // The loop itself is Lua's own, so it is given a copy: the table would not be locked there.
+    // Lua's own next() runs the loop and gets a copy, because the real table would be writable.
     pushCopy(lua);
     lua.pushNil();
     return 3;
@@ -283,7 +287,7 @@ function ownOf(lua: LuaState): OwnFunctions {
   return ownFunctions.get(lua) as OwnFunctions;
 }
 
-/** Compiles a chunk: the function, or nil and what is wrong. */
+/** Compiles a chunk. Pushes the function, or nil and the error. */
 function pushChunk(lua: LuaState, source: ByteString, name: ByteString): number {
   if (lua.load(source, name) === LuaStatus.ok) return 1;
   lua.pushNil();
@@ -291,7 +295,7 @@ function pushChunk(lua: LuaState, source: ByteString, name: ByteString): number 
   return 2;
 }
 
-/** lock(outer, inner, metatable): notes that `outer` stands in front of `inner`. */
+/** lock(outer, inner, metatable) records that `outer` is the proxy of `inner`. */
 function lock(lua: LuaState): number {
   const identity = lua.identity(1);
   lua.pushValue(2);
@@ -320,7 +324,10 @@ function showInner(lua: LuaState): number {
   return UNGUARDED;
 }
 
-/** As the interpreter itself complains inside of a C function: without a place in the script. */
+/**
+ * Raises the read-only error if argument 1 is a proxy. Like the interpreter's own errors inside a C function, it has no
+ * script position.
+ */
 function refuseLocked(lua: LuaState): number {
   if (lockOf(lua, 1) === undefined) return UNGUARDED;
   lua.pushBytes(READONLY satisfies ByteString);

@@ -13,8 +13,9 @@ const namesScript = until({ valkey: '9.1' });
 const SHORT_MESSAGE = 100;
 
 /**
- * The error on top of the stack of the current thread, where the script died: its call stack is still there.
- * @param name of the script: its SHA1, or the name of a function.
+ * Builds the reply from the error on top of the stack. The current thread must be the one that failed, with its
+ * call stack intact.
+ * @param name the script's SHA1, or the function's name.
  */
 export function failureOf(lua: LuaState, status: number, name: string, version: RedisVersion): ErrorReply {
   if (status !== LuaStatus.runtimeError) {
@@ -57,7 +58,7 @@ function describe(lua: LuaState): { text: ByteString; counted: boolean } {
   return { text, counted };
 }
 
-/** As tostring() of Lua. */
+/** Converts the value on top of the stack like Lua's tostring(). */
 function textOf(lua: LuaState): ByteString {
   switch (lua.type(-1)) {
     case LuaType.nil:

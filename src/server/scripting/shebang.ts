@@ -18,7 +18,7 @@ export type ScriptFlag = (typeof SCRIPT_FLAGS)[number];
 export interface Shebang {
   /** Null without a shebang line. */
   readonly flags: ReadonlySet<ScriptFlag> | null;
-  /** Bytes of the line without its end: they are no Lua. */
+  /** The length of the shebang line, without its newline. */
   readonly length: number;
 }
 
@@ -27,7 +27,7 @@ const ENGINE = '#!lua';
 const FLAGS = 'flags=';
 
 const readsShebang = since('7.0');
-/** There may be others than Lua. */
+/** Valkey 8.1 can have engines other than Lua, and checks the engine after the flags. */
 const looksForEngineLast = since({ valkey: '8.1.0' });
 
 export function parseShebang(

@@ -9,35 +9,35 @@ import { LuaErrorValue } from '../lua/engine.js';
 import { HookMask, type LuaState } from '../lua/state.js';
 import type { ByteString } from '../resp/byte-string.js';
 
-/** Instructions between time checks. */
+/** The number of Lua instructions between time checks. */
 const INTERRUPT_INTERVAL = 100_000;
-/** Coroutines that are kept for the next pcall(). */
+/** The maximum number of idle coroutines that are kept for reuse. */
 const IDLE_LIMIT = 16;
 
-/** What runs in it: the script itself, or a function of Lua's library that it called. */
+/** What started a coroutine: the script itself, or one of these Lua functions. */
 export type CallKind = 'script' | 'pcall' | 'xpcall' | 'resume' | 'wrap';
 
 export interface Link {
   readonly thread: number;
-  /** The registry reference that keeps it alive; 0 for a script's own coroutine. */
+  /** The registry reference that keeps the coroutine alive; 0 if the script created it. */
   readonly reference: number;
   kind: CallKind;
-  /** Where it was called; 0 = it runs the script itself. */
+  /** The calling thread; 0 for the script's outermost coroutine. */
   caller: number;
-  /** It has yielded, and waits to be resumed. */
+  /** Whether the coroutine has yielded and waits to be resumed. */
   hasYielded: boolean;
-  /** The hook is called at each line. */
+  /** Whether the hook runs at every line. */
   isWatchedClosely: boolean;
-  /** Where it was called, as errors begin with it; null = not asked yet. */
+  /** The caller's position, as a prefix for errors; null if not recorded. */
   place: ByteString | null;
 }
 
 export class ThreadChain {
   readonly #lua: LuaState;
-  /** By thread, those that run or wait for what they called. */
+  /** The coroutines that are running or waiting for a callee, by thread. */
   readonly #active = new Map<number, Link>();
   readonly #idle: Link[] = [];
-  /** The links that have yielded, innermost first. */
+  /** The coroutines that have yielded, innermost first. */
   #left: Link[] = [];
   /** A reference to an error that the next hook call raises. */
   #raised: number | null = null;
@@ -46,7 +46,7 @@ export class ThreadChain {
     this.#lua = lua;
   }
 
-  /** A coroutine for a function and its arguments, which are moved to it from the top of the stack. @param caller 0 = it runs the script itself. */
+  /** Moves a function and its arguments from the stack to a coroutine. @param caller 0 for the script itself. */
   enter(caller: number, valueCount: number, kind: CallKind): Link {
     const lua = this.#lua;
     const link = this.#idle.pop() ?? this.#newLink();
@@ -58,7 +58,7 @@ export class ThreadChain {
     return link;
   }
 
-  /** A coroutine of the script is resumed. */
+  /** Adds to the chain a coroutine that the script created and now resumes. */
   enterOwn(thread: number, caller: number, kind: CallKind): Link {
     const link: Link = { ...NEW_LINK, thread, reference: 0, caller, kind };
     this.#active.set(thread, link);
@@ -66,13 +66,13 @@ export class ThreadChain {
     return link;
   }
 
-  /** Starts or resumes a link. */
+  /** Starts or resumes the link's coroutine. */
   resume(link: Link, argumentCount: number): number {
     const status = this.#lua.resume(link.thread, argumentCount, link.reference === 0);
     return status;
   }
 
-  /** The function ended. One that failed leaves a coroutine of no more use. */
+  /** Removes a coroutine from the chain. It may be reused, unless it failed. */
   leave(link: Link, failed: boolean): void {
     this.#active.delete(link.thread);
     if (link.reference === 0) return;
@@ -92,7 +92,7 @@ export class ThreadChain {
     return this.#active.has(thread);
   }
 
-  /** What the script takes for the coroutine it is in; 0 = it is in none. */
+  /** The innermost coroutine around `thread` that the script created; 0 if there is none. */
   coroutineAround(thread: number): number {
     let around = thread;
     for (let link = this.#active.get(around); link !== undefined && link.reference !== 0; ) {
@@ -102,13 +102,13 @@ export class ThreadChain {
     return around;
   }
 
-  /** The thread in which the protected call was made that runs in this one; 0 = it runs none. */
+  /** If `thread` runs a pcall() or xpcall(), the thread that called it; otherwise 0. */
   protectedBy(thread: number): number {
     const link = this.#active.get(thread);
     return link?.kind === 'pcall' || link?.kind === 'xpcall' ? link.caller : 0;
   }
 
-  /** Calls the hook at the next line. */
+  /** Makes the hook run at every line of `thread`. */
   watchClosely(thread: number): void {
     const link = this.#active.get(thread);
     if (link !== undefined) link.isWatchedClosely = true;
@@ -123,7 +123,10 @@ export class ThreadChain {
     this.#noteYielded(link);
   }
 
-  /** In a host function whose callee has yielded: yields its caller too. @returns the function's return value. */
+  /**
+   * Called by a host function after its callee has yielded, to yield the calling coroutine too. The host function must
+   * return the result.
+   */
   leaveCaller(): number {
     const lua = this.#lua;
     this.#noteYielded(this.#active.get(lua.thread) as Link);
@@ -138,7 +141,7 @@ export class ThreadChain {
     return link;
   }
 
-  /** Pops an error, which `thread` raises as soon as it goes on. */
+  /** Pops an error, which `thread` raises as soon as it resumes. */
   raiseIn(thread: number): void {
     this.#raised = this.#lua.ref();
     this.watchClosely(thread);
@@ -156,7 +159,7 @@ export class ThreadChain {
     throw new LuaErrorValue();
   }
 
-  /** The script ended: nothing of it is active any more. */
+  /** Releases all active links when the script has ended. */
   clear(): void {
     for (const { reference } of this.#active.values()) if (reference !== 0) this.#lua.unref(reference);
     this.#active.clear();
@@ -165,7 +168,7 @@ export class ThreadChain {
     this.#raised = null;
   }
 
-  /** Behind those that it called, before those that called it. */
+  /** Queues a yielded link after its callees and before its callers. */
   #noteYielded(link: Link): void {
     link.hasYielded = true;
     const place = this.#left.findIndex(({ thread }) => thread === link.caller);
@@ -175,12 +178,12 @@ export class ThreadChain {
   #canLeave(innermost: Link): boolean {
     const { engine } = this.#lua;
     for (let link = innermost; ; ) {
-      // resume() itself counts as one call.
+      // A coroutine can yield only if resume() is its sole open C call.
       if (engine.callsOf(link.thread) !== 1) return false;
       if (link.caller === 0) return true;
       const outer = this.#active.get(link.caller);
       if (outer === undefined) return false;
-      // It waits already, and so do those around it.
+      // This caller has already yielded, and so have the outer ones.
       if (outer.hasYielded) return true;
       link = outer;
     }

@@ -14,7 +14,7 @@ const ULONG_MAX = 2n ** 64n - 1n;
 
 type Place = 'string' | 'table' | 'math' | 'global';
 
-/** Integers that C's code cuts to an `int`: of each function the arguments that are. */
+/** For each function, the arguments that its C code truncates to an `int`. */
 const CUT: readonly (readonly [Place, string, readonly number[] | 'all'])[] = [
   ['string', 'rep', [2]],
   ['string', 'char', 'all'],
@@ -26,7 +26,7 @@ const CUT: readonly (readonly [Place, string, readonly number[] | 'all'])[] = [
   ['global', 'unpack', [2, 3]],
 ];
 
-/** String positions, which may lie arbitrarily far past the end. */
+/** The arguments that are string positions. They are clamped, since they may lie far past the end. */
 const CLAMPED: readonly (readonly [Place, string, readonly number[]])[] = [
   ['string', 'sub', [2, 3]],
   ['string', 'byte', [2, 3]],
@@ -34,7 +34,7 @@ const CLAMPED: readonly (readonly [Place, string, readonly number[]])[] = [
   ['string', 'match', [3]],
 ];
 
-/** Once for each engine's function table: a function is kept for ever. */
+/** Created only once, because the engine keeps every host function forever. */
 const CUTTERS = CUT.map(([place, name, positions]) => [place, name, converter(positions, cut)] as const);
 const CLAMPERS = CLAMPED.map(
   ([place, name, positions]) => [place, name, converter(positions, clamp)] as const,
@@ -83,7 +83,7 @@ function toInt64(value: number): bigint {
   return fits ? BigInt(Math.trunc(value)) : -(2n ** 63n);
 }
 
-/** As an unsigned one, which those machines convert in two halves. */
+/** Converts a double to uint64 as x86 does, which treats values from 2^63 up separately. */
 function toUint64(value: number): bigint {
   if (!(value >= TWO_TO_63)) return BigInt.asUintN(64, toInt64(value));
   return value < 2 * TWO_TO_63 ? BigInt(value) : 0n;
@@ -97,12 +97,12 @@ function clamp(value: number): number {
   return toInt64(value) > 0n ? INT32_MAX : INT32_MIN;
 }
 
-/** A conversion of a format: flags, width, precision and what it prints. */
+/** A conversion in a format string: flags, width, precision and type letter. */
 const CONVERSION = /%(?:%|([-+ #0]*)(\d*)(?:\.(\d*))?([a-zA-Z]))/g;
 const MAX_FLAGS = 5;
 const MAX_DIGITS = 2;
 
-/** string.format(): integers of more than 32 bits are put in as text. */
+/** Guards string.format(): integers outside the 32-bit range are formatted here and passed as `%s`. */
 function formatWide(lua: LuaState): number {
   if (lua.top < 2 || lua.type(1) !== LuaType.string) return UNGUARDED;
   const format = lua.toBytes(1) ?? '';
@@ -116,7 +116,7 @@ function formatWide(lua: LuaState): number {
     if (!'diouxX'.includes(kind)) continue;
     const isOdd =
       flags.length > MAX_FLAGS || width.length > MAX_DIGITS || (precision?.length ?? 0) > MAX_DIGITS;
-    // Lua itself reports an error here or earlier.
+    // Stop at an invalid conversion or argument; Lua's own string.format() reports the error.
     if (isOdd || argument > lua.top || !lua.isNumeric(argument)) break;
     const value = lua.toNumber(argument);
     const least = kind === 'd' || kind === 'i' ? INT32_MIN : 0;
@@ -133,7 +133,7 @@ function formatWide(lua: LuaState): number {
   return UNGUARDED;
 }
 
-/** As printf() prints a long. */
+/** Formats a 64-bit integer like printf(). */
 function printInteger(
   value: number,
   flags: string,
