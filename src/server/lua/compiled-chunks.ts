@@ -1,4 +1,7 @@
-/** The bytecode of sources that many states load, such as the function libraries that each rollback restores. */
+/**
+ * Caches the bytecode of sources that many states load, such as the function libraries that each rollback
+ * restores.
+ */
 import type { ByteString } from '../resp/byte-string.js';
 import { type LuaState, LuaStatus } from './state.js';
 
@@ -22,7 +25,7 @@ export class CompiledChunks {
       if (lua.loadTrusted(bytecode, name) === LuaStatus.ok) return LuaStatus.ok;
       lua.pop();
     }
-    // Errors have to come from the source.
+    // Compile the source itself, so that any error refers to it.
     return lua.load(source, name);
   }
 

@@ -9,10 +9,10 @@ import { LuaState } from './state.js';
 import { ValueMemory } from './value-memory.js';
 import { type LinkedLua, LONG_JUMP, linkLua } from './wasm-module.js';
 
-/** Bytes that all states of an engine may take together; a script that wants more gets Lua's "not enough memory". */
+/** The memory limit for all states of an engine. A script that exceeds it gets Lua's "not enough memory". */
 const MEMORY_LIMIT = 1024 * 1024 * 1024;
 const SCRATCH_BYTES = 65536;
-/** Fields of struct lua_State of Lua 5.1, on a 32-bit machine: the first value of the running function, the call of it, the stack, the first call, how deep C functions call each other, the handler of errors. */
+/** Offsets in the 32-bit lua_State of Lua 5.1: `base`, `ci`, `stack`, `base_ci`, `baseCcalls` and `errfunc`. */
 const BASE_OFFSET = 12;
 const CALL_OFFSET = 20;
 const STACK_OFFSET = 32;
@@ -21,15 +21,15 @@ const BASE_C_CALLS_OFFSET = 54;
 const ERROR_HANDLER_OFFSET = 116;
 const VALUE_BYTES = 16;
 const CALL_BYTES = 24;
-/** Of a call: the value that is called; of a closure: whether it is a C function. */
+/** The offsets of `func` in a CallInfo, and of `isC` in a closure. */
 const CALLED_OFFSET = 4;
 const IS_C_OFFSET = 6;
 
-/** Where closures keep the number of their host function. */
+/** The upvalue that holds the host function's id, in a plain closure and in a guard. */
 const HOST_UPVALUE = 1;
 const GUARD_UPVALUE = 2;
 
-/** A script can catch thousands of errors with pcall(), and a stack would be most of their cost. */
+/** A script can catch thousands of errors with pcall(), and stack traces would be most of their cost. */
 class ErrorWithoutStack extends Error {
   constructor(message?: string) {
     const { stackTraceLimit } = Error;
@@ -39,12 +39,12 @@ class ErrorWithoutStack extends Error {
   }
 }
 
-/** Thrown by a host function: luaL_error(), the message with the place in the script where it was called. */
+/** A host function throws this for luaL_error(), which prefixes the message with the script's position. */
 export class LuaError extends ErrorWithoutStack {
   override readonly name = 'LuaError';
 }
 
-/** Thrown by a host function: lua_error() with the value on top of the stack. */
+/** A host function throws this for lua_error(), which raises the value on top of the stack. */
 export class LuaErrorValue extends ErrorWithoutStack {
   override readonly name = 'LuaErrorValue';
 }
@@ -54,27 +54,27 @@ export class LuaEngine implements Interpreter<LuaState> {
   readonly hostFunction: number;
   readonly hookFunction: number;
   readonly guardFunctions: LinkedLua['guardFunctions'];
-  /** Eight bytes that hold results by pointer, for the time of one call. */
+  /** The address of eight bytes for the output parameters of a C call. */
   readonly out: number;
-  /** The interpreter gave up (a panic, a trap, a stack overflow of the machine): its states cannot be used any more. */
+  /** Set after a panic, a trap or a native stack overflow. All states are then unusable. */
   isBroken = false;
-  /** Where bytes are put for the time of one call. */
+  /** The address of a buffer that passes bytes to a C call. */
   readonly scratch: number;
   readonly chunks = new CompiledChunks(() => this.newState());
-  /** By the pointer to their shared part. */
+  /** The states, by the address of their global_State. */
   readonly #states = new Map<number, LuaState>();
   readonly #names = new Map<string, number>();
   readonly #functions: HostFunction[] = [];
   readonly #functionIds = new Map<HostFunction, number>();
   #memory: ValueMemory;
-  /** The state that called last: it often does so again. */
+  /** Caches the last lookup in `#states`. */
   #lastGlobal = 0;
   #lastState: LuaState | null = null;
   #words: Uint32Array;
   /** The coroutine that resume() is about to enter. */
   #resumed = 0;
 
-  /** @param wasm the compiled interpreter. @param nowMs Unix milliseconds, for what Lua calls the time. */
+  /** @param wasm the compiled interpreter. @param nowMs Lua's clock, in Unix milliseconds. */
   constructor(wasm: Uint8Array, nowMs: () => number, memoryLimit = MEMORY_LIMIT) {
     const linked: LinkedLua = linkLua(
       wasm,
@@ -132,13 +132,13 @@ export class LuaEngine implements Interpreter<LuaState> {
     return this.#lastState;
   }
 
-  /** Good until the interpreter allocates something. */
+  /** Valid only until the interpreter's next allocation. */
   get memory(): ValueMemory {
     if (this.#memory.bytes.length === 0) this.#renewViews();
     return this.#memory;
   }
 
-  /** The memory now: growth replaces it. */
+  /** The interpreter's current memory, which is replaced when it grows. */
   get buffer(): SliceableBuffer {
     return this.memory.bytes;
   }
@@ -171,7 +171,7 @@ export class LuaEngine implements Interpreter<LuaState> {
     }
   }
 
-  /** A C string that stays: for names that are used again and again. */
+  /** The address of a C string that is never freed, for frequently used names. */
   name(text: string): number {
     let pointer = this.#names.get(text);
     if (pointer === undefined) {
@@ -182,7 +182,7 @@ export class LuaEngine implements Interpreter<LuaState> {
     return pointer;
   }
 
-  /** The number under which Lua calls the function. Functions stay for ever: give the same one for each state. */
+  /** The id by which Lua calls a host function. Ids are never freed, so all states should share the function. */
   idOf(run: HostFunction): number {
     let id = this.#functionIds.get(run);
     if (id === undefined) {
@@ -192,7 +192,7 @@ export class LuaEngine implements Interpreter<LuaState> {
     return id;
   }
 
-  /** Says which coroutine is about to be entered, so that only a hook can leave it (see LuaState.resume()). */
+  /** Marks the coroutine about to be resumed, so that only a hook can make it yield (see LuaState.resume()). */
   expectResume(thread: number): void {
     this.#resumed = thread;
   }
@@ -206,17 +206,17 @@ export class LuaEngine implements Interpreter<LuaState> {
     this.buffer.writeUInt32LE(offset, thread + ERROR_HANDLER_OFFSET);
   }
 
-  /** Whether a yield is possible in `thread`: no C function between it and its resume(). */
+  /** Sets `baseCcalls`. Lua refuses a yield while `thread` has more nested C calls than this. */
   setBaseCalls(thread: number, calls: number): void {
     this.buffer.writeUInt16LE(calls, thread + BASE_C_CALLS_OFFSET);
   }
 
-  /** How many functions `thread` is inside of. */
+  /** The depth of the call stack of `thread`. */
   callDepthOf(thread: number): number {
     return (this.word(thread + CALL_OFFSET) - this.word(thread + BASE_CALL_OFFSET)) / CALL_BYTES;
   }
 
-  /** The function that `thread` is in, or waits in, is a C function. */
+  /** Whether the innermost function of `thread` is a C function. */
   isInC(thread: number): boolean {
     const closure = this.word(this.word(this.word(thread + CALL_OFFSET) + CALLED_OFFSET));
     return this.buffer[closure + IS_C_OFFSET] !== 0;
@@ -236,7 +236,8 @@ export class LuaEngine implements Interpreter<LuaState> {
     const state = this.#stateOf(thread);
     const outer = state.thread;
     state.thread = thread;
-    // A Lua error is a long jump, and no JavaScript catch or finally may lie in its way. So it is raised after the try.
+    // A Lua error is a longjmp, which a JavaScript catch or finally must not intercept. So it is raised after the try
+    // block.
     let failure: unknown;
     try {
       const run = this.#functions[this.#memory.numericUpvalue(thread, upvalue)] as HostFunction;

@@ -82,19 +82,18 @@ export function upvalue(index: number): number {
   return -10002 - index;
 }
 
-/** The exports that are used. */
 export interface LuaExports extends LuaApi {
   readonly memory: WasmMemory;
 }
 
 export interface LuaCallbacks {
-  /** A function that was pushed with pushFunction() is called. */
+  /** Runs a function that was pushed with pushFunction(). */
   readonly callHost: (thread: number) => number;
-  /** The function of a guard is asked, see LuaState.pushGuarded(). A negative result: the guarded function goes on. */
+  /** Runs a guard (see LuaState.pushGuarded()). After a negative result, the guarded function runs. */
   readonly callGuard: (thread: number) => number;
   readonly callHook: (thread: number, activation: number) => void;
-  /** Just before the interpreter runs `thread` behind a new recovery point (setjmp). */
+  /** Called just before the interpreter runs `thread` in a protected call (setjmp). */
   readonly onProtectedCall: (thread: number) => void;
-  /** Unix milliseconds, for what Lua calls the time. */
+  /** Lua's clock, in Unix milliseconds. */
   readonly nowMs: () => number;
 }

@@ -1,4 +1,7 @@
-/** One Lua state: the stack of values through which a host and its scripts talk. Names and rules are those of the C API of Lua 5.1 (https://www.lua.org/manual/5.1/manual.html#3); strings are byte strings, passed without loss. */
+/**
+ * One Lua state, with the stack through which scripts and host (JavaScript) functions exchange values. It follows the C API
+ * of Lua 5.1 (https://www.lua.org/manual/5.1/manual.html#3). Strings are byte strings, passed without loss.
+ */
 
 import type { ByteString } from '../resp/byte-string.js';
 import type { Interpreter } from './interpreter.js';
@@ -25,10 +28,10 @@ export const LuaStatus = { ok: 0, yield: 1, runtimeError: 2, syntaxError: 3, mem
 
 export const REGISTRY = -10000;
 export const GLOBALS = -10002;
-/** As a count of results: all of them. */
+/** The result count that means all results (LUA_MULTRET). */
 export const ALL_RESULTS = -1;
 
-/** Of the function of a guard: it left the call as it was, or changed the arguments alone. */
+/** A guard (see pushGuarded()) returns this to let the original function run, possibly with changed arguments. */
 export const UNGUARDED = -1;
 
 /** Masks of setHook(). */
@@ -36,27 +39,27 @@ export const HookMask = { line: 4, count: 8 } as const;
 
 /** First byte of compiled chunks. */
 const COMPILED_MARK = '\x1b';
-/** Strings that are written byte for byte. */
+/** Strings up to this length are copied to Lua in a loop. */
 const SHORT_LENGTH = 64;
 const GC_COLLECT = 2;
 const GC_COUNT_KB = 3;
 const GC_COUNT_BYTES = 4;
 const GC_STEP = 5;
-/** struct lua_Debug: 100 bytes, of which these are read. */
+/** The size of struct lua_Debug, and the offsets of the fields used. */
 const ACTIVATION_BYTES = 100;
 const ACTIVATION_WHAT = 12;
 const ACTIVATION_LINE = 20;
 const ACTIVATION_SOURCE = 16;
 
-/** Where a function is: what debug.getinfo(level, 'Sl') tells. */
+/** A stack frame, as debug.getinfo(level, 'Sl') describes it. */
 export interface LuaActivation {
-  /** `Lua`, `C`, `main` or `tail`. */
+  /** The kind of function: `Lua`, `C`, `main` or `tail`. */
   readonly what: string;
   readonly source: ByteString;
   readonly line: number;
 }
 
-/** A function for Lua: its arguments are on the stack of `lua` from index 1 on. @returns how many results it pushed. */
+/** A JavaScript function that Lua calls, with arguments from stack index 1. @returns the number of results pushed. */
 export type HostFunction = (lua: LuaState) => number;
 
 /** Called by the interpreter between two instructions; see LuaState.setHook(). */
@@ -66,12 +69,12 @@ export class LuaState {
   readonly engine: Interpreter<LuaState>;
   /** The main thread. */
   readonly main: number;
-  /** The thread whose stack every method works on: of a running host function the coroutine that called it. */
+  /** The thread that methods work on. In a host function, it is the calling coroutine. */
   thread: number;
   onHook: LuaHook | null = null;
-  /** What host functions need to know beside the state, which is all that they are given. */
+  /** Extra data for host functions, whose only parameter is the state. */
   attachment: unknown = null;
-  /** Maps each proxy to its read-only table, for code that bypasses metatables. */
+  /** Maps the address of each sandbox proxy to its read-only table, for code that bypasses metatables. */
   readonly behind = new Map<number, number>();
   readonly #api: LuaExports;
   #closed = false;
@@ -95,7 +98,7 @@ export class LuaState {
     this.#api.luaL_openlibs(this.thread);
   }
 
-  // The stack
+  // Stack operations
 
   get top(): number {
     return this.engine.memory.argumentCount(this.thread);
@@ -109,7 +112,7 @@ export class LuaState {
     this.#api.lua_settop(this.thread, -count - 1);
   }
 
-  /** Makes room for so many more values. @returns false: the stack would be too large. */
+  /** Makes room for `count` more values. @returns false if the stack would be too large. */
   reserve(count: number): boolean {
     return this.#api.lua_checkstack(this.thread, count) !== 0;
   }
@@ -130,7 +133,7 @@ export class LuaState {
     this.#api.lua_replace(this.thread, index);
   }
 
-  // Values to Lua
+  // Pushing values
 
   pushNil(): void {
     this.#api.lua_pushnil(this.thread);
@@ -148,7 +151,7 @@ export class LuaState {
     const { thread, engine } = this;
     const { length } = bytes;
     if (length <= SHORT_LENGTH) {
-      // A call out of JavaScript takes longer than to write so few bytes.
+      // For so few bytes, a loop is faster than Buffer.write().
       const { scratch } = engine;
       const memory = engine.buffer;
       for (let index = 0; index < length; index++) memory[scratch + index] = bytes.charCodeAt(index);
@@ -158,15 +161,15 @@ export class LuaState {
     this.engine.withBytes(bytes, (pointer, length) => this.#api.lua_pushlstring(thread, pointer, length));
   }
 
-  /** A function of the host. Each different function is kept for ever: hand in the same one again for each state. */
+  /** Pushes a host function. The engine keeps each one forever, so all states should share it. */
   pushFunction(run: HostFunction): void {
     this.#api.lua_pushnumber(this.thread, this.engine.idOf(run));
     this.#api.lua_pushcclosure(this.thread, this.engine.hostFunction, 1);
   }
 
   /**
-   * Puts a guard in the place of the C function on top of the stack and its upvalue below it. On the condition, `run` is
-   * called; when that returns UNGUARDED, and for all else, the C function runs as if it had been called itself.
+   * Pops a C function and its upvalue below it, and pushes a guard. The guard calls `run` if `when` holds. Otherwise, or if
+   * `run` returns UNGUARDED, the C function runs as usual.
    */
   pushGuarded(run: HostFunction, when: GuardCondition): void {
     const pointer = this.#api.lua_tocfunction(this.thread, -1);
@@ -176,14 +179,14 @@ export class LuaState {
     this.#api.lua_pushcclosure(this.thread, this.engine.guardFunctions[when], 3);
   }
 
-  /** As pushFunction(), with the coroutine on top of the stack, which it takes, for upvalueThread(). */
+  /** Like pushFunction(), but pops a coroutine, which the function gets from upvalueThread(). */
   pushFunctionWith(run: HostFunction): void {
     this.#api.lua_pushnumber(this.thread, this.engine.idOf(run));
     this.#api.lua_insert(this.thread, -2);
     this.#api.lua_pushcclosure(this.thread, this.engine.hostFunction, 2);
   }
 
-  /** See pushFunctionWith(). */
+  /** The coroutine that pushFunctionWith() bound to the running function. */
   upvalueThread(): number {
     return this.toThread(upvalue(2));
   }
@@ -192,13 +195,13 @@ export class LuaState {
     this.#api.lua_createtable(this.thread, arraySize, recordSize);
   }
 
-  // Values from Lua
+  // Reading values
 
   type(index: number): number {
     return this.#api.lua_type(this.thread, index);
   }
 
-  /** A number, or a string that spells one. */
+  /** Whether the value is a number or a numeric string. */
   isNumeric(index: number): boolean {
     return this.#api.lua_isnumber(this.thread, index) !== 0;
   }
@@ -211,29 +214,29 @@ export class LuaState {
     return this.#api.lua_toboolean(this.thread, index) !== 0;
   }
 
-  /** 0 for what is no number. */
+  /** Returns 0 if the value is not numeric. */
   toNumber(index: number): number {
     return this.#api.lua_tonumber(this.thread, index);
   }
 
-  /** The bytes of a string or of a number, which becomes a string in its place on the stack; null for anything else. */
+  /** The bytes of a string or number; null for other types. A number is converted in place on the stack. */
   toBytes(index: number): ByteString | null {
     const { out } = this.engine;
     const pointer = this.#api.lua_tolstring(this.thread, index, out);
     return pointer === 0 ? null : this.#bytesAt(pointer, this.engine.word(out));
   }
 
-  /** Length of a string, or the border of a table as `#` gives it. */
+  /** The length of a string or table, as `#` gives it. */
   rawLength(index: number): number {
     return this.#api.lua_objlen(this.thread, index);
   }
 
-  /** A coroutine, for resume() and `thread`; 0 for other values. */
+  /** The coroutine at `index`; 0 for other values. */
   toThread(index: number): number {
     return this.#api.lua_tothread(this.thread, index);
   }
 
-  /** Tells tables, functions and coroutines apart; 0 for other values. */
+  /** The address of a table, function, coroutine or userdata; 0 for other values. */
   identity(index: number): number {
     return this.#api.lua_topointer(this.thread, index);
   }
@@ -264,7 +267,7 @@ export class LuaState {
     this.#api.lua_rawset(this.thread, index);
   }
 
-  /** Pushes the value of a constant name, without metamethods. */
+  /** Pushes a table's field without calling metamethods. */
   rawGetField(index: number, name: string): void {
     const table = this.#absolute(index);
     this.pushBytes(name);
@@ -286,7 +289,7 @@ export class LuaState {
 
   // References to values, kept in the registry
 
-  /** Pops a value and keeps it. */
+  /** Pops a value into the registry. @returns its reference. */
   ref(): number {
     return this.#api.luaL_ref(this.thread, REGISTRY);
   }
@@ -299,11 +302,11 @@ export class LuaState {
     this.#api.lua_rawgeti(this.thread, REGISTRY, reference);
   }
 
-  // Running
+  // Loading and running code
 
   /**
-   * Compiles a chunk and pushes it as a function, or pushes the error. Text only: compiled chunks could break the
-   * interpreter, and Redis reads what looks like one as text too. @param name as errors show it, e.g. `@user_script`.
+   * Compiles a chunk and pushes the function or the error. Like Redis, it reads bytecode as text, because bytecode could
+   * break the interpreter. @param name the name in errors, e.g. `@user_script`.
    */
   load(source: ByteString, name: ByteString): number {
     return this.loadTrusted(source.startsWith(COMPILED_MARK) ? ` ${source}` : source, name);
@@ -332,7 +335,7 @@ export class LuaState {
     return this.#api.lua_pcall(this.thread, argumentCount, resultCount, handler);
   }
 
-  /** Pushes the current coroutine. @returns true: it is the main thread. */
+  /** Pushes the current coroutine. @returns whether it is the main thread. */
   pushThread(): boolean {
     return this.#api.lua_pushthread(this.thread) !== 0;
   }
@@ -343,9 +346,9 @@ export class LuaState {
   }
 
   /**
-   * Starts or goes on with a coroutine that only its hook can leave, by yieldFromHook(): coroutine.yield() in the function
-   * itself fails in it as in a function that runs in no coroutine.
-   * @param mayYield the function may leave it as well
+   * Starts or resumes a coroutine. By default only its hook can yield, with yieldFromHook(), and coroutine.yield() fails as
+   * it does outside a coroutine.
+   * @param mayYield allows coroutine.yield() too.
    */
   resume(thread: number, argumentCount: number, mayYield = false): number {
     const outer = this.thread;
@@ -358,13 +361,13 @@ export class LuaState {
     }
   }
 
-  /** Of a coroutine that does not run: whether it has begun and waits, or has a function to begin with. */
+  /** Whether a coroutine that is not running has yielded, or has a function to start. */
   isResumable(thread: number): boolean {
     const status = this.#api.lua_status(thread);
     return status === LuaStatus.yield || (status === LuaStatus.ok && this.#api.lua_gettop(thread) > 0);
   }
 
-  /** What coroutine `thread` calls with an error where it arises, as xpcall() does: the value at that index, or nothing for 0. */
+  /** Makes the value at `index` the error handler of `thread`, as xpcall() does. 0 removes the handler. */
   setErrorHandler(thread: number, index: number): void {
     this.engine.setErrorHandler(thread, index);
   }
@@ -384,20 +387,20 @@ export class LuaState {
     return this.#api.lua_gettop(thread);
   }
 
-  /** Of a coroutine that waits: all that it was given to run is the C function that it waits in. */
+  /** Whether the call stack of a suspended coroutine has only one function, a C function. */
   runsOnlyC(thread: number): boolean {
     return this.engine.callDepthOf(thread) === 1 && this.engine.isInC(thread);
   }
 
-  /** At the end of a host function: leaves resume(); what it is given next are the results of the host function. @returns what the host function has to return */
+  /** Yields from a host function, which must return this value. The arguments of the next resume() become its results. */
   yieldHere(): number {
     this.engine.setBaseCalls(this.thread, 1);
     return this.#api.lua_yield(this.thread, 0);
   }
 
-  /** Inside of a hook: leaves resume() when the hook returns. @returns false: a C function (pcall, a metamethod...) lies between. */
+  /** Yields when the current hook returns. @returns false if a C call (pcall, a metamethod...) prevents it. */
   yieldFromHook(): boolean {
-    // resume() counts as one call.
+    // A coroutine can yield only if resume() is its sole open C call.
     if (this.engine.callsOf(this.thread) !== 1) return false;
     this.engine.setBaseCalls(this.thread, 1);
     this.#api.lua_yield(this.thread, 0);
@@ -409,12 +412,15 @@ export class LuaState {
     this.#api.lua_xmove(from, to, count);
   }
 
-  /** `onHook` is called at each line or after so many instructions; a mask of 0 ends it. Each coroutine has its own hook, and inherits it. */
+  /**
+   * Calls `onHook` at each line or every `count` instructions; mask 0 stops it. Each coroutine has its own hook, inherited
+   * from its creator.
+   */
   setHook(mask: number, count: number): void {
     this.#api.lua_sethook(this.thread, mask === 0 ? 0 : this.engine.hookFunction, mask, count);
   }
 
-  /** Function `level` of the call stack, 0 = the one that runs; null when there are not as many. */
+  /** The stack frame at `level`, where 0 is the running function; null if there is none. */
   activation(level: number): LuaActivation | null {
     const pointer = this.#api.malloc(ACTIVATION_BYTES);
     try {
@@ -431,12 +437,12 @@ export class LuaState {
     }
   }
 
-  /** Pushes where the function at that level is, as errors begin with it: `user_script:1: `, or nothing. */
+  /** Pushes the error prefix for a stack level, such as `user_script:1: `, or an empty string. */
   pushPlace(level: number): void {
     this.#api.luaL_where(this.thread, level);
   }
 
-  // Arguments of host functions: each raises Lua's own error when it does not fit.
+  // Argument checks for host functions, which raise Lua's own errors.
 
   checkBytes(argument: number): ByteString {
     const { out } = this.engine;
@@ -462,7 +468,7 @@ export class LuaState {
     throw new Error('luaL_argerror returned');
   }
 
-  // Memory
+  // Memory and garbage collection
 
   /** Bytes that the state uses. */
   get usedBytes(): number {
@@ -474,7 +480,7 @@ export class LuaState {
     this.#api.lua_gc(this.main, GC_COLLECT, 0);
   }
 
-  /** A bit of garbage collection, as large as `size` says. */
+  /** Runs one incremental step of garbage collection. */
   stepGarbageCollection(size: number): void {
     this.#api.lua_gc(this.main, GC_STEP, size);
   }

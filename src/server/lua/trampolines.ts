@@ -1,18 +1,21 @@
-/** A WebAssembly module of our own between the interpreter and its host: only typed functions fit in a function table, and a check that most calls pass need not leave WebAssembly. */
+/**
+ * A small WebAssembly module between the interpreter and JavaScript. A function table accepts only typed WebAssembly
+ * functions, and guards check their conditions here without calling JavaScript.
+ */
 import type { LuaCallbacks, LuaExports } from './lua-api.js';
 import { instantiate, type WasmTable } from './web-assembly.js';
 
 export interface Trampolines {
-  /** C function (lua_State *): calls the host. */
+  /** A C function (lua_State *) that calls JavaScript. */
   readonly host: unknown;
-  /** Hook (lua_State *, lua_Debug *): calls the host. */
+  /** A hook (lua_State *, lua_Debug *) that calls JavaScript. */
   readonly hook: unknown;
   readonly guards: Readonly<Record<GuardCondition, unknown>>;
 }
 
 /**
- * When the host function of a guard is asked: for a table with a metatable as the first argument; for a number that no
- * 32-bit integer is; for more than one argument; always.
+ * When a guard calls its host function: if the first argument is a table with a metatable, if a number exceeds 32 bits, if
+ * there are several arguments, or always.
  */
 export type GuardCondition = 'metatable' | 'wideNumber' | 'several' | 'always';
 
@@ -45,21 +48,23 @@ const OP = {
   subtract: 0x6b,
   and: 0x71,
 } as const;
-/** The log2 alignment of loads. */
+/** The alignments of WebAssembly load instructions, as log2 of the bytes. */
 const WORD = 2;
 const DOUBLE = 3;
 
-/** Types by their index. */
+/** The indexes of the module's function types. */
 const TYPE = { cFunction: 0, hook: 1, ofIndex: 2 } as const;
-/** Functions by their index, imported ones first. */
+/** The indexes of the module's functions; the imported ones come first. */
 const FUNCTION = { host: 0, hook: 1, guarded: 2, type: 3, identity: 4, integer: 5 } as const;
 const FIRST_GUARD = 6;
-/** Local variables of guards: the thread, what the host function answered, the address of an argument, where they end. */
+/**
+ * A guard's locals: the thread, the host function's result, the current argument's address, and the end of the arguments.
+ */
 const LOCAL = { thread: 0, answer: 1, value: 2, end: 3 } as const;
 
 const LUA_TYPE_NUMBER = 3;
 const LUA_TYPE_TABLE = 5;
-/** Offsets in structures of Lua 5.1, on a 32-bit machine: the end of the arguments and the first one in lua_State, the tag of a value, the metatable of a table. */
+/** Offsets in 32-bit Lua 5.1: `top` and `base` of a lua_State, the tag of a value, the metatable of a table. */
 const TOP_OFFSET = 8;
 const BASE_OFFSET = 12;
 const TAG_OFFSET = 8;
@@ -68,13 +73,13 @@ const VALUE_BYTES = 16;
 /** -10005, the pseudo-index of the third upvalue, as signed LEB128. */
 const THIRD_UPVALUE = [0xeb, 0xb1, 0x7f];
 
-/** Asks the host function, and returns what it did. */
+/** Code that calls the host function, and returns its result unless that is negative. */
 const ASK = [
   ...[OP.get, LOCAL.thread, OP.call, FUNCTION.guarded, OP.tee, LOCAL.answer, OP.constant, 0, OP.atLeast],
   ...[OP.if, NO_RESULT_BLOCK, OP.get, LOCAL.answer, OP.return, OP.end],
 ];
 
-/** Runs the C function behind the guard. */
+/** Code that calls the guarded C function. */
 const GO_ON = [
   ...[OP.get, LOCAL.thread, OP.get, LOCAL.thread, OP.constant, ...THIRD_UPVALUE, OP.call, FUNCTION.integer],
   ...[OP.callIndirect, TYPE.cFunction, 0, OP.end],
@@ -83,7 +88,10 @@ const GO_ON = [
 const whenSo = (...code: readonly number[]): number[] => [OP.if, NO_RESULT_BLOCK, ...code, OP.end];
 const threadWord = (offset: number): number[] => [OP.get, LOCAL.thread, OP.load, WORD, offset];
 
-/** C functions with upvalues: a value for the function behind it, the number of a host function, the pointer of a C function. */
+/**
+ * The code of each guard. Its upvalues are the guarded function's upvalue, the host function's id, and the guarded
+ * function's pointer.
+ */
 const GUARDS: Readonly<Record<GuardCondition, readonly number[]>> = {
   metatable: [
     ...[OP.get, LOCAL.thread, OP.constant, 1, OP.call, FUNCTION.type, OP.constant, LUA_TYPE_TABLE, OP.equal],
@@ -101,7 +109,7 @@ const GUARDS: Readonly<Record<GuardCondition, readonly number[]>> = {
       ...[OP.get, LOCAL.value, OP.loadDouble, DOUBLE, 0, OP.constantDouble, ...double(-(2 ** 31) - 1)],
       ...[OP.greaterDouble, OP.get, LOCAL.value, OP.loadDouble, DOUBLE, 0],
       ...[OP.constantDouble, ...double(2 ** 31), OP.lessDouble, OP.and, OP.isZero],
-      // Once for all of them: the loop is at its end then.
+      // One call of the host function handles all arguments, so the loop ends after it.
       ...whenSo(...ASK, OP.get, LOCAL.end, OP.set, LOCAL.value),
     ),
     ...[OP.get, LOCAL.value, OP.constant, VALUE_BYTES, OP.add, OP.set, LOCAL.value],

@@ -1,56 +1,58 @@
 /**
- * Values of Lua as they lie in the memory of the interpreter (lobject.h of Lua 5.1 on a 32-bit machine). To read a
- * table from here is many times faster than to ask lua_next for each entry; the order is the same.
+ * Reads Lua values directly from the interpreter's memory (lobject.h of 32-bit Lua 5.1). For a table this is many times
+ * faster than lua_next, and gives the same order.
  */
 import { asBuffer, type ByteString, type SliceableBuffer } from '../resp/byte-string.js';
 
-/** A TValue: eight bytes for a number, or four for a pointer or boolean; then the tag. */
+/** The layout of a Lua value (TValue): eight bytes for a number, or four for a pointer or boolean, then the type tag. */
 const VALUE_SIZE = 16;
 const VALUE_TAG = 8;
 const NUMBER_TAG = 3;
 
-/** A TString: its length, and its bytes after the header. */
+/** Offsets in a Lua string (TString): its length, and its bytes after the header. */
 const STRING_LENGTH = 12;
 const STRING_HEADER = 16;
 
-/** A Table: log2 of the size of its hash part, its metatable, both parts, the size of its array part. */
+/** Offsets in a Table: log2 of the hash part's size, the metatable, the array and hash parts, the array part's size. */
 const TABLE_LOG_NODES = 7;
 const TABLE_METATABLE = 8;
 const TABLE_ARRAY = 12;
 const TABLE_NODES = 16;
 const TABLE_ARRAY_SIZE = 28;
 
-/** A Node of the hash part: value, then key. */
+/** The layout of an entry (Node) in a table's hash part: the value, then the key. */
 const NODE_SIZE = 32;
 const NODE_KEY = 16;
 
-/** Of a lua_State: behind the value on top of the stack; where the arguments of the running function begin; what its coroutines share; the call of the running function. */
+/**
+ * Offsets in a lua_State: the top of the stack, the running function's arguments, the global_State, the current CallInfo.
+ */
 const THREAD_TOP = 8;
 const THREAD_BASE = 12;
 const THREAD_GLOBAL = 16;
 const THREAD_CALL = 20;
 
-/** Of a CallInfo: where the called value is. Of a closure of C: its first upvalue. */
+/** The offsets of the called function in a CallInfo, and of the upvalues in a C closure. */
 const CALL_FUNCTION = 4;
 const CLOSURE_UPVALUES = 24;
 
-/** Strings up to that length are kept, by where they lie: scripts name the same commands and keys again and again. */
+/** Strings up to this length are cached by address, because scripts repeat the same commands and keys. */
 const KEPT_LENGTH = 64;
 const KEPT_COUNT = 1024;
-/** Strings lie at multiples of it. */
+/** Strings lie at aligned addresses, so the cache index ignores this many low bits. */
 const ALIGNMENT_BITS = 4;
 
-/** Of a double: the byte with its sign, on the little-endian machine that WebAssembly is. */
+/** The byte of a double that holds the sign; WebAssembly is little-endian. */
 const SIGN_BYTE = 7;
 const SIGN_BIT = 0x80;
 
-/** Reads for as long as nothing is allocated in the interpreter: its memory may move when it grows. */
+/** Valid only until the interpreter's next allocation, because its memory may move when it grows. */
 export class ValueMemory {
   readonly bytes: SliceableBuffer;
   readonly #words: Uint32Array;
   readonly #doubles: Float64Array;
 
-  /** Strings that were read before. One that lies there now is compared with it. */
+  /** Cached strings. A hit is compared with the bytes now at that address. */
   readonly #kept: (ByteString | undefined)[] = new Array(KEPT_COUNT).fill(undefined);
 
   constructor(memory: ArrayBuffer) {
@@ -59,7 +61,7 @@ export class ValueMemory {
     this.#doubles = new Float64Array(memory);
   }
 
-  /** The address of an argument of the host function that runs in `thread`; it must have been given. */
+  /** The address of an argument of the host function in `thread`. The argument must exist. */
   argument(thread: number, argument: number): number {
     return this.#words[(thread + THREAD_BASE) >> 2]! + (argument - 1) * VALUE_SIZE;
   }
@@ -69,12 +71,12 @@ export class ValueMemory {
     return (words[(thread + THREAD_TOP) >> 2]! - words[(thread + THREAD_BASE) >> 2]!) / VALUE_SIZE;
   }
 
-  /** What all coroutines of a state share. */
+  /** The address of the global_State, which all coroutines of a state share. */
   globalOf(thread: number): number {
     return this.#words[(thread + THREAD_GLOBAL) >> 2]!;
   }
 
-  /** An upvalue of the C function that runs in `thread`, from 1; it must be a number. */
+  /** Reads a numeric upvalue of the C function running in `thread`; `index` starts at 1. */
   numericUpvalue(thread: number, index: number): number {
     const words = this.#words;
     const call = words[(thread + THREAD_CALL) >> 2]!;
@@ -82,7 +84,7 @@ export class ValueMemory {
     return this.#doubles[(closure + CLOSURE_UPVALUES + (index - 1) * VALUE_SIZE) >> 3]!;
   }
 
-  /** There must be room on the stack, as there is for twenty values in every host function. */
+  /** The stack must have room. Every host function starts with 20 free slots. */
   pushNumber(thread: number, value: number): void {
     const words = this.#words;
     const top = words[(thread + THREAD_TOP) >> 2]!;
@@ -105,12 +107,12 @@ export class ValueMemory {
     return this.#doubles[value >> 3]!;
   }
 
-  /** The sign of a number, a NaN's too. */
+  /** Whether the sign bit is set, even for a NaN. */
   isNegative(value: number): boolean {
     return (this.bytes[value + SIGN_BYTE]! & SIGN_BIT) !== 0;
   }
 
-  /** Of a string or table: where it lies; of a boolean: 0 or 1. */
+  /** The address of a string or table; 0 or 1 for a boolean. */
   pointer(value: number): number {
     return this.#words[value >> 2]!;
   }
@@ -127,7 +129,7 @@ export class ValueMemory {
     return this.metatable(table) !== 0;
   }
 
-  /** 0 = it has none. */
+  /** The metatable's address; 0 if there is none. */
   metatable(table: number): number {
     return this.#words[(table + TABLE_METATABLE) >> 2]!;
   }
@@ -154,7 +156,7 @@ export class ValueMemory {
     return this.#words[(table + TABLE_ARRAY_SIZE) >> 2]!;
   }
 
-  /** The value at `index`, from 0, of the array part. */
+  /** The address of the value at the zero-based `index` of the array part. */
   arrayValue(table: number, index: number): number {
     return this.#words[(table + TABLE_ARRAY) >> 2]! + index * VALUE_SIZE;
   }
@@ -163,7 +165,7 @@ export class ValueMemory {
     return 1 << this.bytes[table + TABLE_LOG_NODES]!;
   }
 
-  /** The node at `index` of the hash part, which is its value as well. */
+  /** The address of a node of the hash part, which is also the address of its value. */
   node(table: number, index: number): number {
     return this.#words[(table + TABLE_NODES) >> 2]! + index * NODE_SIZE;
   }

@@ -1,4 +1,4 @@
-/** What the Lua 5.1 interpreter, compiled to WebAssembly, asks of its host and offers to it. Only what scripts need is served: it gets no files, no environment and no processes. */
+/** Links the WebAssembly build of Lua 5.1 with its imports. It gets no files, environment variables or processes. */
 
 import type { LuaCallbacks, LuaExports } from './lua-api.js';
 import { type GuardCondition, linkTrampolines } from './trampolines.js';
@@ -13,10 +13,10 @@ interface LinkedExports extends LuaExports {
   readonly setThrew: (threw: number, value: number) => void;
 }
 
-/** What the interpreter throws through host frames in place of C's longjmp. */
+/** The value thrown through JavaScript frames to emulate C's longjmp. */
 export const LONG_JUMP = Number.POSITIVE_INFINITY;
 
-/** The interpreter gave up: an error outside of every protected call, or a trap. Its states cannot be used any more. */
+/** Thrown when the interpreter exits, as after an error outside any protected call. Its states are then unusable. */
 export class LuaPanic extends Error {
   override readonly name = 'LuaPanic';
 }
@@ -76,7 +76,7 @@ function importsOf(
   const refuseFile = (): number => BAD_DESCRIPTOR;
   const nothing = (): number => 0;
   const env = {
-    // Calls under a recovery point (setjmp). A long jump ends here, and sets a flag for the caller.
+    // Makes a protected call (setjmp). A longjmp ends here, and sets a flag for the caller.
     invoke_vii: (index: number, thread: number, data: number): void => {
       const { stackSave, stackRestore, setThrew, __indirect_function_table } = linked();
       const stackPointer = stackSave();
@@ -90,7 +90,7 @@ function importsOf(
       }
     },
     _emscripten_throw_longjmp: (): never => {
-      // No error but the jump itself, which the interpreter's code passes on as it is.
+      // This emulates longjmp, and is not an error; invoke_vii catches it.
       throw LONG_JUMP;
     },
     exit: (status: number): never => {
@@ -103,7 +103,7 @@ function importsOf(
       const { memory } = linked();
       const wanted = bytes >>> 0;
       if (wanted > memoryLimit) return 0;
-      // In large steps, for each replaces the views on the memory.
+      // Grow in large steps, because each one invalidates the views of the memory.
       const comfortable = Math.min(memoryLimit, Math.max(wanted, memory.buffer.byteLength * 1.5));
       const pages = Math.ceil((comfortable - memory.buffer.byteLength) / PAGE_BYTES);
       try {

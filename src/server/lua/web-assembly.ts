@@ -1,7 +1,7 @@
 /** The part of the WebAssembly namespace that is used here. Every runtime has it; the type declarations of Node do not. */
 
 export interface WasmMemory {
-  /** Another one after each growth. */
+  /** Replaced whenever the memory grows. */
   readonly buffer: ArrayBuffer;
   grow(pages: number): number;
 }

@@ -1,10 +1,13 @@
-/** Arguments of library functions: checks of lauxlib.c whose messages are not constant, and integers of 64 bits. */
+/**
+ * Argument checks for library functions, like those of lauxlib.c, but with computed messages and 64-bit
+ * integers.
+ */
 import { asCString, type ByteString } from '../../resp/byte-string.js';
 import { LuaError } from '../engine.js';
 import { type LuaState, LuaType } from '../state.js';
 import { toLuaInteger } from './c-integers.js';
 
-/** Raises "bad argument #n to 'name' (message)" with a message made for the occasion. */
+/** Raises "bad argument #n to 'name' (message)", for a message that is not constant. */
 export function refuseArgument(lua: LuaState, argument: number, message: ByteString): never {
   const { lua_tolstring, luaL_argerror } = lua.engine.exports;
   lua.pushBytes(`${message}\0`);
@@ -12,7 +15,7 @@ export function refuseArgument(lua: LuaState, argument: number, message: ByteStr
   throw new Error('luaL_argerror returned');
 }
 
-/** As luaL_checkinteger with a lua_Integer of 64 bits, which the interpreter does not have. */
+/** Like luaL_checkinteger with Redis's 64-bit lua_Integer, which our interpreter lacks. */
 export function checkInteger(lua: LuaState, argument: number): number {
   return toLuaInteger(lua.checkNumber(argument));
 }
@@ -28,7 +31,7 @@ export function checkOption(lua: LuaState, argument: number, options: readonly s
   return index >= 0 ? index : refuseArgument(lua, argument, `invalid option '${name}'`);
 }
 
-/** As luaL_checkstack. */
+/** Like luaL_checkstack: grows the stack, or raises an error. */
 export function reserveStack(lua: LuaState, slots: number, message: string): void {
   if (!lua.reserve(slots)) throw new LuaError(`stack overflow (${message})`);
 }

@@ -1,16 +1,16 @@
-/** Bytes that a library puts together before they become one Lua string. */
+/** A growing buffer in which a library builds the bytes of a Lua string. */
 import type { ByteString } from '../../resp/byte-string.js';
 import { LuaError } from '../engine.js';
 
 const START_CAPACITY = 1024;
-/** More than fits the interpreter beside other things. */
+/** Longer output would not fit in the interpreter's memory beside other data. */
 const MAX_BYTES = 2 ** 29;
 
 export class ByteWriter {
   length = 0;
   #bytes = new Uint8Array(START_CAPACITY);
 
-  /** What was written; valid until the next write. */
+  /** The written bytes; valid until the next write. */
   get written(): Uint8Array {
     return this.#bytes.subarray(0, this.length);
   }
@@ -19,7 +19,7 @@ export class ByteWriter {
     this.length = 0;
   }
 
-  /** Makes room for `count` bytes; they may be written to the result, from `length` on, by hand. */
+  /** Makes room for `count` bytes. @returns the buffer, which the caller may fill from `length` on. */
   reserve(count: number): Uint8Array {
     if (this.length + count > this.#bytes.length) {
       if (this.length + count > MAX_BYTES) throw new LuaError('not enough memory');
@@ -35,7 +35,6 @@ export class ByteWriter {
     this.#bytes[this.length++] = value;
   }
 
-  /** Writes `value` so many times. */
   fill(value: number, count: number): void {
     this.reserve(count).fill(value, this.length, this.length + count);
     this.length += count;
@@ -59,5 +58,5 @@ export class ByteWriter {
   }
 }
 
-/** From about here on a copy by the engine is faster than a loop. */
+/** Above about this many bytes, Uint8Array.set() is faster than a loop. */
 const LONG = 48;

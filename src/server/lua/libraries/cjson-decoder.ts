@@ -8,7 +8,7 @@ import { readNumber, startsInvalidNumber } from './cjson-number.js';
 import { ARRAY_MARK } from './cjson-settings.js';
 import { pushDouble } from './doubles.js';
 
-/** The original names what it found by these. */
+/** The token names in cjson's error messages. */
 const TOKEN = {
   objectStart: 'T_OBJ_BEGIN',
   objectEnd: 'T_OBJ_END',
@@ -46,16 +46,16 @@ const WORDS: readonly (readonly [word: ByteString, token: string])[] = [
 ];
 const ESCAPED = byByte({ '"': 0x22, '\\': 0x5c, '/': 0x2f, b: 8, t: 9, n: 10, f: 12, r: 13 });
 
-/** Slots of Lua's stack for each table that is open: itself, and a value, with a key in an object. */
+/** Lua stack slots per open table: the table, a value and, in an object, a key. */
 const OBJECT_SLOTS = 3;
 const ARRAY_SLOTS = 2;
 /** Further slots for the metatable that marks a table as a JSON array, and for its one field. */
 const MARK_SLOTS = 2;
 
-/** A table that is being filled; they form a list, for nesting may go deeper than calls can. */
+/** A table being filled. These form a linked list, because deep nesting would overflow the call stack. */
 interface OpenTable {
   readonly isObject: boolean;
-  /** Of the item that is read, in an array. */
+  /** In an array, the index of the item being read. */
   index: number;
   readonly outer: OpenTable | null;
 }
@@ -63,7 +63,7 @@ interface OpenTable {
 export interface CjsonDecoderOptions {
   readonly maxDepth: number;
   readonly acceptInvalidNumbers: boolean;
-  /** Arrays get a metatable that says what they are. */
+  /** Whether decoded arrays get a metatable that marks them as arrays. */
   readonly marksArrays: boolean;
 }
 
@@ -71,25 +71,25 @@ export class CjsonDecoder {
   readonly #lua: LuaState;
   readonly #api: LuaExports;
   readonly #input: Uint8Array;
-  /** Where the input lies in the interpreter, for strings that can be taken from there as they are. */
+  /** The input's address in the interpreter, from which strings without escapes are pushed directly. */
   readonly #pointer: number;
   readonly #options: CjsonDecoderOptions;
   #at = 0;
   #depth = 0;
-  /** One of TOKEN, or what is wrong with it. */
+  /** The current token: one of TOKEN, or an error description. */
   #token: string = TOKEN.end;
   /** Where the token begins, or where the error in it is. */
   #tokenAt = 0;
   #number = 0;
-  /** Whether the value on top of Lua's stack is read to its end. */
+  /** Whether the value on top of Lua's stack is completely parsed. */
   #isComplete = false;
   #truth = false;
   #stringStart = 0;
   #stringEnd = 0;
-  /** The string when it has escapes; null = the bytes of the input from `#stringStart` on. */
+  /** The decoded string if it has escapes; null if it is the input from `#stringStart` to `#stringEnd`. */
   #unescaped: ByteString | null = null;
 
-  /** @param input the bytes and a NUL behind them, which lie at `pointer` too. */
+  /** @param input the JSON with a trailing NUL. @param pointer its address in the interpreter. */
   constructor(lua: LuaState, input: Uint8Array, pointer: number, options: CjsonDecoderOptions) {
     this.#lua = lua;
     this.#api = lua.engine.exports;
@@ -104,14 +104,14 @@ export class CjsonDecoder {
     this.#next();
     do {
       open = this.#begin(open);
-      // The value is complete unless it is a table with something in it, and with it perhaps the tables around it.
+      // Store each complete value in its table, which may complete that table too.
       while (open !== null && this.#isComplete) open = this.#store(open);
     } while (open !== null);
     this.#next();
     if (!this.#isAt(TOKEN.end)) this.#expected('the end');
   }
 
-  /** Pushes the value at the token, of a table only the beginning. @returns the table that what follows belongs to */
+  /** Pushes the current value, or opens its table. @returns the innermost open table. */
   #begin(outer: OpenTable | null): OpenTable | null {
     const isObject = this.#isAt(TOKEN.objectStart);
     if (!isObject && !this.#isAt(TOKEN.arrayStart)) {
@@ -140,7 +140,7 @@ export class CjsonDecoder {
     this.#api.lua_setmetatable(this.#lua.thread, -2);
   }
 
-  /** Puts the value on top of the stack into its table. @returns the table that what follows belongs to */
+  /** Moves the value on top of the stack into its table. @returns the innermost open table. */
   #store(open: OpenTable): OpenTable | null {
     const { thread } = this.#lua;
     if (open.isObject) this.#api.lua_rawset(thread, -3);
@@ -158,7 +158,7 @@ export class CjsonDecoder {
     return open;
   }
 
-  /** Pushes the key at the token and goes to the value. */
+  /** Pushes the current key, and advances to its value. */
   #key(): void {
     if (!this.#isAt(TOKEN.string)) this.#expected('object key string');
     this.#pushString();
@@ -280,7 +280,7 @@ export class CjsonDecoder {
     this.#at = at + 1;
   }
 
-  /** Goes on behind the part without escapes, from `#at` on. */
+  /** Reads the rest of a string from `#at`, where its part without escapes ends. */
   #stringWithEscapes(start: number): void {
     const input = this.#input;
     let text = latin1(input, start, this.#at);
@@ -318,7 +318,7 @@ export class CjsonDecoder {
     this.#at++;
   }
 
-  /** Reads \uXXXX, or two of them that are a surrogate pair, from `#at` on. Null: malformed, or half a pair. */
+  /** Reads one \uXXXX or a surrogate pair at `#at`; null if malformed or half a pair. */
   #unicodeEscape(): number | null {
     const input = this.#input;
     const first = hexadecimal4(input, this.#at + 2);
@@ -335,7 +335,7 @@ export class CjsonDecoder {
     return 0x10000 + ((first & 0x3ff) << 10) + (second & 0x3ff);
   }
 
-  /** The token cannot be read; the one that expects it raises the error. */
+  /** Records an invalid token. The code that consumes it raises the error. */
   #wrong(what: string): void {
     this.#token = what;
     this.#tokenAt = this.#at;

@@ -1,4 +1,4 @@
-/** Lua values as JSON, byte for byte as cjson.encode of Redis writes them (lua_cjson.c). */
+/** Encodes Lua values as JSON, byte for byte like Redis's cjson.encode (lua_cjson.c). */
 
 import type { ByteString } from '../../resp/byte-string.js';
 import { formatGeneral } from '../../resp/number-format.js';
@@ -24,7 +24,7 @@ const INT_MIN = -(2 ** 31);
 /** The maximum number of digits of a 32-bit integer. */
 const SHORT_INTEGER_DIGITS = 10;
 
-/** What stands for each byte inside of a string; null = the byte itself. Redis escapes the slash as well. */
+/** The escape sequence of each byte; null if it needs none. Redis also escapes the slash. */
 const ESCAPES: readonly (ByteString | null)[] = Array.from({ length: 256 }, (_, byte) => {
   const short = '\b\t\n\f\r"/\\'.indexOf(String.fromCharCode(byte));
   if (short >= 0) return `\\${'btnfr"/\\'[short]}`;
@@ -32,19 +32,19 @@ const ESCAPES: readonly (ByteString | null)[] = Array.from({ length: 256 }, (_, 
 });
 const NEEDS_ESCAPE = Uint8Array.from(ESCAPES, (each) => (each === null ? 0 : 1));
 
-/** Checks of depth count the slots that the original has on Lua's stack: a value for an array, a key too for an object. */
+/** The nesting check counts the Lua stack slots that Redis would use: a value per array, and also a key per object. */
 const SLOTS_FOR_TABLE = 3;
 const SLOTS_IN_ARRAY = 1;
 const SLOTS_IN_OBJECT = 2;
 
-/** A table that is written, and how far it is. They form a list, for nesting may go deeper than calls can. */
+/** A table being written. These form a linked list, because deep nesting would overflow the call stack. */
 interface OpenTable {
   readonly table: number;
-  /** Items of an array; null = an object. */
+  /** The length of an array; null for an object. */
   readonly length: number | null;
   /** The items of an array that lie in the hash part of the table. */
   readonly inHash: ReadonlyMap<number, number> | null;
-  /** What comes next: an item, or a place in the array part, then in the hash part. */
+  /** The next array index or, in an object, the next slot of the array part and then the hash part. */
   next: number;
   isEmpty: boolean;
   readonly depth: number;
@@ -52,7 +52,7 @@ interface OpenTable {
   readonly outer: OpenTable | null;
 }
 
-/** Instead of an address: the table is at its end, or has a hole. */
+/** Returned instead of an item's address: END after the last item, HOLE for a missing array index. */
 const END = -1;
 const HOLE = -2;
 
@@ -89,7 +89,7 @@ export class CjsonEncoder {
     }
   }
 
-  /** Writes a value, of a table only the beginning. @returns what to go on with */
+  /** Writes a value, or opens its table. @returns the innermost open table. */
   #begin(value: number, outer: OpenTable | null): OpenTable | null {
     const memory = this.#memory;
     const type = memory.tag(value);
@@ -130,7 +130,7 @@ export class CjsonEncoder {
     return { table, length, inHash, next: 0, isEmpty: true, depth, slots, outer };
   }
 
-  /** Only modules that can mark arrays look for it. */
+  /** Whether the metatable marks the table as an array. Always false if this cjson cannot mark arrays. */
   #isMarked(table: number): boolean {
     const memory = this.#memory;
     const metatable = memory.metatable(table);
@@ -148,7 +148,7 @@ export class CjsonEncoder {
     return this.#memory.tag(value) === LuaType.boolean && this.#memory.pointer(value) === 0;
   }
 
-  /** Its items up to the first hole. */
+  /** A table marked as an array ends at its first hole. */
   #shapeOfArray(table: number): Pick<OpenTable, 'length' | 'inHash'> {
     const memory = this.#memory;
     const inHash = new Map<number, number>();
@@ -184,7 +184,7 @@ export class CjsonEncoder {
       const key = memory.nodeKey(node);
       const index = memory.tag(key) === LuaType.number ? memory.number(key) : 0;
       if (!(index >= 1) || Math.floor(index) !== index) return OBJECT;
-      // The original keeps the greatest index in an int, and C makes the least int of what does not fit.
+      // Redis keeps the highest index in a C int, which becomes INT_MIN on overflow.
       if (index > max) max = index < 2 ** 31 ? index : INT_MIN;
       items++;
       inHash ??= new Map();
@@ -201,7 +201,7 @@ export class CjsonEncoder {
     return true;
   }
 
-  /** Writes what separates the next item of an array from the one before. @returns its address, HOLE or END */
+  /** Writes the comma before an array's next item. @returns the item's address, HOLE or END. */
   #nextItem(open: OpenTable, length: number): number {
     const index = open.next;
     if (index === length) return END;
@@ -256,7 +256,7 @@ export class CjsonEncoder {
     const start = this.#memory.stringStart(string);
     const length = this.#memory.stringLength(string);
     const out = this.#out;
-    // One byte becomes six at most.
+    // An escaped byte takes at most six bytes.
     const target = out.reserve(6 * length + 2);
     let at = out.length;
     target[at++] = QUOTE;

@@ -1,4 +1,4 @@
-/** Numbers as cjson.decode reads them: with C's strtod, which takes more than JSON has. */
+/** Parses numbers like cjson.decode, whose strtod accepts more than JSON allows. */
 import { parseLooseDouble } from '../../resp/double.js';
 
 const MINUS = 0x2d;
@@ -6,17 +6,17 @@ const PLUS = 0x2b;
 const ZERO = 0x30;
 const NINE = 0x39;
 
-/** What may follow a number in well-formed JSON; anything else may belong to it, as a point or an exponent. */
+/** The bytes that may follow a number in valid JSON. Any other, such as `.` or `e`, may continue it. */
 const ENDS_NUMBER = new Set([...'\0,]} \t\n\r'].map((each) => each.charCodeAt(0)));
 
-/** So many digits always fit a double exactly. */
+/** An integer with this many digits is always exact as a double. */
 const EXACT_DIGITS = 15;
 
-/** What strtod takes at the most, as far as it can be told from the characters. */
+/** Matches the longest prefix that strtod accepts. */
 const NUMBER =
   /^[+-]?(?:0x(?:[0-9a-f]+(?:\.[0-9a-f]*)?|\.[0-9a-f]+)(?:p[+-]?[0-9]+)?|(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:e[+-]?[0-9]+)?|inf(?:inity)?|nan(?:\([0-9a-z_]*\))?)/i;
 
-/** Whether what begins at `at` looks like a number that JSON does not have: +1, 01, 0x1, inf, nan. */
+/** Whether the input at `at` looks like a number that JSON forbids: +1, 01, 0x1, inf, nan. */
 export function startsInvalidNumber(input: Uint8Array, at: number): boolean {
   if (input[at] === PLUS) return true;
   const start = input[at] === MINUS ? at + 1 : at;
@@ -48,7 +48,7 @@ function readInteger(input: Uint8Array, at: number): { value: number; end: numbe
 }
 
 function readAny(input: Uint8Array, at: number): { value: number; end: number } | null {
-  // Numbers may be of any length, but nearly all are short.
+  // Try a short prefix of the input first: numbers may have any length, but nearly all are short.
   for (let length = 64; ; length *= 16) {
     const text = Buffer.from(
       input.buffer,

@@ -18,7 +18,7 @@ export const SETTING = {
   encodeNumberPrecision: 7,
   encodeKeepBuffer: 8,
   marksArrays: 9,
-  /** The module has a function for it. */
+  /** Whether this cjson has decode_array_with_array_mt(). */
   canMarkArrays: 10,
 } as const;
 

@@ -15,12 +15,12 @@ const INT_MAX = 2 ** 31 - 1;
 const SWITCH = ['off', 'on'] as const;
 const INVALID_NUMBER_CHOICES = ['off', 'on', 'null'] as const;
 
-/** Upvalue 1 of a host function says which one it is; the settings of the module come second. */
+/** Upvalue 1 is the host function's id, and upvalue 2 holds the module's settings. */
 const SETTINGS_UPVALUE = upvalue(2);
 
 /**
- * Pushes a new module with settings of its own.
- * @param canMarkArrays with decode_array_with_array_mt: arrays may be decoded so that they stay arrays when they are empty.
+ * Pushes a new cjson module with its own settings.
+ * @param canMarkArrays adds decode_array_with_array_mt(), with which a decoded empty array stays an array.
  */
 export function pushCjson(lua: LuaState, canMarkArrays: boolean): void {
   const { lua_newuserdata, lua_pushlightuserdata, lua_pushnumber, lua_pushcclosure } = lua.engine.exports;
@@ -75,7 +75,7 @@ function decode(lua: LuaState): number {
   return 1;
 }
 
-/** A function that sets or only tells some settings. */
+/** Builds a configuration function, which sets or reads `count` settings. */
 function configures(count: number, apply: (lua: LuaState, settings: CjsonSettings) => void): HostFunction {
   return (lua) => {
     if (lua.top > count) lua.argumentError(count + 1, 'found too many arguments');
@@ -95,7 +95,7 @@ function integerSetting(
 ): void {
   if (lua.type(argument) !== LuaType.nil) {
     const value = luaIntegerToInt32(checkInteger(lua, argument));
-    // Whichever argument it is, the original calls it the first.
+    // Redis's error always names argument 1.
     if (value < min || value > max) refuseArgument(lua, 1, `expected integer between ${min} and ${max}`);
     settings.set(setting, value);
   }

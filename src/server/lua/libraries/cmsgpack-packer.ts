@@ -1,9 +1,9 @@
-/** Lua values as MessagePack, byte for byte as cmsgpack.pack of Redis writes them (lua_cmsgpack.c). */
+/** Encodes Lua values as MessagePack, byte for byte like Redis's cmsgpack.pack (lua_cmsgpack.c). */
 import { type LuaState, LuaType } from '../state.js';
 import type { ValueMemory } from '../value-memory.js';
 import type { ByteWriter } from './byte-writer.js';
 
-/** Deeper tables are packed as nil, so that one that contains itself has an end. */
+/** Deeper tables are packed as nil, which ends circular references. */
 const MAX_NESTING = 16;
 const TWO_31 = 2 ** 31;
 const TWO_32 = 2 ** 32;
@@ -73,7 +73,7 @@ export class CmsgpackPacker {
         isArray = false;
       }
     }
-    // As many entries as the greatest index: there is no hole.
+    // An array has no holes if its entry count equals its highest index.
     if (isArray && max === count) this.#array(table, arraySize, inHash, count, level);
     else this.#map(table, arraySize, nodes, count, level);
   }
@@ -109,7 +109,7 @@ export class CmsgpackPacker {
     }
   }
 
-  /** The head of an array or map: with a count up to 15 in it, of 16 bits, of 32 bits. */
+  /** Writes an array or map header, with a count of 4, 16 or 32 bits. */
   #head(count: number, short: number, long: number): void {
     const out = this.#out;
     if (count <= 15) {
@@ -192,7 +192,7 @@ export class CmsgpackPacker {
       return;
     }
     out.byte(0xcb);
-    // From memory, for a NaN keeps its bits there.
+    // Copied from Lua's memory, which preserves the bits of a NaN.
     for (let index = 7; index >= 0; index--) out.byte(this.#memory.bytes[address + index]!);
   }
 

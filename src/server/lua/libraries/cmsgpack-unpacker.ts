@@ -1,4 +1,4 @@
-/** MessagePack as Lua values, with the error texts of cmsgpack.unpack of Redis (lua_cmsgpack.c). */
+/** Decodes MessagePack to Lua values, with the error texts of Redis's cmsgpack.unpack (lua_cmsgpack.c). */
 
 import { LuaError } from '../engine.js';
 import type { LuaExports } from '../lua-api.js';
@@ -7,17 +7,17 @@ import { pushDouble } from './doubles.js';
 import { MAX_STACK_SLOTS } from './stack-limit.js';
 import { Workspace } from './workspace.js';
 
-/** Room on Lua's stack is asked for in portions. */
+/** Lua's stack is grown by this many slots at a time. */
 const SLOT_PORTION = 32;
 const TWO_32 = 2 ** 32;
 
-/** A table that is being filled; they form a list, for nesting may go deeper than calls can. */
+/** A table being filled. These form a linked list, because deep nesting would overflow the call stack. */
 interface OpenTable {
   readonly isMap: boolean;
-  /** Values to come, keys among them. */
+  /** The number of values left to read, including map keys. */
   remaining: number;
   index: number;
-  /** Values on Lua's stack up to the table. */
+  /** The height of Lua's stack, including this table. */
   readonly slots: number;
   readonly outer: OpenTable | null;
 }
@@ -25,13 +25,13 @@ interface OpenTable {
 export class CmsgpackUnpacker {
   readonly #lua: LuaState;
   readonly #api: LuaExports;
-  /** The memory of the interpreter, where the input stays while values are made of it. */
+  /** The interpreter's memory, from which the input is read in place. */
   #bytes: Uint8Array;
   #view: DataView;
   readonly #start: number;
   readonly #end: number;
   #at: number;
-  /** Values on Lua's stack, and how many it has room for. */
+  /** The height of Lua's stack, and its reserved capacity. */
   #slots: number;
   #room: number;
 
@@ -52,7 +52,7 @@ export class CmsgpackUnpacker {
     return this.#at >= this.#end;
   }
 
-  /** Of the next value. */
+  /** The input offset of the next value. */
   get offset(): number {
     return this.#at - this.#start;
   }
@@ -62,7 +62,7 @@ export class CmsgpackUnpacker {
     const slots = this.#slots + 1;
     let open = this.#begin(null);
     while (open !== null) {
-      // The original has the index of an item, or the key of a value, on the stack.
+      // Redis would have the array index or the map key on the stack here.
       const hasKey = !open.isMap || open.remaining % 2 === 1;
       this.#slots = open.slots + (hasKey ? 1 : 0);
       const inner: OpenTable | null = this.#begin(open);
@@ -71,12 +71,12 @@ export class CmsgpackUnpacker {
     this.#slots = slots;
   }
 
-  /** Pushes a value, of a table only the beginning. @returns the table that what follows belongs to */
+  /** Pushes a value, or opens its table. @returns the innermost open table. */
   #begin(outer: OpenTable | null): OpenTable | null {
     this.#need(1);
     this.#reserve('too many return values at once; use unpack_one or unpack_limit instead.');
     this.#slots++;
-    // The memory has grown, and moved.
+    // A view becomes empty when the interpreter's memory grows.
     if (this.#bytes.length === 0) {
       this.#bytes = Workspace.of(this.#lua).memory.bytes;
       this.#view = new DataView(this.#bytes.buffer);
@@ -93,7 +93,7 @@ export class CmsgpackUnpacker {
     return outer;
   }
 
-  /** Puts the value on top of the stack into its table. @returns the table that what follows belongs to */
+  /** Moves the value on top of the stack into its table. @returns the innermost open table. */
   #store(innermost: OpenTable): OpenTable | null {
     const { thread } = this.#lua;
     let open: OpenTable | null = innermost;
@@ -136,7 +136,7 @@ export class CmsgpackUnpacker {
       case 0xce:
         this.#api.lua_pushnumber(thread, this.#unsigned(2 ** (head - 0xcc)));
         return;
-      // The original makes a signed integer of these 64 bits too.
+      // Redis reads uint64 (0xcf) as signed too.
       case 0xcf:
       case 0xd3:
         this.#need(9);
@@ -165,13 +165,13 @@ export class CmsgpackUnpacker {
     }
   }
 
-  /** Passes a head and so many bytes; gives `value`. */
+  /** Skips the type byte and `bytes` more. @returns `value`. */
   #take(bytes: number, value: number): number {
     this.#at += 1 + bytes;
     return value;
   }
 
-  /** Passes a head and an integer of 1, 2 or 4 bytes behind it. */
+  /** Reads the unsigned integer of 1, 2 or 4 bytes after the type byte. */
   #unsigned(size: number): number {
     this.#need(1 + size);
     const at = this.#at + 1;

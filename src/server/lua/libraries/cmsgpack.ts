@@ -29,7 +29,7 @@ const FACTS: Readonly<Record<string, string>> = {
 function pack(lua: LuaState): number {
   const count = lua.top;
   if (count === 0) lua.argumentError(0, 'MessagePack pack needs input.');
-  // The original keeps each packed argument on the stack.
+  // Redis keeps each packed argument on the stack.
   if (!lua.reserve(count)) lua.argumentError(0, 'Too many arguments for MessagePack pack.');
   const workspace = Workspace.of(lua);
   const { memory, out } = workspace;
@@ -40,13 +40,13 @@ function pack(lua: LuaState): number {
   return 1;
 }
 
-/** @param limit of values; 0 with an offset of 0 = all of them, without the offset of the next one in front */
+/** @param limit the most values to unpack. If it and `offset` are 0, returns all values and no next offset. */
 function unpackFrom(lua: LuaState, limit: number, offset: number): number {
   const { engine, thread } = lua;
   const pointer = engine.exports.luaL_checklstring(thread, 1, engine.out);
   const length = engine.word(engine.out);
   if (offset < 0 || limit < 0) {
-    // The original has the length where it speaks of the limit.
+    // Redis's message prints the length as the limit.
     throw new LuaError(`Invalid request to unpack with offset of ${asInt(offset)} and limit of ${length}.`);
   }
   if (offset > length) {
@@ -82,7 +82,7 @@ const FUNCTIONS: Readonly<Record<string, HostFunction>> = {
   },
 };
 
-/** As printf's %d shows a lua_Integer that was cast to int. */
+/** Truncates to a signed 32-bit integer, like the cast to int in Redis's error messages. */
 function asInt(value: number): number {
   return Number(BigInt.asIntN(32, BigInt(value)));
 }

@@ -1,4 +1,6 @@
-/** Doubles on their way into Lua. JavaScript knows one NaN only; C prints two, `nan` and `-nan`. */
+/**
+ * Pushes a double to Lua, keeping the sign of a NaN. JavaScript has one NaN, but C prints `nan` and `-nan`.
+ */
 import type { LuaState } from '../state.js';
 import { Workspace } from './workspace.js';
 

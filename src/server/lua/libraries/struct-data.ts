@@ -1,4 +1,4 @@
-/** The data that struct.unpack reads, left where Lua has it. */
+/** The input of struct.unpack, read in place from Lua's memory. */
 import { LuaError } from '../engine.js';
 import type { LuaState } from '../state.js';
 import { Workspace } from './workspace.js';
@@ -35,7 +35,7 @@ export class StructData {
     this.#lua.engine.exports.lua_pushlstring(this.#lua.thread, this.#pointer + position, length);
   }
 
-  /** Bytes from `position` to the next zero. */
+  /** The number of bytes from `position` to the next NUL. */
   lengthUpToZero(position: number): number {
     const start = this.#pointer + position;
     const end = this.#workspace.memory.bytes.subarray(start, this.#pointer + this.#length).indexOf(0);

@@ -24,7 +24,7 @@ const SIZES: Readonly<Record<string, number>> = {
 const INTEGERS = 'bBhHlLTiI';
 
 export class StructFormat {
-  /** The option that next() came to, and the bytes that it takes. */
+  /** The current format option, and its size in bytes. */
   option = '';
   size = 0;
   isBigEndian = false;
@@ -54,14 +54,14 @@ export class StructFormat {
     return this.option >= 'a';
   }
 
-  /** Zeros before the option when so many bytes come before it. */
+  /** The number of padding bytes that align the current option at `position`. */
   padding(position: number): number {
     if (this.size === 0 || this.option === 'c') return 0;
     const size = Math.min(this.size, this.#alignment);
     return (size - (position & (size - 1))) & (size - 1);
   }
 
-  /** Carries out an option that stands for no value. */
+  /** Applies an option without a value: byte order, alignment or a space. */
   control(): void {
     switch (this.option) {
       case ' ':
@@ -95,7 +95,7 @@ export class StructFormat {
     return size;
   }
 
-  /** The digits that follow. */
+  /** Reads the number after an option; `otherwise` if there is none. */
   #number(otherwise: number): number {
     if (!this.#isAtDigit) return otherwise;
     let value = 0;

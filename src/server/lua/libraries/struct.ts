@@ -20,7 +20,7 @@ export function pushStruct(lua: LuaState): void {
 
 const DOUBLE = new DataView(new ArrayBuffer(8));
 const BITS = 64;
-/** Shifts of a 64-bit integer use six bits of their count. */
+/** A 64-bit shift on x86-64 uses only the low six bits of its count. */
 const SHIFT_MASK = 63;
 
 function pack(lua: LuaState): number {
@@ -28,7 +28,7 @@ function pack(lua: LuaState): number {
   const workspace = Workspace.of(lua);
   const { out } = workspace;
   out.clear();
-  // What an argument that was not given looks like.
+  // This makes a missing argument appear as nil in errors.
   lua.pushNil();
   let argument = 2;
   while (format.next()) {
@@ -44,7 +44,7 @@ function pack(lua: LuaState): number {
     } else if (option === 'c' || option === 's') {
       const bytes = lua.checkBytes(argument++);
       if (size === 0) size = bytes.length;
-      // The original has counted on by now.
+      // As in Redis, the error reports an argument number that is one too high.
       if (bytes.length < size) lua.argumentError(argument, 'string too short');
       out.text(size === bytes.length ? bytes : bytes.slice(0, size));
       if (option === 's') out.byte(0);
@@ -94,7 +94,7 @@ function unpack(lua: LuaState): number {
   const data = new StructData(lua, 2);
   let position = optionalInteger(lua, 3, 1);
   if (position === 0) lua.argumentError(3, 'offset must be 1 or greater');
-  // A negative one counts as a very large one, as it does in the original's unsigned arithmetic.
+  // A negative position acts as a huge one, as in Redis's unsigned arithmetic.
   position--;
   let results = 0;
   while (format.next()) {
@@ -170,7 +170,7 @@ function size(lua: LuaState): number {
     position += format.padding(position);
     if (format.option === 's') lua.argumentError(1, "option 's' has no fixed size");
     if (format.option === 'c' && format.size === 0) lua.argumentError(1, "option 'c0' has no fixed size");
-    // Unlike the others, this function passes over letters that it does not know.
+    // Unlike pack and unpack, struct.size ignores unknown letters.
     if (!/[0-9a-zA-Z]/.test(format.option)) format.control();
     position += format.size;
   }

@@ -1,4 +1,4 @@
-/** What the libraries of one interpreter share: views on its memory, a buffer for output, a place to hand it over. */
+/** Shared by the libraries of one interpreter: memory views, an output buffer, and space to pass output to Lua. */
 import { LuaError } from '../engine.js';
 import type { LuaState } from '../state.js';
 import type { ValueMemory } from '../value-memory.js';
@@ -26,7 +26,7 @@ export class Workspace {
     return workspace;
   }
 
-  /** Good until the interpreter allocates something. */
+  /** Valid only until the interpreter's next allocation. */
   get memory(): ValueMemory {
     return this.#engine.memory;
   }
