@@ -1,19 +1,19 @@
 /**
- * Sine, cosine and their inverses, rounded as the C library rounds them in all but a handful of cases. JavaScript engines may
- * be wrong in the last digit, and distances that GEOSEARCHSTORE keeps as scores are printed with all of theirs. The
- * numbers are computed as unevaluated sums of two doubles (T. J. Dekker, A floating-point technique for extending the
- * available precision, 1971), and rounded once at the end.
+ * Sine, cosine and their inverses, rounded as the C library rounds them in all but a handful of cases. JavaScript's may be
+ * wrong in the last digit, which shows in the distances that GEOSEARCHSTORE stores as scores. The numbers are computed as
+ * unevaluated sums of two doubles (T. J. Dekker, A floating-point technique for extending the available precision, 1971),
+ * and rounded once at the end.
  */
 
-/** high + low, low being less than the last digit of high. */
+/** The number high + low, where `low` holds what is beyond the precision of `high`. */
 interface Pair {
   readonly high: number;
   readonly low: number;
 }
 
-/** Arguments beyond this are not for geography; the engine's functions do. */
+/** Larger angles do not occur in geography, and are left to Math.sin() and Math.cos(). */
 const LIMIT = 4;
-/** A double is cut into halves of 26 bits by this factor. */
+/** The factor that splits a double into two halves of 26 bits. */
 const SPLITTER = 2 ** 27 + 1;
 
 const HALF_PI = Math.PI / 2;
@@ -23,7 +23,7 @@ const HALF_PI_REST: Pair = { high: 6.123233995736766e-17, low: -1.49738490485918
 /** Enough terms of the series for 70 bits where the argument is less than pi / 4. */
 const LAST_TERM = 23;
 const ONE: Pair = { high: 1, low: 0 };
-/** 1 / n! */
+/** 1 / n!, indexed by n. */
 const RECIPROCAL_FACTORIALS: readonly Pair[] = reciprocalFactorials();
 
 export function sine(angle: number): number {
@@ -38,7 +38,7 @@ export function cosine(angle: number): number {
   return high + low;
 }
 
-/** One step of Newton's method makes the engine's result exact enough. */
+/** Math.asin(), refined by one step of Newton's method. */
 export function arcSine(value: number): number {
   const estimate = Math.asin(value);
   if (!(Math.abs(value) < 1) || value === 0) return estimate;
@@ -46,7 +46,7 @@ export function arcSine(value: number): number {
   return estimate + (value - high - low) / cosinePair(estimate).high;
 }
 
-/** As atan2, with the same step. */
+/** Math.atan2(), refined by one step of Newton's method. */
 export function arcTangent(y: number, x: number): number {
   const estimate = Math.atan2(y, x);
   if (x === 0 || y === 0) return estimate;
@@ -67,11 +67,11 @@ function cosinePair(angle: number): Pair {
   return ((quadrant + 1) & 2) === 0 ? result : negated(result);
 }
 
-/** angle = quadrant * pi / 2 + rest, the rest being at most pi / 4. */
+/** Splits an angle into quadrant * pi / 2 + rest, where the rest is at most pi / 4. */
 function reduced(angle: number): { readonly quadrant: number; readonly rest: Pair } {
   const turns = Math.round(angle / HALF_PI);
   if (turns === 0) return { quadrant: 0, rest: { high: angle, low: 0 } };
-  // Exact: both are close to each other, and the product has few digits more.
+  // The subtraction is exact, because the angle is close to the product.
   const product = productOf(turns, HALF_PI);
   const first = sumOf(angle - product.high, -product.low);
   const second = productOf(turns, HALF_PI_REST.high);
@@ -87,7 +87,7 @@ function cosineSeries(x: Pair): Pair {
   return evenSeries(multiply(x, x), 0);
 }
 
-/** 1/first! - square/(first+2)! + square^2/(first+4)! ... */
+/** Sums the series 1/first! - square/(first+2)! + square^2/(first+4)! ... */
 function evenSeries(square: Pair, first: 0 | 1): Pair {
   let term = LAST_TERM - 1 + first;
   let sum = RECIPROCAL_FACTORIALS[term]!;

@@ -1,8 +1,8 @@
-/** What an allocation takes of memory, as jemalloc rounds it: what estimates of the size of keys and buffers are made of. */
+/** Allocation sizes as jemalloc rounds them, for estimating the memory of keys and buffers. */
 
 const EXACT_BITS = 31;
 
-/** jemalloc gives out sizes with four steps between one power of two and the next, and multiples of 16 below 128. */
+/** Rounds up to jemalloc's size classes: 8, multiples of 16 up to 128, then four steps per power of two. */
 export function allocated(bytes: number): number {
   if (bytes <= 8) return 8;
   if (bytes <= 128) return (bytes + 15) & ~15;
@@ -14,7 +14,7 @@ export function allocated(bytes: number): number {
   return ((bytes + (1 << stepBits) - 1) >> stepBits) << stepBits;
 }
 
-/** A string with its header and terminator (sds.h); the header depends on the width of the length. */
+/** The allocation for a string with its header and terminator (sds.h). Longer strings have larger headers. */
 export function textBytes(length: number): number {
   if (length < 32) return allocated(length + 2);
   if (length < 256) return allocated(length + 4);
@@ -22,12 +22,12 @@ export function textBytes(length: number): number {
   return allocated(length < 2 ** 32 ? length + 10 : length + 18);
 }
 
-/** Slots in the table of a dictionary with so many entries. */
+/** The number of buckets in a hash table with `size` entries. */
 export function dictSlots(size: number): number {
   return size <= 4 ? 4 : 2 ** Math.ceil(Math.log2(size));
 }
 
-/** The table of a dictionary with so many entries. */
+/** The bytes of the bucket array of a hash table with `size` entries. */
 export function dictTableBytes(size: number): number {
   return size === 0 ? 0 : 8 * dictSlots(size);
 }

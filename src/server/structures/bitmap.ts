@@ -6,7 +6,7 @@ const BITS_OF_BYTE: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) => {
   return bits;
 });
 
-/** Bits that are set from `first` to `last`, both included. */
+/** Counts the set bits from `first` to `last`, inclusive. */
 export function countBits(bytes: Uint8Array, first: number, last: number): number {
   if (first > last) return 0;
   const firstByte = Math.floor(first / 8);
@@ -18,7 +18,7 @@ export function countBits(bytes: Uint8Array, first: number, last: number): numbe
   return count - (BITS_OF_BYTE[(bytes[lastByte] as number) & behind(last)] as number);
 }
 
-/** The first bit with that value from `first` to `last`, both included, or -1. */
+/** The position of the first bit equal to `value` from `first` to `last`, inclusive; -1 if there is none. */
 export function findBit(bytes: Uint8Array, value: 0 | 1, first: number, last: number): number {
   const without = value === 1 ? 0 : 255;
   const firstByte = Math.floor(first / 8);
@@ -33,7 +33,7 @@ export function findBit(bytes: Uint8Array, value: 0 | 1, first: number, last: nu
   return -1;
 }
 
-/** The bits of a byte that come before that bit. */
+/** A mask of the bits that precede `bit` in its byte. */
 function before(bit: number): number {
   return 255 & ~(255 >> (bit % 8));
 }
@@ -42,7 +42,7 @@ function behind(bit: number): number {
   return 255 >> ((bit % 8) + 1);
 }
 
-/** Up to 64 bits as an unsigned number; what is behind the end is 0. @param byteAt 0 behind the end. */
+/** Reads up to 64 bits as an unsigned number. @param byteAt must return 0 past the end. */
 export function readBits(byteAt: (index: number) => number, offset: number, bits: number): bigint {
   const firstByte = Math.floor(offset / 8);
   const lastByte = Math.floor((offset + bits - 1) / 8);
@@ -51,7 +51,7 @@ export function readBits(byteAt: (index: number) => number, offset: number, bits
   return BigInt.asUintN(bits, value >> BigInt(lastByte * 8 + 7 - (offset + bits - 1)));
 }
 
-/** @param value its lowest `bits` bits count. */
+/** Writes the lowest `bits` bits of `value` at the bit offset. */
 export function writeBits(
   byteAt: (index: number) => number,
   setByte: (index: number, byte: number) => void,

@@ -1,9 +1,12 @@
-/** A double-ended queue with access by index: a ring of slots. Both ends are O(1); in the middle the shorter side moves. */
+/**
+ * A double-ended queue in a ring buffer, with access by index. Both ends are O(1); a change in the middle moves the shorter
+ * side.
+ */
 
 const FIRST_CAPACITY = 4;
 
 export class Deque<T> {
-  /** Its length is a power of two. */
+  /** The ring buffer, whose length is a power of two. */
   #slots: (T | undefined)[];
   #head = 0;
   #length = 0;
@@ -42,7 +45,7 @@ export class Deque<T> {
     this.#length++;
   }
 
-  /** Must not be empty. */
+  /** The deque must not be empty. */
   popTail(): T {
     this.#length--;
     const slot = (this.#head + this.#length) & (this.#slots.length - 1);
@@ -51,7 +54,7 @@ export class Deque<T> {
     return item;
   }
 
-  /** Must not be empty. */
+  /** The deque must not be empty. */
   popHead(): T {
     const item = this.#slots[this.#head] as T;
     this.#slots[this.#head] = undefined;
@@ -60,7 +63,7 @@ export class Deque<T> {
     return item;
   }
 
-  /** The item gets that index; those from there on move up. */
+  /** Inserts the item at `index`, and shifts the later items up. */
   insert(index: number, item: T): void {
     if (index * 2 < this.#length) {
       this.pushHead(item);
@@ -83,7 +86,7 @@ export class Deque<T> {
     }
   }
 
-  /** A run of the items, copied in one or two pieces. */
+  /** Copies `count` items from index `start`. */
   slice(start: number, count: number): T[] {
     const slots = this.#slots;
     const first = (this.#head + start) & (slots.length - 1);

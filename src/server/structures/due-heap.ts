@@ -1,4 +1,4 @@
-/** A binary heap of names by due time: the next one due is found at once, however many wait. Entries are never taken out from the middle. */
+/** A binary min-heap of names by due time, which finds the next due name in O(1). Only the earliest entry can be removed. */
 
 export class DueHeap {
   // Two arrays instead of one of pairs: times stay unboxed, and an entry costs no object.
@@ -14,17 +14,17 @@ export class DueHeap {
     return this.#times.length === 0 ? null : (this.#times[0] as number);
   }
 
-  /** The name that is due then. */
+  /** The name with the earliest due time; null if the heap is empty. */
   get nextName(): string | null {
     return this.#names.length === 0 ? null : (this.#names[0] as string);
   }
 
-  /** @param place 0 .. size-1, in no order. */
+  /** @param place a heap position from 0 to size - 1; positions are not sorted. */
   nameAt(place: number): string {
     return this.#names[place] as string;
   }
 
-  /** @param place 0 .. size-1, in no order. */
+  /** @param place a heap position from 0 to size - 1; positions are not sorted. */
   timeAt(place: number): number {
     return this.#times[place] as number;
   }

@@ -6,11 +6,11 @@ import { areaOf, type Cell, cellOf, MAX_STEP, neighbourOf, type Position } from 
 export interface SearchShape {
   readonly center: Position;
   readonly unitMeters: number;
-  /** Null: a circle. */
+  /** The size of a rectangle; null for other shapes. */
   readonly box: { readonly width: number; readonly height: number } | null;
-  /** Of a circle. */
+  /** Used only for a circle. */
   readonly radius: number;
-  /** Its corners, one after the other; absent: no polygon. */
+  /** The polygon's vertices in order; absent for other shapes. */
   readonly polygon?: readonly Position[];
 }
 
@@ -26,7 +26,7 @@ const EARTH_RADIUS_METERS = 6372797.560856;
 const MERCATOR_LIMIT_METERS = 20037726.37;
 const RADIANS_PER_DEGREE = Math.PI / 180;
 
-/** Towards the poles cells become narrow, so larger ones are needed. */
+/** Cells become narrow towards the poles, so a search beyond each of these latitudes uses larger ones. */
 const HIGH_LATITUDE = 66;
 const HIGHEST_LATITUDE = 80;
 
@@ -56,7 +56,7 @@ export function distanceWithin(shape: SearchShape, position: Position): number |
   return distanceBetween(center, position);
 }
 
-/** The cells to look into, in the order in which Redis does: the middle one and those of its neighbours that matter. */
+/** The cells to search, in Redis's order: the center cell, then those neighbours that the shape may reach. */
 export function cellsCovering(shape: SearchShape): Cell[] {
   const { center } = shape;
   const bounds = boundsOf(shape);
@@ -100,7 +100,10 @@ const NEIGHBOURS = [
   [-1, -1],
 ] as const;
 
-/** Meters from the center to where the shape is farthest away. */
+/**
+ * The distance in meters from the center to the shape's farthest point; for a polygon, that of its bounding
+ * box.
+ */
 function reachOf({ center, box, polygon, radius, unitMeters }: SearchShape, bounds: Bounds): number {
   if (polygon !== undefined) {
     const corners = [bounds.west, bounds.east].flatMap((longitude) =>
@@ -119,7 +122,7 @@ function boundsOf({ center, box, polygon, radius, unitMeters }: SearchShape): Bo
   const height = unitMeters * (box === null ? radius : box.height / 2);
   const width = unitMeters * (box === null ? radius : box.width / 2);
   const latitudeDelta = degrees(height / EARTH_RADIUS_METERS);
-  // The side that is nearer to a pole spans more degrees.
+  // The shape's edge that is nearer to a pole spans more degrees of longitude.
   const outer = latitude < 0 ? latitude - latitudeDelta : latitude + latitudeDelta;
   const longitudeDelta = degrees(width / EARTH_RADIUS_METERS / cosine(radians(outer)));
   return {
@@ -130,7 +133,7 @@ function boundsOf({ center, box, polygon, radius, unitMeters }: SearchShape): Bo
   };
 }
 
-/** How fine the grid may be so that nine cells cover the radius. */
+/** Estimates the finest grid step at which nine cells cover the radius. */
 function stepFor(radiusMeters: number, latitude: number): number {
   if (radiusMeters === 0) return MAX_STEP;
   let step = 1;
@@ -153,7 +156,7 @@ function degrees(angle: number): number {
   return angle / RADIANS_PER_DEGREE;
 }
 
-/** The middle of the corners on the globe. */
+/** The centroid of the vertices, on the globe. */
 export function centerOfPolygon(polygon: readonly Position[]): Position {
   let x = 0;
   let y = 0;
@@ -184,7 +187,10 @@ function boundsOfPolygon(polygon: readonly Position[]): Bounds {
   return bounds;
 }
 
-/** A ray to the east crosses the sides an odd number of times. https://wrfranklin.org/Research/Short_Notes/pnpoly.html */
+/**
+ * A point is inside if a ray to the east crosses the edges an odd number of times.
+ * https://wrfranklin.org/Research/Short_Notes/pnpoly.html
+ */
 function isInside(polygon: readonly Position[], { longitude, latitude }: Position): boolean {
   let inside = false;
   let previous = polygon.at(-1) as Position;

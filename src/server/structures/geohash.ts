@@ -1,12 +1,12 @@
 /**
- * Geohashes as Redis uses them: latitude and longitude as integers whose bits are interleaved, 26 each for a place in a
- * sorted set (geohash.c). https://redis.io/docs/latest/develop/data-types/geospatial/
+ * Geohashes as Redis uses them: a sorted set score interleaves 26 bits each of latitude and longitude (geohash.c).
+ * https://redis.io/docs/latest/develop/data-types/geospatial/
  */
 
 /** Bits of a coordinate in the score of a member. */
 export const MAX_STEP = 26;
 
-/** Of the Mercator projection (EPSG:900913): the poles have no place on it. */
+/** The limits of the Mercator projection (EPSG:900913), which excludes the poles. */
 export const LONGITUDE_LIMIT = 180;
 export const LATITUDE_LIMIT = 85.05112878;
 
@@ -15,7 +15,7 @@ export interface Position {
   readonly latitude: number;
 }
 
-/** A cell of the grid: `step` bits for each coordinate, one more where a coordinate is the greatest there is. */
+/** A grid cell. Each coordinate has `step` bits, or one more at the maximum longitude or latitude. */
 export interface Cell {
   readonly x: number;
   readonly y: number;
@@ -35,7 +35,7 @@ const HASH_BITS = 2 * MAX_STEP;
 const BITS_OF_CHAR = 5;
 const HASH_CHARS = 10;
 
-/** The cell around a position inside of the limits. @param latitudeLimit 90 for the geohashes that others use. */
+/** The cell that contains a valid position. @param latitudeLimit 90 for standard geohashes. */
 export function cellOf(
   { longitude, latitude }: Position,
   step: number,
@@ -47,7 +47,7 @@ export function cellOf(
   return { x: Math.trunc(x), y: Math.trunc(y), step };
 }
 
-/** The score of a member at that position, exact. */
+/** The exact sorted set score of a position. */
 export function positionToScore(position: Position): bigint | number {
   const { x, y } = cellOf(position, MAX_STEP);
   const high = interleave(x >>> 16, y >>> 16);
@@ -56,7 +56,7 @@ export function positionToScore(position: Position): bigint | number {
   return Number.isSafeInteger(score) ? score : (BigInt(high) << 32n) | BigInt(low);
 }
 
-/** The middle of the cell of a score. */
+/** The center of the cell that a score encodes. */
 export function scoreToPosition(score: number): Position {
   const { west, east, south, north } = areaOf(scoreToCell(score));
   return {
@@ -69,7 +69,7 @@ export function areaOf({ x, y, step }: Cell): Area {
   const cells = 2 ** step;
   const width = 2 * LONGITUDE_LIMIT;
   const height = LATITUDE_LIMIT - -LATITUDE_LIMIT;
-  // Redis counts in 32 bits.
+  // Redis computes the next cell in 32-bit arithmetic.
   const nextX = (x + 1) >>> 0;
   const nextY = (y + 1) >>> 0;
   return {
@@ -80,7 +80,7 @@ export function areaOf({ x, y, step }: Cell): Area {
   };
 }
 
-/** The cell so many cells to the east and to the north; the grid has no ends. */
+/** The cell `east` columns and `north` rows away. The grid wraps around. */
 export function neighbourOf({ x, y, step }: Cell, east: number, north: number): Cell {
   const mask = 2 ** step - 1;
   return { x: east === 0 ? x : (x + east) & mask, y: north === 0 ? y : (y + north) & mask, step };
@@ -93,7 +93,7 @@ export function scoresOf({ x, y, step }: Cell): { readonly min: number; readonly
   return { min: bits * unit, max: (bits + 1) * unit };
 }
 
-/** The text that geohash.org takes: 11 characters, of which Redis has bits for ten. */
+/** The standard 11-character geohash (geohash.org). Redis has bits for ten, so the last is always 0. */
 export function geohashText(position: Position): string {
   const { x, y } = cellOf(position, MAX_STEP, 90);
   const bits = (BigInt(interleave(x >>> 16, y >>> 16)) << 32n) | BigInt(interleave(x & 0xffff, y & 0xffff));
@@ -113,7 +113,7 @@ function scoreToCell(score: number): Cell {
   };
 }
 
-/** The two halves of a score as C makes a 64-bit integer of it. */
+/** The high and low 32 bits of a score after C's cast to uint64_t. */
 function halvesOf(score: number): readonly [number, number] {
   if (score >= 0 && score <= Number.MAX_SAFE_INTEGER) {
     return [Math.floor(score / UINT32), Math.floor(score) >>> 0];
@@ -122,19 +122,19 @@ function halvesOf(score: number): readonly [number, number] {
   return [Number(bits >> 32n), Number(bits & 0xffff_ffffn)];
 }
 
-/** What x86-64 makes of a double that is no unsigned integer. */
+/** Casts a negative or very large double to uint64_t, as x86-64 does. */
 function asUint64(value: number): bigint {
   if (value >= 2 ** 64) return 0n;
   if (value < -(2 ** 63)) return 1n << 63n;
   return BigInt.asUintN(64, BigInt(Math.trunc(value)));
 }
 
-/** 16 bits of each, those of x in the odd places. */
+/** Interleaves 16 bits each of x and y, with x in the odd positions. */
 function interleave(x: number, y: number): number {
   return ((spread(x) << 1) | spread(y)) >>> 0;
 }
 
-/** 16 bits with a zero before each. */
+/** Moves 16 bits to the even positions of a 32-bit number. */
 function spread(bits: number): number {
   let spread = bits & 0xffff;
   spread = (spread | (spread << 8)) & 0x00ff00ff;
@@ -143,7 +143,7 @@ function spread(bits: number): number {
   return (spread | (spread << 1)) & 0x55555555;
 }
 
-/** The 16 bits in the even places of 32. */
+/** Extracts the 16 bits at the even positions of a 32-bit number. */
 function separated(bits: number): number {
   let rest = bits & 0x55555555;
   rest = (rest | (rest >>> 1)) & 0x33333333;

@@ -14,8 +14,8 @@ const MATCH = 1;
 const NO_MATCH_ANYWHERE = 2;
 
 /**
- * True when the pattern matches the whole text. `*` any run, `?` one byte, `[a-z]` and `[^a]` classes, `\` escapes.
- *
+ * Whether the pattern matches the whole text. `*` matches any run of bytes and `?` one byte, `[a-z]` and `[^a]` are classes,
+ * and `\` escapes.
  * @param nocase ASCII letters match in either case.
  */
 export function globMatches(pattern: string, text: string, nocase = false): boolean {
@@ -79,7 +79,7 @@ function matchClass(pattern: string, opening: number, code: number, nocase: bool
     const member = pattern.charCodeAt(at);
     if (member === BACKSLASH && at + 1 < end) {
       at++;
-      // Redis compares an escaped member exactly, even where case does not matter.
+      // Redis compares an escaped character in a class case-sensitively, even with `nocase`.
       if (pattern.charCodeAt(at) === code) found = true;
     } else if (member === CLOSING_BRACKET) {
       break;

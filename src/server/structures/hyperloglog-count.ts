@@ -1,4 +1,7 @@
-/** How many elements the registers of a HyperLogLog stand for: Otmar Ertl, New cardinality estimation algorithms, arXiv:1702.01284. */
+/**
+ * Estimates the cardinality from the registers of a HyperLogLog: Otmar Ertl, New cardinality estimation algorithms,
+ * arXiv:1702.01284.
+ */
 
 const REGISTERS = 16_384;
 /** Bits of the hash that are not the index of a register. */

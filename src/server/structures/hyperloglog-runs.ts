@@ -6,16 +6,16 @@
 export interface Run {
   readonly value: number;
   readonly length: number;
-  /** Bytes of its code. */
+  /** The size of the run's opcode. */
   readonly bytes: number;
 }
 
 const MAX_SHORT_ZEROS = 64;
 const MAX_VALUE_RUN = 4;
-/** Codes that are looked at for a merge of neighbours. */
+/** How many opcodes are scanned for adjacent runs to merge. */
 const MERGE_SCAN = 5;
 
-/** The bytes of the sparse form, and what is left in the byte behind them. */
+/** The bytes of a sparse HyperLogLog, and the byte after them. */
 export interface SparseBytes {
   readonly bytes: Uint8Array;
   /**
@@ -43,8 +43,8 @@ export function decodeRuns(sparse: SparseBytes, start: number): Run[] {
 }
 
 /**
- * Raises one register, as far as possible as Redis does it, so that the bytes are the same (hllSparseSet).
- * @returns the changed bytes, or why there are none.
+ * Raises one register, following Redis's hllSparseSet as far as possible so that the bytes are the same.
+ * @returns the changed bytes, or the reason why nothing was changed.
  */
 export function setInRuns(
   sparse: SparseBytes,
@@ -76,7 +76,7 @@ export function setInRuns(
   return mergeNeighbours(withCodes(sparse, at, run, codes), previousAt);
 }
 
-/** These codes in place of the run; in place where the length stays. */
+/** Replaces the run's opcode with `codes`. The bytes change in place if their length stays the same. */
 function withCodes(
   { bytes, behind }: SparseBytes,
   at: number,
@@ -91,7 +91,7 @@ function withCodes(
     if (at + run.bytes < bytes.length) changed.set(bytes.subarray(at + run.bytes), at + codes.length);
   }
   for (const [index, code] of codes.entries()) changed[at + index] = code;
-  // The last one may not have a place.
+  // The last byte can fall past the end, into the string's terminator.
   if (at + codes.length > changed.length) return { bytes: changed, behind: codes.at(-1) as number };
   const isOnlyRewritten = growth === 0 && run.bytes === 1;
   return { bytes: changed, behind: isOnlyRewritten ? behind : 0 };

@@ -11,7 +11,7 @@ export const REGISTERS = 16_384;
 const HEADER_BYTES = 16;
 const ENCODING_AT = 4;
 const COUNT_AT = 8;
-/** Its highest bit says that the cached count is no longer right. */
+/** The highest bit of this header byte marks the cached count as stale. */
 const STALE_AT = 15;
 const STALE = 128;
 const DENSE = 0;
@@ -21,11 +21,11 @@ const DENSE_BYTES = HEADER_BYTES + (REGISTERS * REGISTER_BITS) / 8;
 const INDEX_BITS = 14n;
 const HASH_BITS = 50n;
 const SEED = 0xadc83b19n;
-/** A greater value needs the dense form. */
+/** A greater register value needs the dense encoding. */
 const MAX_SPARSE_VALUE = 32;
 const MAGIC = [72, 89, 76, 76];
 
-/** The bytes are not what their header promises. */
+/** Thrown if the registers do not match what the header declares. */
 export class CorruptedHyperLogLog extends Error {}
 
 export class HyperLogLog {
@@ -35,9 +35,10 @@ export class HyperLogLog {
   readonly #isStrict: boolean;
 
   /**
-   * @param bytes `isHyperLogLog`; changed in place where possible. @param sparseMaxBytes hll-sparse-max-bytes
-   * @param behind the byte behind the last one, see SparseBytes
-   * @param isStrict whether values behind the last register are damage; else most commands do not see them.
+   * @param bytes must pass isHyperLogLog(); they are changed in place where possible.
+   * @param sparseMaxBytes the `hll-sparse-max-bytes` directive.
+   * @param behind the byte after the last one; see SparseBytes.
+   * @param isStrict whether values past the last register count as corruption; otherwise most commands ignore them.
    */
   constructor(bytes: Uint8Array, sparseMaxBytes: number, behind = 0, isStrict = false) {
     this.#bytes = bytes;
@@ -46,7 +47,7 @@ export class HyperLogLog {
     this.#isStrict = isStrict;
   }
 
-  /** One without elements, in its sparse form. */
+  /** An empty HyperLogLog, in the sparse encoding. */
   static empty(sparseMaxBytes: number): HyperLogLog {
     const bytes = new Uint8Array(HEADER_BYTES + 2);
     bytes.set(MAGIC);
@@ -59,7 +60,7 @@ export class HyperLogLog {
     return this.#bytes;
   }
 
-  /** The byte behind the last one, see SparseBytes. */
+  /** The byte after the last one; see SparseBytes. */
   get behind(): number {
     return this.#behind;
   }
@@ -74,7 +75,7 @@ export class HyperLogLog {
     return this.setAtLeast(Number(BigInt.asUintN(Number(INDEX_BITS), hash)), runOfZeros(hash));
   }
 
-  /** Raises a register to that value. @returns whether it was lower. Throws CorruptedHyperLogLog. */
+  /** Raises a register to `value`. @returns whether it was lower. Throws CorruptedHyperLogLog. */
   setAtLeast(index: number, value: number): boolean {
     if (!this.isSparse) return this.#setDense(index, value);
     if (value <= MAX_SPARSE_VALUE) {
@@ -92,7 +93,7 @@ export class HyperLogLog {
     return this.#setDense(index, value);
   }
 
-  /** Throws CorruptedHyperLogLog. */
+  /** Converts to the dense encoding. Throws CorruptedHyperLogLog. */
   makeDense(): void {
     if (!this.isSparse) return;
     const dense = new Uint8Array(DENSE_BYTES);
@@ -108,7 +109,7 @@ export class HyperLogLog {
     }
   }
 
-  /** Raises each of these registers to what it is here. Throws CorruptedHyperLogLog. */
+  /** Raises each of `registers` to this HyperLogLog's value, if higher. Throws CorruptedHyperLogLog. */
   mergeInto(registers: Uint8Array): void {
     if (!this.isSparse) {
       for (let index = 0; index < REGISTERS; index++) {
@@ -125,7 +126,7 @@ export class HyperLogLog {
     }
   }
 
-  /** Of the dense form. */
+  /** Reads a register of the dense encoding. */
   register(index: number): number {
     const bit = index * REGISTER_BITS;
     const at = HEADER_BYTES + (bit >> 3);
@@ -134,8 +135,8 @@ export class HyperLogLog {
   }
 
   /**
-   * Of the sparse form, up to a value behind the last register. Throws CorruptedHyperLogLog when they are not exactly
-   * all registers.
+   * The runs of the sparse encoding. Unless `isStrict`, stops at a nonzero run that passes the last register. Throws
+   * CorruptedHyperLogLog unless they cover exactly all registers.
    */
   runs(isStrict = this.#isStrict): readonly Run[] {
     const runs = decodeRuns(this, HEADER_BYTES);
@@ -156,9 +157,9 @@ export class HyperLogLog {
     return this.#view().getBigUint64(COUNT_AT, true);
   }
 
-  /** Counts, and keeps the count. Throws CorruptedHyperLogLog. */
+  /** Estimates the cardinality, and caches it in the header. Throws CorruptedHyperLogLog. */
   count(): bigint {
-    // Every release validates all runs here.
+    // For a count, every release validates all runs strictly.
     if (this.isSparse) this.runs(true);
     const registers = new Uint8Array(REGISTERS);
     this.mergeInto(registers);
@@ -189,14 +190,14 @@ export class HyperLogLog {
   }
 }
 
-/** The header is that of a HyperLogLog, and the length fits. */
+/** Whether the bytes have a HyperLogLog header and a valid length. */
 export function isHyperLogLog(bytes: Uint8Array): boolean {
   if (bytes.length < HEADER_BYTES || MAGIC.some((byte, index) => bytes[index] !== byte)) return false;
   const encoding = bytes[ENCODING_AT];
   return encoding === SPARSE || (encoding === DENSE && bytes.length === DENSE_BYTES);
 }
 
-/** The count of registers with these values. */
+/** The estimated cardinality for these register values. */
 export function countOf(registers: Uint8Array): bigint {
   const histogram = new Uint32Array(64);
   for (const value of registers) histogram[value]!++;
@@ -204,7 +205,7 @@ export function countOf(registers: Uint8Array): bigint {
   return Number.isFinite(count) ? BigInt.asUintN(64, BigInt(count)) : 2n ** 63n;
 }
 
-/** How many bits up to the first one that is set, behind the bits of the index. */
+/** The register value for a hash: the position, from 1, of the lowest set bit above the index bits. */
 function runOfZeros(hash: bigint): number {
   const bits = (hash >> INDEX_BITS) | (1n << HASH_BITS);
   const low = Number(bits & 0xffff_ffffn);

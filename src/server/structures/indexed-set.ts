@@ -1,4 +1,6 @@
-/** A set whose members have numbers, so that drawing one at random is O(1), as is everything else. Removing changes the order. */
+/**
+ * A set with access by index, so that picking a random member is O(1), like adding and deleting. Deleting changes the order.
+ */
 
 export class IndexedSet {
   readonly #members: string[] = [];
@@ -21,7 +23,7 @@ export class IndexedSet {
     return this.#members[number] as string;
   }
 
-  /** @returns false when it was there. */
+  /** @returns false if the member already exists. */
   add(member: string): boolean {
     const number = this.#members.length;
     if (this.#numbers.has(member)) return false;
@@ -30,7 +32,7 @@ export class IndexedSet {
     return true;
   }
 
-  /** The last member takes the place. @returns false when it was not there. */
+  /** Moves the last member into the gap. @returns false if the member does not exist. */
   delete(member: string): boolean {
     const number = this.#numbers.get(member);
     if (number === undefined) return false;

@@ -9,7 +9,7 @@ export class IntSet {
   readonly #members: string[];
   #width: IntWidth;
 
-  /** @param members ascending, none twice. @param width of a set that once had greater members. */
+  /** @param members ascending and unique. @param width may exceed what the current members need. */
   constructor(members: readonly string[] = [], width: IntWidth = 2) {
     this.#members = [...members];
     this.#width = width;
@@ -19,7 +19,7 @@ export class IntSet {
     return this.#members.length;
   }
 
-  /** It grows with the members and never shrinks. */
+  /** The bytes per member. The width grows with larger members, and never shrinks. */
   get width(): IntWidth {
     return this.#width;
   }
@@ -33,7 +33,7 @@ export class IntSet {
     return this.#members[this.#lowerBound(member)] === member;
   }
 
-  /** @param member the text of an integer. @returns false when it was there. */
+  /** @param member an integer in decimal. @returns false if it already exists. */
   add(member: string): boolean {
     const place = this.#lowerBound(member);
     if (this.#members[place] === member) return false;
@@ -44,7 +44,7 @@ export class IntSet {
     return true;
   }
 
-  /** @returns false when it was not there. */
+  /** @returns false if the member does not exist. */
   delete(member: string): boolean {
     const place = this.#lowerBound(member);
     if (this.#members[place] !== member) return false;

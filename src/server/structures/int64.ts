@@ -1,4 +1,4 @@
-/** Arithmetic of C's long long on integers that are numbers where those are exact, else bigints. */
+/** 64-bit integer arithmetic with overflow checks, for values that are long long in Redis. */
 
 /** A bigint only where a number would not be exact. */
 export type Int64 = bigint | number;

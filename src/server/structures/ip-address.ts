@@ -1,4 +1,4 @@
-/** Textual IP addresses in the one form in which nodes keep them (inet_pton and inet_ntop of the C library). */
+/** Converts IP addresses to the canonical text that nodes store (like inet_pton and inet_ntop in C). */
 
 const GROUPS = 8;
 

@@ -1,7 +1,9 @@
-/** Durations counted by size, exact to two digits, as an HDR histogram of 1 ns to 1 s: what LATENCY HISTOGRAM and INFO latencystats tell. */
+/**
+ * An HDR histogram of durations from 1 ns to 1 s, with two significant digits, for LATENCY HISTOGRAM and INFO latencystats.
+ */
 
 const MAX_NS = 1_000_000_000;
-/** Values below are told apart exactly, above by their first 8 bits. */
+/** Values of up to this many bits are counted exactly. Larger ones are grouped by their highest 8 bits. */
 const EXACT_BITS = 8;
 /** The first step of the cumulative counts; each further one is twice the one before. */
 const FIRST_STEP_NS = 1024;
@@ -11,7 +13,7 @@ export class LatencyHistogram {
   #total = 0;
   /** The count of zero durations, which is the common case in virtual time. */
   #fastest = 0;
-  /** By the highest value that counts as the same. */
+  /** The count of each bucket, by the bucket's highest value. */
   #counts: Map<number, number> | null = null;
 
   get total(): number {
@@ -40,7 +42,7 @@ export class LatencyHistogram {
     return 0;
   }
 
-  /** Cumulative counts for each power of two that adds some. */
+  /** The cumulative count at each power of two where it increases. */
   cumulative(): (readonly [nanoseconds: number, count: number])[] {
     const steps: (readonly [number, number])[] = [];
     const counts = this.#ascending();

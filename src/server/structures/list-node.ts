@@ -1,11 +1,14 @@
-/** One node of a list: elements in order, and the size of the listpack that Redis would hold them in; or one large element as it is. */
+/**
+ * One quicklist node: its elements, and the size of the listpack that Redis would use. A plain node holds one large element
+ * instead.
+ */
 import { Deque } from './deque.js';
 import { LISTPACK_FRAME_BYTES, listpackEntryBytes } from './listpack-size.js';
 
 export class ListNode {
   readonly #elements: Deque<string>;
   #bytes: number;
-  /** It is no listpack, but one large element. */
+  /** Whether the node holds one large element instead of a listpack. */
   readonly isPlain: boolean;
 
   constructor(elements: readonly string[] = [], bytes: number = LISTPACK_FRAME_BYTES, isPlain = false) {
@@ -32,7 +35,7 @@ export class ListNode {
     return this.#bytes;
   }
 
-  /** What its elements take, the frame of a listpack apart. */
+  /** The size of the elements, without the listpack's header and end mark. */
   get elementBytes(): number {
     return this.isPlain ? this.#bytes : this.#bytes - LISTPACK_FRAME_BYTES;
   }
@@ -115,7 +118,7 @@ export class ListNode {
     return removed;
   }
 
-  /** Keeps what is before the offset. @returns a node of the rest. */
+  /** Keeps the elements before `offset`. @returns a new node with the rest. */
   splitAt(offset: number): ListNode {
     const { length } = this.#elements;
     const node = ListNode.of(this.#elements.slice(offset, length - offset));

@@ -1,18 +1,18 @@
-/** How many bytes an element takes in a listpack (listpack.c): what decides where Redis cuts its lists into nodes. */
+/** Computes the size of an element in a listpack (listpack.c), which decides where Redis splits lists into nodes. */
 
-/** Header and end mark of a listpack. */
+/** The size of a listpack's header and end mark. */
 export const LISTPACK_FRAME_BYTES = 7;
 
 const MINUS = 45;
 const ZERO = 48;
 const NINE = 57;
 const LONGEST_INTEGER = 20;
-/** Numbers of so many digits fit 64 bits whatever they are. */
+/** An integer of up to this many digits always fits into 64 bits. */
 const SAFE_DIGITS = 15;
 const INT64_MAX_TEXT = '9223372036854775807';
 const INT64_MIN_TEXT = '-9223372036854775808';
 
-/** The entry with the length that is written behind it; what reads as a 64-bit integer is stored as one. */
+/** The size of an entry, including its trailing length. Text that parses as a 64-bit integer is stored as one. */
 export function listpackEntryBytes(element: string): number {
   const { length } = element;
   if (length > 0 && length <= LONGEST_INTEGER) {
@@ -27,7 +27,7 @@ export function listpackEntryBytes(element: string): number {
   return entry + backLengthBytes(entry);
 }
 
-/** 0 when the element is no integer in its canonical form. */
+/** The size of the element as an integer; 0 if it is not an integer in canonical form. */
 function integerBytes(element: string, length: number, first: number): number {
   const isNegative = first === MINUS;
   const start = isNegative ? 1 : 0;

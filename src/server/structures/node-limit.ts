@@ -1,7 +1,10 @@
-/** How big a node of a list may become: list-max-listpack-size, a number of elements or, below zero, a size (quicklist.c). */
+/**
+ * The size limit of a quicklist node. list-max-listpack-size is an element count or, if negative, a size class
+ * (quicklist.c).
+ */
 
 const SIZES = [4096, 8192, 16_384, 32_768, 65_536] as const;
-/** A limit on the number of elements comes with this one on the bytes. */
+/** This byte limit also applies when the limit is an element count. */
 const SAFETY_BYTES = 8192;
 
 export interface NodeLimit {
@@ -14,7 +17,7 @@ export function nodeLimit(fill: number): NodeLimit {
   return { bytes: bytesLimit(fill), count: Number.POSITIVE_INFINITY };
 }
 
-/** @param bytes what the node would have. */
+/** Whether a node of this size and count exceeds `fill`, the value of list-max-listpack-size. */
 export function exceedsNodeLimit(fill: number, bytes: number, count: number): boolean {
   if (fill < 0) return bytes > bytesLimit(fill);
   return bytes > SAFETY_BYTES || count > Math.max(fill, 1);

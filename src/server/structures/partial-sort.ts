@@ -1,6 +1,6 @@
 /**
- * Sorts as much of an array as is asked for. What is equal comes out in the order in which Redis leaves it (pqsort.c):
- * a quicksort that collects what equals its pivot (Bentley and McIlroy, Engineering a sort function, 1993).
+ * Sorts only a requested range of an array. Equal items end up in the same order as in Redis (pqsort.c), whose
+ * quicksort groups the items equal to its pivot (Bentley and McIlroy, Engineering a sort function, 1993).
  */
 
 export type Compare<Item> = (a: Item, b: Item) => number;
@@ -13,7 +13,7 @@ export function sortFirst<Item>(items: Item[], count: number, compare: Compare<I
   sortBetween(items, 0, count - 1, compare);
 }
 
-/** Brings to the places `first` to `last` what belongs there, in order. */
+/** Sorts just enough that the indexes `first` to `last` hold their final items. */
 export function sortBetween<Item>(items: Item[], first: number, last: number, compare: Compare<Item>): void {
   sortRange(items, 0, items.length, { first, last }, compare);
 }
@@ -37,7 +37,7 @@ function sortRange<Item>(
   swap(items, start, pivotOf(items, start, length, compare));
   const pivot = items[start]!;
   const end = start + length;
-  // Equal ones are gathered at both ends: up to `equalLeft` and from behind `equalRight` on.
+  // Items equal to the pivot collect at both ends: before `equalLeft` and after `equalRight`.
   let equalLeft = start + 1;
   let left = start + 1;
   let right = end - 1;

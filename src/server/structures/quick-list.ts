@@ -1,23 +1,23 @@
 /**
- * A list cut into nodes as Redis cuts it (quicklist.c): which element shares a node with which decides the encoding of
- * small lists and the bytes of DUMP. Both ends are O(1), an index costs the nodes before it.
+ * A list split into nodes as Redis splits it (quicklist.c), because the split decides the encoding of small lists and the
+ * bytes of DUMP. Both ends are O(1); access by index walks the nodes.
  */
 import { Deque } from './deque.js';
 import { ListNode } from './list-node.js';
 import { listpackEntryBytes } from './listpack-size.js';
 import { exceedsNodeLimit } from './node-limit.js';
 
-/** What Redis adds to the length of an element when it asks whether a node has room. */
+/** The overhead that Redis adds to an element's length when it checks whether a node has room. */
 const ENTRY_OVERHEAD = 8;
 
 export interface QuickListOptions {
-  /** list-max-listpack-size; null: one node that takes everything. */
+  /** The value of list-max-listpack-size; null for a single listpack without a limit. */
   readonly fill: number | null;
-  /** Elements of that length are kept as they are, in a node of their own; 0: those that are greater than a node. */
+  /** Elements at least this long get a plain node of their own. With 0, the threshold is the node size limit. */
   readonly packedThreshold: number;
-  /** A listpack that LSET splits for a large element is joined with its neighbours again. */
+  /** Whether nodes are merged again after LSET has split a listpack for a large element. */
   readonly mergesAfterSet: boolean;
-  /** Bytes that Redis thinks it saves by merging two nodes: 11 in 7.0, 7 since. */
+  /** The bytes that Redis expects to save by merging two nodes: 11 in 7.0, and 7 later. */
   readonly mergeSaving: number;
 }
 
@@ -29,11 +29,11 @@ interface Position {
 export class QuickList {
   readonly #nodes = new Deque<ListNode>();
   readonly #options: QuickListOptions;
-  /** Holds for what is inserted from now on. */
+  /** A change applies only to later insertions. */
   packedThreshold: number;
   #fill: number | null;
   #size = 0;
-  /** What the elements take in the listpacks of all nodes. */
+  /** The total size of the elements in all nodes. */
   #elementBytes = 0;
 
   constructor(options: QuickListOptions) {
@@ -54,12 +54,12 @@ export class QuickList {
     return this.#fill;
   }
 
-  /** What the elements take in listpacks, the frames of these apart. */
+  /** The size of all elements, without the headers and end marks of their listpacks. */
   get elementBytes(): number {
     return this.#elementBytes;
   }
 
-  /** Holds for what is inserted from now on. */
+  /** A change applies only to later insertions. */
   set fill(fill: number | null) {
     this.#fill = fill;
   }
@@ -68,12 +68,12 @@ export class QuickList {
     return this.#nodes.at(index);
   }
 
-  /** Adds a node as it is, however full. */
+  /** Appends a node with these elements, ignoring the size limit. */
   appendNode(elements: readonly string[]): void {
     this.#append(ListNode.of(elements));
   }
 
-  /** Adds one large element as it is. */
+  /** Appends a plain node, which holds one large element. */
   appendPlainNode(element: string): void {
     this.#append(ListNode.plain(element));
   }
@@ -109,7 +109,7 @@ export class QuickList {
     this.#size++;
   }
 
-  /** Must not be empty. */
+  /** The list must not be empty. */
   popHead(): string {
     const node = this.#nodes.at(0);
     const { bytes } = node;
@@ -120,7 +120,7 @@ export class QuickList {
     return element;
   }
 
-  /** Must not be empty. */
+  /** The list must not be empty. */
   popTail(): string {
     const node = this.#nodes.at(this.#nodes.length - 1);
     const { bytes } = node;
@@ -150,7 +150,10 @@ export class QuickList {
     this.#elementBytes += node.bytes - bytes;
   }
 
-  /** One of them is large: the new one is put behind the old one, which goes then (quicklistReplaceEntry of quicklist.c). */
+  /**
+   * Replaces an element when the old or the new one is large: inserts the new one after the old, then removes the old
+   * (quicklistReplaceEntry of quicklist.c).
+   */
   #replace(nodeIndex: number, offset: number, element: string): void {
     const node = this.#nodes.at(nodeIndex);
     this.#elementBytes += this.#insertAt(nodeIndex, offset, element, true);
@@ -159,7 +162,7 @@ export class QuickList {
     else if (this.#options.mergesAfterSet) this.#mergeAround(nodeIndex + 1);
   }
 
-  /** `count` elements from `start` on; both have to be inside. */
+  /** Copies `count` elements from index `start`. The range must be inside the list. */
   slice(start: number, count: number): string[] {
     if (count === 0) return [];
     let { nodeIndex, offset } = this.#locate(start);
@@ -198,7 +201,7 @@ export class QuickList {
     if (left > 0) this.#elementBytes -= this.#nodes.at(nodeIndex).removeRange(0, left);
   }
 
-  /** Calls for each element from the head, or from the tail, until `visit` returns false. */
+  /** Visits each element from the head or the tail, until `visit` returns false. */
   scan(fromTail: boolean, visit: (element: string) => boolean): void {
     const { length } = this.#nodes;
     for (let walked = 0; walked < length; walked++) {
@@ -276,7 +279,7 @@ export class QuickList {
     if (!isAtEdge) {
       const behind = node.splitAt(after ? offset + 1 : offset);
       nodes.insert(nodeIndex + 1, behind);
-      // The part that does not hold the pivot takes the element; merging starts from the other one.
+      // The half without the pivot gets the element. Merging starts from the half with the pivot.
       if (after) behind.pushHead(element);
       else node.pushTail(element);
       this.#mergeAround(after ? nodeIndex : nodeIndex + 1);
@@ -292,7 +295,7 @@ export class QuickList {
     }
   }
 
-  /** After a split: the two before, the two behind, then the node with its neighbours. */
+  /** After a split, tries to merge the two nodes before `center`, the two after it, then `center` with its neighbours. */
   #mergeAround(center: number): void {
     let at = center;
     if (this.#merge(at - 2)) at--;
@@ -301,7 +304,7 @@ export class QuickList {
     this.#merge(at);
   }
 
-  /** Joins a node with the one behind it when both fit into one. */
+  /** Merges a node with the next one, if both fit into one node. */
   #merge(nodeIndex: number): boolean {
     if (nodeIndex < 0 || nodeIndex + 1 >= this.#nodes.length) return false;
     const node = this.#nodes.at(nodeIndex);
@@ -316,7 +319,7 @@ export class QuickList {
     return true;
   }
 
-  /** A list that is one listpack has no other nodes. */
+  /** Whether the element needs a plain node. It never does in a list that is a single listpack. */
   #isLarge(element: string): boolean {
     if (this.#fill === null) return false;
     const { packedThreshold } = this;
@@ -325,7 +328,7 @@ export class QuickList {
       : element.length >= packedThreshold;
   }
 
-  /** For an element that is not large. */
+  /** Whether the node has room for an element that is not large. */
   #hasRoom(node: ListNode, element: string): boolean {
     if (this.#fill === null) return true;
     if (node.isPlain) return false;

@@ -1,12 +1,13 @@
-/** How many nodes the radix tree of Redis would have (rax.c): XINFO STREAM tells it. */
+/** Counts the nodes that Redis's radix tree would have (rax.c), for XINFO STREAM. */
 
-/** @param keys in order, all different, unsigned integers of `keyBytes` bytes, big endian. */
+/** @param keys ascending and unique, as big-endian unsigned integers of `keyBytes` bytes. */
 export function radixTreeNodes(keys: readonly bigint[], keyBytes: number): number {
   if (keys.length === 0) return 1;
-  // Depths of the nodes that branch, on the way from the root to the key before.
+  // The depths of the branching nodes on the path from the root to the previous key.
   const open: number[] = [];
   let nodes = 0;
-  // A run of bytes without branches is one node. A branch is another, which holds the first byte of each child.
+  // A run of bytes without branches is one node. A branching point is another, which holds the first byte of
+  // each child.
   const close = (depth: number, parent: number): void => {
     nodes += depth > parent + 1 ? 2 : 1;
   };

@@ -1,16 +1,16 @@
 /**
- * Members in the order of their scores, and of their bytes where scores are equal: a B+ tree whose inner nodes count
- * what is below them, so that a place is found by rank as fast as by score. It has the part of the skip list of Redis
- * (t_zset.c) but needs no randomness, and a small one is a single sorted array.
+ * Members sorted by score, then by their bytes. It is a B+ tree whose inner nodes count their entries, so lookup by
+ * rank is as fast as by score. It replaces Redis's skip list (t_zset.c) but needs no randomness, and a small tree is
+ * a single sorted array.
  */
 
-/** Never changed: a new score is a new entry. */
+/** An immutable entry. A new score needs a new entry. */
 export interface RankedEntry {
   readonly member: string;
   readonly score: number;
 }
 
-/** Must be false for all entries up to some place and true from there on. */
+/** A predicate that must be false up to some entry, and true from there on. */
 export type EntryTest = (entry: RankedEntry) => boolean;
 
 interface Leaf {
@@ -21,9 +21,12 @@ interface Leaf {
 interface Inner {
   readonly isLeaf: false;
   readonly items: TreeNode[];
-  /** By child: not after anything in it, and after everything in the child before. The first one is not looked at. */
+  /**
+   * For each child, a bound that is at most its first entry and above all entries of earlier children. bounds[0] is
+   * not read.
+   */
   readonly bounds: RankedEntry[];
-  /** Entries below. */
+  /** The number of entries in this subtree. */
   size: number;
 }
 
@@ -43,7 +46,7 @@ export class RankedTree {
     return sizeOf(this.#root);
   }
 
-  /** The member must not be there yet. */
+  /** The member must not be in the tree yet. */
   insert(entry: RankedEntry): void {
     const split = insertInto(this.#root, entry);
     if (split === null) return;
@@ -58,7 +61,7 @@ export class RankedTree {
     return true;
   }
 
-  /** How many entries come before that place. */
+  /** The number of entries that sort before this score and member. */
   rankOf(score: number, member: string): number {
     let node = this.#root;
     let rank = 0;
@@ -123,7 +126,7 @@ function isBefore(entry: RankedEntry, score: number, member: string): boolean {
   return entry.score < score || (entry.score === score && entry.member < member);
 }
 
-/** Position of the first entry that is not before that place. */
+/** The index of the first entry that does not sort before this score and member. */
 function placeIn(entries: readonly RankedEntry[], score: number, member: string): number {
   let low = 0;
   let high = entries.length;
@@ -146,7 +149,7 @@ function firstPassing(entries: readonly RankedEntry[], from: number, passes: Ent
   return low;
 }
 
-/** The child where that place is: the last one whose bound is not after it. */
+/** The index of the child for this score and member: the last whose bound is not greater. */
 function childFor({ bounds }: Inner, score: number, member: string): number {
   let low = 1;
   let high = bounds.length;
@@ -159,7 +162,7 @@ function childFor({ bounds }: Inner, score: number, member: string): number {
   return low - 1;
 }
 
-/** @returns the second half and its bound when the node had to be cut. */
+/** @returns the second half and its bound if the node had to be split. */
 function insertInto(node: TreeNode, entry: RankedEntry): { node: TreeNode; bound: RankedEntry } | null {
   if (node.isLeaf) {
     const { items } = node;

@@ -1,7 +1,7 @@
 /** Matches a regular expression in linear time, by following all its states at once. `RegExp` could block every node of the process. */
 import { RegexError, type RegexNode, RegexParser } from './regex-parser.js';
 
-/** Nested repetitions multiply the size of an expression. */
+/** Limits the expanded size of an expression, which nested repetitions multiply. */
 const MAX_NODES = 100_000;
 
 interface State {
@@ -28,7 +28,7 @@ export function compileRegex(pattern: string, ignoresCase: boolean): (text: stri
   };
 }
 
-/** @returns the states that follow the byte at that position. */
+/** @returns the states that are reached after the byte at `at`. */
 function advance(open: State[], text: string, at: number, step: number): State[] {
   const following: State[] = [];
   for (let state = open.pop(); state !== undefined; state = open.pop()) {
@@ -46,7 +46,7 @@ function advance(open: State[], text: string, at: number, step: number): State[]
 /** Builds the states of a node, which lead to `next`. @returns the first of them. */
 type Link = (node: RegexNode, next: State) => State;
 
-/** Groups wait in a queue, because recursion would overflow the call stack at the deepest nesting. */
+/** Builds the automaton. It queues groups, because recursion would overflow the stack at the deepest nesting. */
 function statesOf(tree: RegexNode, accept: State): State {
   const queue: { readonly entry: State; readonly node: RegexNode; readonly next: State }[] = [];
   let count = 0;

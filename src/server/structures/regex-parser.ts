@@ -6,7 +6,7 @@ export type RegexNode =
   | { readonly kind: 'sequence' | 'choice'; readonly parts: readonly RegexNode[] }
   | { readonly kind: 'repeat'; readonly part: RegexNode; readonly min: number; readonly max: number };
 
-/** The message is the reason that Redis gives. */
+/** An invalid regular expression. The message is the reason that Redis gives. */
 export class RegexError extends Error {}
 export class BackreferenceError extends Error {}
 
@@ -53,16 +53,16 @@ const ESCAPED_POSITIONS: Readonly<Record<string, RegExp>> = {
 /** The whole expression, a group in parentheses, or the rest of a group after `(?i)`. */
 interface Group {
   readonly choices: RegexNode[];
-  /** Those of the current choice. */
+  /** The parts of the alternative being parsed. */
   readonly parts: RegexNode[];
   readonly needsParenthesis: boolean;
-  /** The setting that applies again after its end. */
+  /** The case setting to restore when the group ends. */
   readonly ignoresCase: boolean;
 }
 
 export class RegexParser {
   readonly #pattern: string;
-  /** Innermost last. Recursion would overflow the call stack at the deepest nesting that Redis accepts. */
+  /** The open groups, innermost last. Recursion would overflow the stack at the deepest nesting that Redis accepts. */
   readonly #open: Group[] = [];
   #at = 0;
   #depth = 0;
@@ -112,7 +112,7 @@ export class RegexParser {
           ? this.#bounds()
           : { min: sign === '+' ? 1 : 0, max: sign === '?' ? 1 : Number.POSITIVE_INFINITY };
       if (this.#take(/[*+]/y)) throw new RegexError('Invalid use of repetition operators');
-      // A lazy repetition matches the same texts.
+      // Skip the `?` of a lazy repetition, which matches the same texts as a greedy one.
       this.#take(/\?/y);
       part = { kind: 'repeat', part, ...bounds };
     }

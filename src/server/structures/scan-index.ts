@@ -3,10 +3,10 @@
  * position that stays valid while members come and go. https://redis.io/docs/latest/commands/scan/#scan-guarantees
  */
 
-/** Cursors are hashes: 32 bits. */
+/** The highest cursor, since cursors are 32-bit hashes. */
 const LAST_HASH = 0xffffffff;
 
-/** Members added to an index before it is worth sorting again. */
+/** The number of added or deleted members that an index always tolerates without a rebuild. */
 const FREE_ADDITIONS = 16;
 
 export interface ScanStep {
@@ -15,7 +15,7 @@ export interface ScanStep {
   readonly next: number | null;
 }
 
-/** How one node walks its hash tables. A cursor is valid only in the order that gave it. */
+/** The order in which one node scans its hash tables. A cursor is valid only for the order that produced it. */
 export interface ScanOrder {
   readonly seed: number;
   /** A table of up to this many members is returned in one page. */
@@ -65,11 +65,11 @@ export class OpenScans {
 }
 
 export class ScanIndex {
-  /** Ascending. */
+  /** The hashes of the members, ascending. */
   readonly #hashes: Uint32Array;
-  /** In the order of their hashes; members that were deleted since are still here. */
+  /** The members in hash order, including those deleted since the sort. */
   readonly #members: string[];
-  /** Members that came after the sorting. */
+  /** Members added since the sort. */
   readonly #added: { readonly member: string; readonly hash: number }[] = [];
   readonly #seed: number;
 
@@ -100,8 +100,8 @@ export class ScanIndex {
   }
 
   /**
-   * The members from that hash on that the collection still has: `count` of them, or some more, as members of the
-   * same hash stay together.
+   * Returns about `count` members that still exist, starting at the hash `from`. There can be more, because
+   * members with the same hash stay together.
    */
   take(from: number, count: number, has: (member: string) => boolean): ScanStep {
     const hashes = this.#hashes;

@@ -1,4 +1,4 @@
-/** SHA-1 (RFC 3174): the names of scripts and the digests of DEBUG DIGEST. Bytes in, 20 bytes out. */
+/** SHA-1 (RFC 3174), for script hashes and DEBUG DIGEST. A digest has 20 bytes. */
 
 const BLOCK_BYTES = 64;
 const LENGTH_BYTES = 8;

@@ -3,7 +3,7 @@ import { Deque } from './deque.js';
 import type { StreamId } from './stream-id.js';
 import { type StreamEntry, StreamNode } from './stream-node.js';
 
-/** stream-node-max-bytes and stream-node-max-entries; 0 = no limit. */
+/** The directives stream-node-max-bytes and stream-node-max-entries; 0 means no limit. */
 export interface StreamLimits {
   readonly nodeMaxBytes: number;
   readonly nodeMaxEntries: number;
@@ -13,14 +13,13 @@ export type TrimTarget =
   | { readonly strategy: 'maxlen'; readonly length: bigint | number }
   | { readonly strategy: 'minid'; readonly id: StreamId };
 
-/** STREAM_LISTPACK_MAX_SIZE */
+/** The hard limit on a node's size (STREAM_LISTPACK_MAX_SIZE in Redis). */
 const MAX_NODE_BYTES = 2 ** 30;
 
 export class StreamEntries {
   readonly nodes: Deque<StreamNode>;
-  /** Entries that are not deleted. */
+  /** The number of entries that are not deleted. */
   length: number;
-  /** Size of all nodes. */
   #bytes = 0;
 
   constructor(nodes: readonly StreamNode[] = [], length = 0) {
@@ -49,7 +48,7 @@ export class StreamEntries {
     this.length++;
   }
 
-  /** The entry, unless it is deleted. */
+  /** The entry with this ID; undefined if it is missing or deleted. */
   get(id: StreamId): StreamEntry | undefined {
     const nodeIndex = this.#nodeIndexOf(id);
     if (nodeIndex < 0) return undefined;
@@ -121,7 +120,9 @@ export class StreamEntries {
     return trimmed;
   }
 
-  /** Like an exact `trim`, but it skips the entries that must stay. Redis ignores `~` here, except for the limit. */
+  /**
+   * Like an exact trim(), but keeps the entries for which `mayGo` is false. Redis ignores `~` here, except for the limit.
+   */
   trimChosen(target: TrimTarget, limit: bigint | number, mayGo: (id: StreamId) => boolean): number {
     let trimmed = 0;
     for (let index = 0; index < this.nodes.length; ) {
@@ -187,7 +188,7 @@ function isFull(
   return bytes >= maxBytes || (nodeMaxEntries > 0 && node.live + node.deleted >= nodeMaxEntries);
 }
 
-/** All of the node is to be trimmed. */
+/** Whether the trim removes the whole node. */
 function isBehind(node: StreamNode, target: TrimTarget, length: number): boolean {
   if (target.strategy === 'maxlen') return length - node.live >= target.length;
   return (node.entries.at(-1)?.id ?? 0n) < target.id;

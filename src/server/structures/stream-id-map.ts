@@ -1,14 +1,14 @@
-/** A map from stream IDs to something, in the order of the IDs: the pending entries of groups and consumers. */
+/** A map that is ordered by stream ID, for the pending entries lists (PEL) of groups and consumers. */
 import type { StreamId } from './stream-id.js';
 
-/** Deleted IDs that are tolerated before the list is rebuilt. */
+/** The number of deleted IDs that `#ids` may always keep without being rebuilt. */
 const MIN_STALE = 32;
 
 export class StreamIdMap<T> {
   readonly #items = new Map<StreamId, T>();
-  /** In order; may name IDs that are gone. */
+  /** The IDs in ascending order, possibly including deleted ones. */
   #ids: StreamId[] = [];
-  /** What comes before is gone. */
+  /** All IDs before this index of `#ids` are deleted. */
   #head = 0;
 
   get size(): number {
@@ -56,7 +56,10 @@ export class StreamIdMap<T> {
     return undefined;
   }
 
-  /** Items from that ID on. What is changed meanwhile must not be new; what was given already may be deleted. */
+  /**
+   * Iterates from `start` on. Meanwhile the caller may change items or delete visited ones, but must not add
+   * any.
+   */
   *from(start: StreamId): IterableIterator<[StreamId, T]> {
     let ids = this.#ids;
     for (let index = this.#indexFrom(start); index < ids.length; index++) {
@@ -81,7 +84,7 @@ export class StreamIdMap<T> {
     if (index < this.#head) this.#head = index;
   }
 
-  /** Index of the first ID that is not smaller. */
+  /** The index of the first ID that is at least `id`. */
   #indexFrom(id: StreamId, first: number = this.#head): number {
     let low = first;
     let high = this.#ids.length;

@@ -1,6 +1,6 @@
 /** IDs of stream entries: two unsigned 64-bit numbers, kept as one bigint, the milliseconds in its upper half. */
 
-/** Compares and counts as the number it is: the next ID is one more. */
+/** IDs compare as plain numbers, and adding 1 gives the next ID. */
 export type StreamId = bigint;
 
 export const MIN_STREAM_ID: StreamId = 0n;

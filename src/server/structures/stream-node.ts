@@ -1,19 +1,19 @@
 /**
- * One node of a stream: entries in order, as Redis packs them into one listpack. Deleted entries stay until all of the
- * node is deleted, and the size in bytes decides when a node is full, so both are kept (t_stream.c).
+ * One node of a stream: the entries that Redis packs into one listpack (t_stream.c). Deleted entries stay until the
+ * whole node is deleted. The size in bytes is tracked, because it decides when a node is full.
  */
 import { LISTPACK_FRAME_BYTES, listpackEntryBytes } from './listpack-size.js';
 import { millisecondsOf, type StreamId, sequenceOf } from './stream-id.js';
 
 export interface StreamEntry {
   readonly id: StreamId;
-  /** The very list of the node when the names are the same, which takes less room. */
+  /** The node's own `masterFields` array if the field names are the same, which saves space. */
   readonly fields: readonly string[];
   readonly values: readonly string[];
   isDeleted: boolean;
 }
 
-/** Entries that share the names of the node, and deleted ones, are flagged. */
+/** The flags of an entry: it has the node's master fields, or it is deleted. */
 export const SAME_FIELDS = 2;
 export const DELETED = 1;
 
@@ -31,7 +31,7 @@ export class StreamNode {
     this.masterFields = masterFields;
     this.#live = live;
     this.#deleted = deleted;
-    // The count of an empty node never exists on its own: it is written as 1 from the start, and takes as much.
+    // Redis starts a new node with a count of 1, which takes as many bytes as the 0 here.
     this.#bytes =
       LISTPACK_FRAME_BYTES +
       integerBytes(live) +
@@ -41,7 +41,7 @@ export class StreamNode {
     for (const field of masterFields) this.#bytes += listpackEntryBytes(field);
   }
 
-  /** Entries that are not deleted. */
+  /** The number of entries that are not deleted. */
   get live(): number {
     return this.#live;
   }
@@ -67,7 +67,7 @@ export class StreamNode {
     this.#bytes += this.#entryBytes(entry);
   }
 
-  /** The names as the node has them, when those are the same. */
+  /** Returns `masterFields` if `fields` has the same names, and otherwise `fields`. */
   sharedFields(fields: readonly string[]): readonly string[] {
     const { masterFields } = this;
     if (fields.length !== masterFields.length) return fields;
@@ -82,7 +82,7 @@ export class StreamNode {
     this.#deleted++;
   }
 
-  /** Index of the first entry whose ID is not smaller. */
+  /** The index of the first entry whose ID is at least `id`. */
   indexFrom(id: StreamId): number {
     let low = 0;
     let high = this.entries.length;
@@ -115,12 +115,12 @@ export class StreamNode {
   }
 }
 
-/** Elements of the listpack that make up an entry, without the one that tells this number. */
+/** The number of listpack elements in an entry, not counting the last one, which stores this number. */
 export function elementsOf(fieldCount: number, isShared: boolean): number {
   return isShared ? fieldCount + 3 : 2 * fieldCount + 4;
 }
 
-/** As it is stored: what does not fit 63 bits wraps around. */
+/** The stored difference between ID parts, which wraps around as a signed 64-bit integer. */
 export function differenceText(part: bigint, masterPart: bigint): string {
   return String(BigInt.asIntN(64, part - masterPart));
 }

@@ -1,4 +1,7 @@
-/** XXH3 with 64 bits and no seed, the digest of DIGEST. https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md */
+/**
+ * The 64-bit XXH3 hash without a seed, for the DIGEST command.
+ * https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md
+ */
 
 const SECRET = Buffer.from(
   'b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671fcb79e64eccc0e578825ad07dccff7221' +
@@ -22,7 +25,7 @@ const MIX_2 = 0x9fb21c651e98df25n;
 const STRIPE_BYTES = 64;
 const STRIPES_PER_BLOCK = 16;
 const BLOCK_BYTES = STRIPE_BYTES * STRIPES_PER_BLOCK;
-/** Of the secret, for what comes last in a block. */
+/** The offset of the secret's last stripe, which is used at the end of a block. */
 const LAST_SECRET = SECRET.length - STRIPE_BYTES;
 const LOW_HALF = 0xffffffffn;
 
@@ -120,7 +123,7 @@ function mixed(bytes: Buffer, at: number, secretAt: number): bigint {
   );
 }
 
-/** The halves of the product of 128 bits, one on the other. */
+/** XORs the two halves of the 128-bit product. */
 function folded(one: bigint, other: bigint): bigint {
   const product = one * other;
   return wrap(product) ^ (product >> 64n);
