@@ -7,7 +7,7 @@ import { encodeReply, type Protocol } from '../resp/reply-encoder.js';
 import type { Timer } from '../time/clock.js';
 import { type Answer, decodeAnswer, ShardLinks } from './shard-links.js';
 
-/** Plain data, so a module can keep a list that outlives the cluster's view. */
+/** A shard's address. It is a copy, so a module can keep it after the cluster has changed. */
 export interface Shard {
   readonly id: string;
   readonly ip: string;
@@ -18,14 +18,14 @@ export interface ShardRequest {
   readonly shards: readonly Shard[];
   /** The command for a shard. Its handler has to reply at once, for that node alone. The asking node runs it directly. */
   commandFor(shard: Shard): readonly ByteString[];
-  /** In which the shards reply. Only RESP3 keeps maps and doubles apart from arrays and strings. */
+  /** The protocol of the shards' replies. Only RESP3 keeps maps and doubles apart from arrays and strings. */
   readonly protocol: Protocol;
-  /** 0: none. */
+  /** 0 for no timeout. */
   readonly timeoutMs: number;
   /**
-   * Called after each answer, every 100 ms, and at the timeout, when it has to return a reply.
+   * Called after each answer, every 100 ms, and at the timeout, when it must return a reply.
    * @param answers in the order of `shards`; undefined where none has arrived.
-   * @returns the client's reply, or undefined to wait on.
+   * @returns the client's reply, or undefined to keep waiting.
    */
   decide(answers: readonly (Answer | undefined)[], isTimeUp: boolean): Reply | undefined;
 }
@@ -42,7 +42,9 @@ export function slotOwners({ cluster }: NodeContext): ClusterNode[] {
   return cluster?.state.nodes.list.filter(({ isMaster, slots }) => isMaster && slots.count > 0) ?? [];
 }
 
-/** Check `context.mayBlock` first, and return what this returns. */
+/**
+ * Sends the request, and blocks the client if needed. Check `context.mayBlock` first, and return the result as the reply.
+ */
 export function askShards(context: CommandContext, request: ShardRequest): Reply {
   const { node, session } = context;
   const { shards, protocol, timeoutMs } = request;
@@ -90,7 +92,7 @@ export function askShards(context: CommandContext, request: ShardRequest): Reply
   return NO_REPLY;
 }
 
-/** The reply goes through the codec, so that it has the same form as those of the others. */
+/** Runs the command locally. Its reply is encoded and decoded, to have the same form as those of other shards. */
 function askMyself(context: CommandContext, argv: readonly ByteString[], protocol: Protocol): Answer {
   const { node, session } = context;
   const command = node.commands.original.resolve(argv);

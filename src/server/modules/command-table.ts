@@ -10,8 +10,8 @@ import { type ModuleName, modulesOf } from './index.js';
 const tables = new Map<string, CommandTable>();
 
 /**
- * The table of a version; made once and shared by all nodes with that version and those modules that rename no command.
- * @throws ConfigError for names that a server would not start with.
+ * The command table for a version and its modules. Nodes that rename no command share one cached table.
+ * @throws ConfigError for a `rename-command` that a server would not start with.
  */
 export function commandTableOf(
   version: RedisVersion,

@@ -9,7 +9,7 @@ import { searchModule } from './search/module.js';
 import { timeSeriesModule } from './timeseries/module.js';
 import { vectorSetModule } from './vector-set/module.js';
 
-/** By their names in the option `modules`. */
+/** The optional modules, by their names in the `modules` option. */
 const OPTIONAL_MODULES = {
   json: jsonModule,
   bloom: bloomModule,
@@ -35,7 +35,10 @@ const builtInModules = perRelease<readonly RedisModule[]>(
   [since({ valkey: '9.1' }), [luaModule]],
 );
 
-/** With this inferred type, the public declarations hold the names and none of the module types. */
+/**
+ * Inferring the type this way keeps the module types out of the public declarations, which get only the
+ * names.
+ */
 const namesIn = <Name extends string>(list: Record<Name, RedisModule>) => Object.keys(list) as Name[];
 
 export const MODULE_NAMES = namesIn(OPTIONAL_MODULES);

@@ -9,10 +9,13 @@ import { decodeReplies, type ReplyBuilder, ReplyDecoder } from '../resp/reply-de
 import type { Protocol } from '../resp/reply-encoder.js';
 import { requestPieces } from '../resp/request-encoder.js';
 
-/** `refused`: there was no connection, or no login. `closed`: it ended after the command was sent. */
+/**
+ * A shard's reply, or why it is lost: `refused` if connecting or logging in did not finish, `closed` if the
+ * connection ended later.
+ */
 export type Answer = { readonly reply: Reply } | { readonly lost: 'refused' | 'closed' };
 
-/** For each address. A burst of queries opens more, and closes them afterwards. */
+/** The idle connections kept for each address. A burst of queries opens more, and closes them afterwards. */
 const MAX_IDLE_LINKS = 4;
 
 const REPLIES: ReplyBuilder<Reply> = {
@@ -33,14 +36,14 @@ export function decodeAnswer(bytes: ByteString): Answer {
 
 interface Link {
   readonly stream: ByteStream;
-  /** What is sent once the connection is open; null from then on. */
+  /** The command to send when the connection opens; null once it is open. */
   unsent: readonly ByteString[] | null;
   onAnswer: ((answer: Answer) => void) | null;
 }
 
 export class ShardLinks implements ModulePart {
   readonly #node: NodeContext;
-  /** By address and protocol. */
+  /** The idle connections, by address and protocol. */
   readonly #idle = new Map<string, Set<Link>>();
 
   constructor(node: NodeContext) {
@@ -87,7 +90,7 @@ export class ShardLinks implements ModulePart {
       onAnswer?.(answer);
     };
     const decoder = new ReplyDecoder((_frame, reply) => {
-      // If the login has failed, so does the command.
+      // Replies to AUTH and HELLO are skipped. If the login has failed, the command fails too.
       if (greetingReplies-- > 0 || link.onAnswer === null) return;
       if (idle.size < MAX_IDLE_LINKS && !(reply instanceof ErrorReply && reply.code === 'NOAUTH'))
         idle.add(link);
@@ -115,7 +118,10 @@ export class ShardLinks implements ModulePart {
     return link;
   }
 
-  /** Redis shares a secret over the bus. Here a node trusts the nodes of its process, and others need a password. */
+  /**
+   * The AUTH command, if any. Redis shares a secret over the cluster bus. Here a node trusts the nodes in its
+   * process, and others need a password.
+   */
   #login({ remoteIp }: ByteStream): ByteString[][] {
     if (remoteIp === undefined) return [['AUTH', INTERNAL_USER, '']];
     const { masteruser, masterauth, requirepass } = this.#node.config.values;

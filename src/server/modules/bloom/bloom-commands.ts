@@ -20,7 +20,7 @@ const ADD_REPLIES = {
 interface Settings {
   capacity: number;
   errorRate: number;
-  /** 0 also means NONSCALING. */
+  /** The growth factor of new layers; 0 means NONSCALING. */
   expansion: number;
   isFixed?: boolean;
 }

@@ -10,11 +10,11 @@ import { checkStored, isWithin, MAX_BYTES, readBytes, storedType } from './store
 
 export const MAX_EXPANSION = 32_768;
 const HASH_SEED = 0xc6a4a7935bd1e995n;
-/** Redis stores bits per item that were computed with exactly these digits. */
+/** ln(2)^2, with exactly the digits that reproduce the bits per item that Redis stores. */
 const LN2_SQUARED = 0.480453013918201;
-/** More than the smallest error rate needs. */
+/** A limit on the number of hash functions, above what the smallest error rate needs. */
 const MAX_HASHES = 1100;
-/** The options that Redis 8.8 stores. Filters with others may hash differently. */
+/** The option flags that Redis 8.8 stores. A filter with other flags may hash differently. */
 const OPTIONS = { scaling: 5, nonScaling: 13 } as const;
 
 const HEADER = new HeaderFormat({ count: 8, layers: 4, options: 4, expansion: 4 });
@@ -77,7 +77,7 @@ function storedFilter(header: ReturnType<typeof HEADER.unpack>): BloomFilter {
   return new BloomFilter(scales, expansion, count);
 }
 
-/** A filter whose bits are not loaded yet. @throws RdbFormatError */
+/** Creates a filter from a SCANDUMP header. Its bits are loaded later. @throws RdbFormatError */
 export function bloomFromHeader(text: ByteString): BloomFilter {
   const header = HEADER.unpack(text.slice(0, HEADER.length));
   const filter = storedFilter(header);

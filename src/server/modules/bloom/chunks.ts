@@ -16,7 +16,7 @@ interface ChunkedFilter extends ModuleValue {
   header(): ByteString;
 }
 
-/** The little-endian fields of a header, without padding: the bytes of each unsigned integer, or `double`. */
+/** The fields of a little-endian header without padding. Each is an unsigned integer of this many bytes, or a `double`. */
 type Layout<Name extends string> = Readonly<Record<Name, 1 | 2 | 4 | 8 | 'double'>>;
 
 export class HeaderFormat<Name extends string> {
@@ -55,7 +55,7 @@ export class HeaderFormat<Name extends string> {
   }
 }
 
-/** From this offset in all layers to the end of the layer that holds it. */
+/** The bytes from `offset`, counted across all layers, to the end of the layer that contains it. */
 function restOfLayer({ layers }: ChunkedFilter, offset: number): Uint8Array | undefined {
   for (const { data } of layers) {
     if (offset >= 0 && offset < data.length) return data.subarray(offset);

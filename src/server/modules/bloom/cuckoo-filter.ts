@@ -60,7 +60,7 @@ function storedFilter(header: ReturnType<typeof HEADER.unpack>, nextLayer?: () =
   return filter;
 }
 
-/** A filter whose buckets are not loaded yet. @throws RdbFormatError */
+/** Creates a filter from a SCANDUMP header. Its buckets are loaded later. @throws RdbFormatError */
 export function cuckooFromHeader(header: ByteString): CuckooFilter {
   return storedFilter(HEADER.unpack(header));
 }

@@ -38,7 +38,7 @@ export class Call<Value extends ModuleValue> {
     return this.context.node.config.values as ConfigValues & BloomConfig;
   }
 
-  /** Null: no key. Undefined: a key of another type. */
+  /** The key's value; null if the key is missing, and undefined if it has another type. */
   peek(key = this.key): Value | null | undefined {
     const { db, command } = this.context;
     const value = command.isWrite ? db.lookupWrite(key) : db.lookupRead(key);
@@ -77,7 +77,7 @@ interface Family<Value extends ModuleValue> {
   readonly missing: string;
 }
 
-/** The flags, then further ACL categories. */
+/** For each kind of command: its command flags, then its extra ACL categories. */
 const ACCESS = {
   write: [['write', 'denyoom'], []],
   create: [['write', 'denyoom'], ['fast']],

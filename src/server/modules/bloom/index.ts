@@ -1,4 +1,4 @@
-/** The probabilistic types of Redis 8. */
+/** Collects the commands and types of Redis 8's probabilistic data structures. */
 import type { ModuleCode } from '../../commands/redis-module.js';
 import { BLOOM_ARGUMENTS } from './argument-docs.js';
 import { bloomCommands } from './bloom-commands.js';

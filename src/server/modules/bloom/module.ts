@@ -1,3 +1,4 @@
+/** Declares the module for Bloom and cuckoo filters, count-min sketches, Top-K and t-digests. */
 import type { RedisModule } from '../../commands/redis-module.js';
 import { BLOOM_DIRECTIVES } from './directives.js';
 import { loadBloom } from './index.js';

@@ -75,7 +75,7 @@ function merge(call: Call<TDigest>): Reply {
   return call.changed(OK);
 }
 
-/** Parses all arguments before it answers any. */
+/** Builds a command that parses all its arguments first, and then returns an estimate for each. */
 function estimates(parse: (text: ByteString) => number, estimate: (digest: TDigest, value: number) => Reply) {
   return (call: Call<TDigest>): Reply => {
     const digest = call.get();
@@ -91,9 +91,9 @@ function ranks(isReverse: boolean) {
       if (total === 0) return -2;
       if (value < digest.min) return isReverse ? total : -1;
       if (value > digest.max) return isReverse ? -1 : total;
-      // By way of the CDF, whose rounding can decide a tie.
+      // Dividing and multiplying by the total reproduces the rounding of the CDF, which can decide a tie.
       const below = (digest.weightBelow(value) / total) * total;
-      // With a single observation, Redis converts NaN to an integer.
+      // With a single observation, Redis casts NaN to an integer, which gives -2^63.
       if (Number.isNaN(below)) return -(2n ** 63n);
       return isReverse ? total - Math.round(below) : Math.max(0, Math.ceil(below - 0.5));
     },

@@ -31,7 +31,10 @@ export function weightOf(centroids: readonly Centroid[]): number {
   return centroids.reduce((sum, [, weight]) => sum + weight, 0);
 }
 
-/** The value that has these distances from `from` and `to`. */
+/**
+ * Interpolates between `from` and `to`, at the point whose distances to them are in the ratio fromLeft :
+ * toRight.
+ */
 function between(from: number, to: number, fromLeft: number, toRight: number): number {
   const span = fromLeft + toRight;
   const sum = from * toRight + to * fromLeft;
@@ -71,7 +74,10 @@ export class TDigest extends ModuleValue {
     this.max = Math.max(this.max, value);
   }
 
-  /** As in Redis, a single observation stays unmerged, so estimates do not see it. */
+  /**
+   * Merges new observations into centroids. As in Redis, a single observation stays unmerged, so estimates do
+   * not see it.
+   */
   compress(): this {
     if (this.unmerged.length === 0) return this;
     const total = this.observations;
@@ -108,7 +114,7 @@ export class TDigest extends ModuleValue {
       const [[left, leftWeight], [right, rightWeight]] = [this.merged[at - 1]!, this.merged[at]!];
       const span = (leftWeight + rightWeight) / 2;
       if (passed + span > index) {
-        // A single observation is a step, not a slope.
+        // A centroid of weight 1 is an exact value, so there is no interpolation within its weight.
         const fromLeft = index - passed - (leftWeight === 1 ? 0.5 : 0);
         const toRight = passed + span - index - (rightWeight === 1 ? 0.5 : 0);
         if (fromLeft < 0) return left;

@@ -41,7 +41,10 @@ export class TopKHeap {
     return expelled;
   }
 
-  /** An entry passes an equal one only in its first step down, as the recorded replies of Redis show. Decay can also make it rise. */
+  /**
+   * Moves an entry to its place in the heap. As recorded replies of Redis show, it passes an equal entry only in its first
+   * step down. Decay can also make it rise.
+   */
   #settle(place: number, entry: HeapEntry): void {
     const countAt = (at: number): number => this.#entries[at]?.[1] ?? Number.POSITIVE_INFINITY;
     const moveTo = (other: number): void => {

@@ -13,8 +13,8 @@ const BAD_INCREMENT = `TopK: increment must be an integer greater or equal to 0$
 
 const FINGERPRINT_SEED = 1919;
 /**
- * Redis dumps each heap entry as six 32-bit words: fingerprint, length of the item, a pointer (two words), count and padding.
- * The pointer means nothing once dumped, so that of the last item carries the state of our random decay.
+ * Redis dumps each heap entry as six 32-bit words: fingerprint, length of the item, a pointer (two words), count and
+ * padding. A dumped pointer is meaningless, so the last item's pointer stores the state of our random decay.
  */
 const ENTRY = { words: 6, fingerprint: 0, length: 1, pointer: 2, count: 4 } as const;
 
@@ -60,7 +60,7 @@ class TopK extends ModuleValue {
     return 64 + 24 * this.shape.k + this.#cells.byteLength;
   }
 
-  /** From 0 to 1, exclusive. */
+  /** A pseudo-random number that is at least 0 and below 1. */
   #draw(): number {
     this.#draws = (Math.imul(this.#draws, 1_664_525) + 1_013_904_223) >>> 0;
     return this.#draws / 2 ** 32;

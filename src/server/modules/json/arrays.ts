@@ -11,7 +11,7 @@ import { clone, isArray } from './tree.js';
 
 const ON_ARRAYS = { accepts: isArray, noMatch: NO_ARRAY };
 
-/** @param index null for the end. */
+/** @param index where to insert; null to append. */
 function insert(
   context: CommandContext,
   [, key, path]: Argv,
@@ -50,7 +50,7 @@ export function arrpop(context: CommandContext, [, key, ...rest]: Argv): Reply {
   const format = hasFormat ? parseReplyFormat(context, rest[1]!, 'string') : 'strings';
   const [path = '.', indexText = ''] = rest.slice(hasFormat ? 2 : 0);
   if (format !== 'strings' && isLegacy(path)) fail('Legacy paths are supported only with FORMAT STRINGS');
-  // Redis takes an index that is not an integer as the default.
+  // If the index is not an integer, Redis uses the default of -1.
   const index = /^[+-]?\d+$/.test(indexText) ? Number(indexText) : -1;
   const popped = updateMatches(context, key!, path, {
     ...ON_ARRAYS,

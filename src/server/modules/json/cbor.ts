@@ -40,7 +40,7 @@ function integers(tag: number, size: number, isSigned: boolean): Element {
 const exactIn = (format: FloatFormat) => (value: Json) =>
   typeof value === 'number' && roundTo(format, value) === value;
 
-/** Narrowest first, as in the next list. */
+/** The float types. Here and in INTEGERS, the narrowest comes first. */
 const FLOATS: readonly Element[] = [
   {
     tag: 84,
@@ -77,11 +77,11 @@ const INTEGERS: readonly Element[] = [
   integers(79, 8, true),
   integers(71, 8, false),
 ];
-/** The head of a single float is this plus its position in FLOATS. */
+/** The initial byte of a float outside a typed array is this value plus its index in FLOATS. */
 const FIRST_FLOAT = 0xf9;
 /**
- * RFC 8746 has no tag for BF16. Such an array is written as FP32, with this head, which gives the tag two bytes instead of one.
- * Every decoder reads the same values, and ours also recovers the format.
+ * RFC 8746 has no tag for BF16. Such an array is written as FP32, but with this initial byte, which spends two bytes on the
+ * tag instead of one. Every decoder reads the same values, and ours also recovers the format.
  */
 const BF16_HEAD = (MAJOR.tag << 5) | 25;
 
@@ -102,7 +102,7 @@ function elementOf({ packing, items }: JsonArray): Element | undefined {
 export function encodeCbor(root: Json): Uint8Array {
   let bytes = Buffer.alloc(256);
   let length = 0;
-  /** Call it before reading `bytes`, which it may replace. */
+  /** Reserves `size` bytes and returns their offset. It may replace `bytes`, so call it before reading that variable. */
   const reserve = (size: number): number => {
     if (length + size > bytes.length) bytes = Buffer.concat([bytes], 2 * (length + size));
     length += size;

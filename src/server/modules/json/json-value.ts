@@ -16,7 +16,7 @@ export const jsonType: ModuleType = {
   read(fields, version) {
     if (version === 4) return new JsonValue(decodeCbor(fields.bytes()));
     if (version !== 3) throw new RdbFormatError(`Can't load JSON of encoding version ${version}`);
-    // Earlier releases of the module store the JSON text.
+    // Encoding version 3, from earlier releases of the module, stores the JSON text.
     try {
       return new JsonValue(parseJson(fields.string()));
     } catch (error) {
@@ -46,12 +46,17 @@ export class JsonValue extends ModuleValue {
     fields.bytes(encodeCbor(this.root));
   }
 
-  /** What is at the place of a match now. The change to an earlier match may have replaced or removed it. */
+  /**
+   * The current value at the location of a match, which a change to an earlier match may have replaced or
+   * removed.
+   */
   current({ parent, key }: Match): Json | undefined {
     return parent === null ? this.root : childOf(this.current(parent), key);
   }
 
-  /** Also adds a member. Does nothing if the parent is gone. */
+  /**
+   * Sets the value at a match, or adds it as a new member. @returns false if the parent or array index is gone.
+   */
   put({ parent, key }: Match, value: Json): boolean {
     const container = parent === null ? undefined : this.current(parent);
     if (parent === null) this.root = value;
@@ -63,8 +68,8 @@ export class JsonValue extends ModuleValue {
   }
 
   /**
-   * Refuses, before any change, to put these values at each place (or `levels` below it) if that exceeds a limit.
-   * @param pendingBytes what the same command adds elsewhere.
+   * Throws if putting `values` at each of `places` (or `levels` below it) would exceed the size or depth limit.
+   * @param pendingBytes the bytes that the same command adds elsewhere.
    * @returns the most that the document can grow by.
    */
   checkRoom(places: readonly Match[], values: readonly Json[], levels = 0, pendingBytes = 0): number {

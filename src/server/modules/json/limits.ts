@@ -1,13 +1,13 @@
 /** The limits that keep one command from exhausting the stack or the heap. docs/differences.md states them. */
 
-/** Levels of arrays and objects in a document, and of filters and parentheses in a path. */
+/** The nesting limit for arrays and objects in a document, and for filters and parentheses in a path. */
 export const MAX_DEPTH = 128;
-/** Of one JSON text. */
+/** The maximum length of one JSON text. */
 export const MAX_TEXT_BYTES = 64 * 2 ** 20;
-/** Estimated memory of a document, and of all values in one reply. */
+/** The limit on the estimated memory of a document, and of all values in one reply. */
 export const MAX_DOCUMENT_BYTES = 256 * 2 ** 20;
 export const MAX_PATH_BYTES = 2 ** 20;
-/** Values that one path may visit. */
+/** The maximum number of values that evaluating one path may visit. */
 export const MAX_PATH_VISITS = 10_000_000;
 
 export const TOO_DEEP = 'ERR recursion limit exceeded';

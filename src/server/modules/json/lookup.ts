@@ -64,7 +64,7 @@ export function failArity(context: CommandContext): never {
   return fail(wrongArity(context.command.fullName).text);
 }
 
-/** Makes the command replicate, and tells watchers and subscribers. */
+/** Marks the key as modified, for replication and WATCH, and sends the keyspace notification. */
 export function reportChange(context: CommandContext, key: ByteString, event: string): void {
   context.db.signalModified(key);
   context.notify('d', event, key);
@@ -73,9 +73,9 @@ export function reportChange(context: CommandContext, key: ByteString, event: st
 interface Update<Value extends Json, Result> {
   readonly event: string;
   readonly accepts: (value: Json | undefined) => value is Value;
-  /** The error for a legacy path without an accepted match; null for none. */
+  /** The error if a legacy path has no match of the accepted type; null if that is not an error. */
   readonly noMatch: string | null;
-  /** Matches that need no change. */
+  /** Returns true for a match that needs no change. */
   readonly skips?: (value: Json) => boolean;
   /** For changes that move elements: inner matches and higher indexes go first. */
   readonly movesElements?: boolean;
@@ -115,7 +115,7 @@ export function updateMatches<Value extends Json, Result>(
   }
 }
 
-/** A legacy path is answered with the result of its last match. */
+/** The result of the last match for a legacy path, or all results for JSONPath. */
 export function byPathSyntax<Result>(path: ByteString, results: Result[]): Result | Result[] {
   return isLegacy(path) ? results.at(-1)! : results;
 }

@@ -1,3 +1,4 @@
+/** Declares the JSON module: its name, version, commands and type. */
 import type { RedisModule } from '../../commands/redis-module.js';
 import { loadJson } from './index.js';
 import { JSON_TYPE } from './type-name.js';

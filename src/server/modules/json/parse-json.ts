@@ -14,7 +14,7 @@ import { isNumber, type Json, JsonArray, JsonObject, MAX_UNSIGNED, MIN_INTEGER, 
 interface ParseOptions {
   /** Some commands put `ERR ` before a syntax error. */
   readonly errorPrefix?: string;
-  /** Arrays of floats are rounded to it. */
+  /** The format to which arrays of numbers are rounded (the FPHA option). */
   readonly floatFormat?: FloatFormat | null;
 }
 
@@ -141,7 +141,7 @@ class JsonParser {
     return object;
   }
 
-  /** Passes the comma before an element, or the closing bracket. */
+  /** Consumes the comma before an element, or the closing bracket. @returns whether an element follows. */
   #hasMore(close: string, container: string, isFirst: boolean): boolean {
     const next = this.#peekIn(container);
     if (next === close) {

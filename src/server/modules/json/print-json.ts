@@ -13,7 +13,7 @@ export interface Layout {
 
 export const COMPACT: Layout = { indent: '', newline: '', space: '' };
 
-/** A value, or a list or map of values that stay in their document. */
+/** A JSON value, or a temporary list or map of values that still belong to their document. */
 export type Printable = Json | Printable[] | Map<ByteString, Printable>;
 
 /** The shortest digits that read back as the same float, always with a point or an exponent. */
@@ -51,7 +51,8 @@ export function printJson(root: Printable, { indent, newline, space }: Layout = 
     if (indent !== '') for (let level = 0; level < depth; level++) add(indent);
   };
   const addString = (value: ByteString): void => {
-    // Escapes make it up to six times as long, which could exceed the longest JavaScript string.
+    // Long strings are escaped in pieces, because the result can be six times as long and exceed JavaScript's
+    // limit.
     const piece = 2 ** 24;
     if (value.length <= piece) add(JSON.stringify(value));
     else {

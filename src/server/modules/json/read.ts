@@ -25,7 +25,7 @@ import { equals, isArray, isObject, isString, type Json, MAX_INTEGER, sizeOf } f
 const matchedValues = (document: JsonValue, path: ByteString): Json[] =>
   matchesIn(document, path).map((match) => match.value);
 
-/** For the commands that answer null to a path they cannot use. */
+/** Turns a JsonError into null, for commands that reply with null to an unusable path. */
 function orNull<Result>(attempt: () => Result): Result | null {
   try {
     return attempt();
@@ -81,7 +81,7 @@ export function mget(context: CommandContext, argv: Argv): Reply {
   let length = 0;
   return lists.map((values) => {
     const text = values && printJson(isLegacy(path) ? firstOf(values) : values);
-    // Escapes can make the text longer than the values.
+    // The size is checked again, because escapes can make the text longer than the values.
     length += text?.length ?? 0;
     return length > MAX_DOCUMENT_BYTES ? fail(REPLY_TOO_LARGE) : text;
   });
@@ -112,7 +112,7 @@ export function resp(context: CommandContext, [, key, path = '.']: Argv): Reply 
 }
 
 interface Measure {
-  /** Null for a value of another type. */
+  /** Computes the reply for one value; null if the value has another type. */
   readonly of: (value: Json) => Reply;
   /** The error for a missing key with JSONPath. */
   readonly noKey: string;

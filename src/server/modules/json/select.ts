@@ -7,7 +7,7 @@ import { MAX_PATH_VISITS, TOO_MANY_VISITS } from './limits.js';
 import type { Filter, Operator, Step, Term } from './parse-path.js';
 import { Container, equals, isArray, isNumber, isObject, isString, type Json } from './tree.js';
 
-/** A value and the way to it. The root has no parent. */
+/** A matched value and its location. The root has no parent. */
 export interface Match {
   readonly value: Json;
   readonly parent: Match | null;
@@ -46,7 +46,7 @@ class Selection {
   from(value: Json, steps: readonly Step[]): Match[] {
     let matches: Match[] = [{ value, parent: null, key: 0 }];
     for (const step of steps) {
-      // Checked in advance where that is cheap, so that a refusal does not first build millions of matches.
+      // Check the visit limit in advance where that is cheap, to avoid building millions of matches first.
       if (matches.length > 1 && this.#visits + leastVisits(step, matches) > MAX_PATH_VISITS)
         fail(TOO_MANY_VISITS);
       const found: Match[] = [];
@@ -98,7 +98,7 @@ class Selection {
     const lefts = this.#valuesOf(filter.left, current);
     const rights = this.#valuesOf(filter.right, current);
     if (lefts.length === 0 || rights.length === 0) return operator === '!=';
-    // One pair of values is enough.
+    // The comparison is true if any pair of values satisfies it.
     const hasManyPairs = lefts.length * rights.length > 1;
     return lefts.some((left) =>
       rights.some((right) => {
@@ -143,7 +143,7 @@ function compare(left: Json, operator: Exclude<Operator, '=~'>, right: Json): bo
   return order === 0 ? operator.endsWith('=') : operator.startsWith(order < 0 ? '<' : '>');
 }
 
-/** Null for values that have no order between them. */
+/** Compares two values; null if they cannot be ordered. */
 function orderOf(left: Json, right: Json): number | null {
   if (left === null || right === null) return left === right ? 0 : null;
   if (left instanceof Container || right instanceof Container) return null;
@@ -154,7 +154,7 @@ function orderOf(left: Json, right: Json): number | null {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** Without the matches that are inside of another match. */
+/** Drops the matches that are inside another match. */
 export function outermost<Found extends Match>(matches: readonly Found[]): Found[] {
   const containers = new Set<Json>(
     matches.map((match) => match.value).filter((value) => value instanceof Container),
@@ -167,7 +167,10 @@ export function outermost<Found extends Match>(matches: readonly Found[]): Found
 const keysTo = ({ parent, key }: Match): (ByteString | number)[] =>
   parent === null ? [] : [...keysTo(parent), key];
 
-/** In an order in which moving the elements of one match does not move a later match. */
+/**
+ * Sorts matches so that moving the elements of one does not move a later one: inner matches and higher indexes
+ * first.
+ */
 export function innerFirst(matches: readonly Match[]): Match[] {
   const routes = matches.map((match) => ({ match, keys: keysTo(match) }));
   routes.sort(({ keys: one }, { keys: other }) => {
@@ -178,7 +181,10 @@ export function innerFirst(matches: readonly Match[]): Match[] {
   return routes.map((route) => route.match);
 }
 
-/** Whether it is an element of an array of only integers or only floats, which Redis cannot clear or merge into. */
+/**
+ * Whether the match is an element of an array of only integers or only floats, which Redis cannot clear or merge
+ * into.
+ */
 export function isPacked({ parent }: Match): boolean {
   return isArray(parent?.value) && parent.value.packing !== 'mixed';
 }

@@ -19,7 +19,7 @@ const isStatic = (step: Step): boolean =>
   (step.kind === 'names' && step.names.length === 1) ||
   (step.kind === 'indexes' && step.indexes.length === 1);
 
-/** The matches of a path, or else the place of the member that it would add. */
+/** The locations to write: the path's matches or, if there are none, the member that it would add. */
 function placesFor({ root }: JsonValue, path: ByteString, condition: Condition): Place[] {
   const steps = parsePath(utf8(path));
   const matches = select(root, steps);
@@ -104,14 +104,14 @@ export function mset(context: CommandContext, argv: Argv): Reply {
     if (isRoot(path)) store(context, key, path, value, null);
     else {
       const document = documentForWrite(context, key)!;
-      // An earlier change of this command may have removed a place, or added the same member.
+      // An earlier triplet of this JSON.MSET may have removed a match, or added the same member.
       const targets = outermost(places);
       const remaining = targets.filter(
         (place) => (document.current(place) === undefined) === (place.isNew ?? false),
       );
       const count = remaining.filter((place) => document.put(place, clone(value))).length;
       if (count === 0) continue;
-      // Redis sends no notification unless it has set them all.
+      // Redis sends no keyspace notification unless every match was set.
       if (count < targets.length) {
         context.db.signalModified(key);
         continue;
@@ -122,7 +122,7 @@ export function mset(context: CommandContext, argv: Argv): Reply {
   return OK;
 }
 
-/** RFC 7396. Changes an object in place. */
+/** Applies a JSON merge patch (RFC 7396). An object is changed in place. */
 function merged(target: Json | undefined, patch: Json): Json {
   if (!isObject(patch)) return clone(patch);
   const object = isObject(target) ? target : new JsonObject();

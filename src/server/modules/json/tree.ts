@@ -1,6 +1,6 @@
 /**
  * JSON values in memory. Integers are bigints, floats are numbers, strings are UTF-8 bytes.
- * A container knows its size and its parent, so a change updates the sizes in as many steps as it is deep.
+ * A container knows its size and its parent, so a change updates only the sizes of its ancestors.
  */
 import type { ByteString } from '../../resp/byte-string.js';
 import { type FloatFormat, widened } from './floats.js';
@@ -97,7 +97,7 @@ export class JsonArray extends Container {
   }
 }
 
-/** Small objects are searched in order, which saves a map for each. */
+/** An object gets a lookup map from this many members on. Smaller ones are searched linearly. */
 const INDEXED_FROM = 9;
 
 export class JsonObject extends Container {

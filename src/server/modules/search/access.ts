@@ -1,11 +1,11 @@
-/** An index is no key, but a user needs access to every key that it can hold. */
+/** The ACL check for an index: the user needs read access to every key that it can hold. */
 import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { globMatches } from '../../structures/glob.js';
 import { fail } from './errors.js';
 import { Indexes } from './indexing/indexes.js';
 
-/** Passes if there is no such index. */
+/** Throws unless the user may read the index's prefixes. A missing index passes. */
 export function checkAccess({ node, session: { user } }: CommandContext, name: ByteString): void {
   if (user === null || user.isUnrestricted) return;
   const mayRead = (prefix: ByteString): boolean =>

@@ -11,7 +11,7 @@ export function badValue(option: string, problem: string): never {
   return badArguments(`Bad arguments for ${option}: ${problem}`);
 }
 
-/** Most options read an empty argument as 0. */
+/** Parses an integer; null if invalid. An empty argument is 0, as most options treat it. */
 export function integerIn(text: ByteString | undefined): number | null {
   if (text === undefined) return null;
   const value = text === '' ? 0 : parseDouble(text);
@@ -40,7 +40,7 @@ export class Arguments {
     return this.remaining > 0 ? this.#argv[this.position++] : undefined;
   }
 
-  /** The arguments that were taken from an earlier position on. */
+  /** The arguments consumed since `position`. */
   takenSince(position: number): ByteString[] {
     return this.#argv.slice(position, this.position);
   }
@@ -56,7 +56,7 @@ export class Arguments {
     return this.next() ?? badValue(option, NO_ARGUMENT);
   }
 
-  /** For the options that do not read an empty argument as 0. */
+  /** Rejects an empty next argument, for options that do not treat it as 0. */
   notEmpty(option: string): this {
     return this.#argv[this.position] === '' ? badValue(option, WRONG_TYPE) : this;
   }
@@ -70,7 +70,7 @@ export class Arguments {
     return parseDouble(this.text(option)) ?? badValue(option, WRONG_TYPE);
   }
 
-  /** A count, and that many arguments. */
+  /** Reads a count, then that many arguments. */
   list(option: string): ByteString[] {
     const count = this.integer(option);
     if (count > this.remaining) badValue(option, NO_ARGUMENT);

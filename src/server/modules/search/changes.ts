@@ -16,18 +16,21 @@ import { SearchIndex } from './indexing/search-index.js';
 type Argv = readonly ByteString[];
 
 export interface Change {
-  /** What replicas get. It does nothing where `isDone`. */
+  /** The command that replicas receive. It does nothing if `isDone` is true. */
   readonly replicatedAs: string;
   isDone(indexes: Indexes, argv: Argv): boolean;
   run(context: CommandContext, argv: Argv): void;
 }
 
-/** Redis checks the rest of the arity in the command that each shard runs. */
+/** Redis finishes the arity check in the internal `_FT.` command, so the error names that one. */
 function checkCount(name: string, isRight: boolean): void {
   if (!isRight) fail(wrongArity(`_FT.${name}`).text);
 }
 
-/** @param isStored it may come from a file of release 0.3.0, whose fields and FILTER had more forms than a client may use. */
+/**
+ * @param isStored the definition may come from a file of redis-test-cluster 0.3.0, which accepted more forms of fields and
+ * FILTER than clients may use now.
+ */
 function schemaFor({ commands }: NodeContext, argv: Argv, isStored = true): Schema {
   const schema = parseSchema(argv.slice(2));
   if (!isStored) checkNewFields([...schema.fields.values()]);
@@ -70,7 +73,7 @@ function aliasTarget({ node, session }: CommandContext, name: string, argv: Argv
   const indexes = Indexes.of(node);
   const index = indexes.byName.get(argv[2]!) ?? noSuchIndex(argv[2]!);
   checkCount(name, argv.length === 3);
-  // An AOF of release 0.3.0 can have such an alias.
+  // An AOF of redis-test-cluster 0.3.0 can have an alias with the name of an index.
   if (indexes.byName.has(argv[1]!) && !isObeyed(session))
     fail('SEARCH_INDEX_EXISTS Alias is the name of an existing index');
   return index;
@@ -152,7 +155,7 @@ function restore(node: NodeContext, definition: Definition): void {
   else messageOf(() => addFields(indexes.get(definition[1]!), definition));
 }
 
-/** Null if it succeeds. */
+/** The message of the SearchError that `attempt` throws; null if it succeeds. */
 function messageOf(attempt: () => unknown): string | null {
   try {
     attempt();
@@ -178,6 +181,6 @@ export const DEFINITIONS: ModuleDefinitions = {
       ? null
       : `${command} does not define an index`;
   },
-  // A node that has another index of that name keeps its own, and the fields of FT.ALTER that fit.
+  // If the node already has an index of the restored name, it keeps that index, and adds the FT.ALTER fields that fit.
   restore,
 };

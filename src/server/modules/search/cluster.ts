@@ -1,5 +1,5 @@
 /**
- * Runs a command on every shard. What happens while a master is dead is what was seen on a real cluster of Redis 8.8: its
+ * Runs a search command on every shard. While a master is dead, it behaves as a real Redis 8.8 cluster was seen to: the
  * list of shards stays out of date until the dead node returns or is forgotten.
  */
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';
@@ -13,15 +13,15 @@ import type { ShardedRead } from './replies.js';
 import { decodePartial, type Partial } from './values.js';
 
 const CANNOT_SEND = new ErrorReply('Could not send query to cluster');
-/** How long after a master's death a node's first query still goes out, and lacks that shard. */
+/** For this long after a master dies, a node's first query still succeeds, without that shard's results. */
 const UNNOTICED_MS = 500;
-/** How long a replica that was promoted in place of a dead master holds back its queries. */
+/** How long a replica that has replaced a dead master blocks search commands before it fails them. */
 const PROMOTED_HANG_MS = 30_000;
 
-/** For each dead master, when the link was lost that a query has failed on. */
+/** For each dead master, the time of the link loss that a query has already run into. */
 const noticed = new WeakMap<ClusterNode, number>();
 
-/** False for a standalone server, and for a cluster in which this node has all slots. */
+/** Whether the command must involve other shards. False for a standalone server, or if this shard has all slots. */
 export function hasShards({ node, session }: CommandContext): boolean {
   if (node.cluster === null || isObeyed(session)) return false;
   const { myself } = node.cluster.state;
@@ -130,10 +130,10 @@ export function readShards(
   });
 }
 
-/** @param ranges the first and last slots that the asking node takes to be this shard's. */
+/** Fails unless this master owns `ranges`: the first and last slots that the asking node expects it to have. */
 export function checkSlots({ cluster }: NodeContext, ranges: ByteString): void {
   const myself = cluster?.state.myself;
-  // After a planned failover the old master still has the data.
+  // Replicas and masters without slots pass, because after a planned failover the old master still has the data.
   if (myself === undefined || !myself.isMaster || myself.slots.count === 0) return;
   const bounds = ranges.split(' ').map(Number);
   const own = myself.slots.ranges;

@@ -1,4 +1,4 @@
-// A node knows these directives only if it has loaded the module.
+// The search module's directives. A node knows them only if it has loaded the module.
 // https://redis.io/docs/latest/develop/ai/search-and-query/administration/configuration/
 
 import type { Config } from '../../config/config.js';

@@ -11,11 +11,11 @@ export const MAX_QUERY_BYTES = 1024 * 1024;
 export const MAX_DEPTH = 256;
 export const MAX_EXPRESSION_TOKENS = 4096;
 export const MAX_STEPS = 1024;
-/** Of a string that an expression builds. */
+/** The maximum length of a string that an expression builds. */
 export const MAX_STRING_BYTES = 1024 * 1024;
-/** Of the tags that HIGHLIGHT adds to one field. */
+/** The maximum total length of the tags that HIGHLIGHT adds to one field. */
 export const MAX_HIGHLIGHTED_BYTES = 16 * 1024 * 1024;
-/** As in Redis. */
+/** Redis's own limits on the fields of a schema. */
 export const MAX_FIELDS = 1024;
 export const MAX_TEXT_FIELDS = 128;
 
@@ -24,7 +24,10 @@ const hasErrorCodes = since({ redis: '8.8' });
 const namesIndexLastInQueries = since({ redis: '8.6' });
 const isRedisStack = until({ redis: '8.0' });
 
-/** Libraries match the texts of older releases, such as 'Index already exists' and 'Unknown Index name'. */
+/**
+ * Gives an error the wording of the node's release, because libraries match old texts such as 'Index already
+ * exists' and 'Unknown Index name'.
+ */
 function worded(message: string, { version, fullName }: KnownCommand): string {
   if (hasErrorCodes(version)) return message;
   if (!message.startsWith(INDEX_NOT_FOUND)) return message.replace(/^SEARCH_[A-Z_]+ /, '');

@@ -7,12 +7,12 @@ import type { Field, Schema } from './indexing/schema.js';
 import { wordSpansOf } from './indexing/words.js';
 
 export class Highlight {
-  /** Empty for all fields. */
+  /** The fields to highlight; empty for all fields. */
   readonly names: ReadonlySet<ByteString>;
   readonly #schema: Schema;
   readonly #tags: readonly [open: ByteString, close: ByteString] = ['<b>', '</b>'];
 
-  /** After HIGHLIGHT. */
+  /** Parses the options after HIGHLIGHT. */
   constructor(args: Arguments, schema: Schema) {
     this.#schema = schema;
     this.names = new Set(args.accept('FIELDS') ? args.list('HIGHLIGHT') : []);
@@ -27,7 +27,10 @@ export class Highlight {
       if (!schema.fields.has(name)) fail(`SEARCH_PROP_NOT_FOUND Property \`${name}\` is not in schema`);
   }
 
-  /** Older releases reject a field of RETURN that is not in the schema, and no recording shows what this one does. */
+  /**
+   * Refuses RETURN fields that are not in the schema. Older releases reject them, and no reply of the current one was
+   * recorded.
+   */
   checkReturned(paths: Iterable<ByteString>): void {
     for (const path of paths)
       if (!this.#schema.fields.has(path))
@@ -35,8 +38,9 @@ export class Highlight {
   }
 
   /**
+   * Wraps the matched words of `text` in the tags.
    * @param name a field of the schema or of the hash.
-   * @param positions those of the words that the query has matched in the document.
+   * @param positions the positions of the words that the query matched in the document.
    */
   apply(document: Document, name: ByteString, text: ByteString, positions: ReadonlySet<number>): ByteString {
     const field = this.#fieldOf(name);

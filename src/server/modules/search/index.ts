@@ -44,7 +44,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'ft.tagvals': 'index field',
 };
 
-/** Where the command names an existing index; 0 if it does not. */
+/** The position of the argument that names an existing index; 0 if there is none. */
 function indexPositionOf(name: string): number {
   if (/ALIAS(ADD|UPDATE)|^(READ|DEL)$/.test(name)) return 2;
   return /ALTER|DROPINDEX|ALIASDEL|SEARCH|AGGREGATE|HYBRID|INFO|TAGVALS/.test(name) ? 1 : 0;
@@ -78,7 +78,7 @@ function internal(name: string, facts: Facts, run: CommandHandler): Command {
   return { ...declare(name, facts, 'Internal command between nodes.', run), isSystemCommand: true };
 }
 
-/** The command, its form for one shard, and its form for replicas. */
+/** Declares a write command, with its internal variants for one shard and for replicas. */
 function change(name: string, facts: Facts, summary: string): Command[] {
   const { replicatedAs, isDone, run } = CHANGES[name]!;
   const runHere: CommandHandler = (context, argv) => {
@@ -99,7 +99,9 @@ function change(name: string, facts: Facts, summary: string): Command[] {
   return replicatedAs === `_FT.${name}` ? commands.slice(0, 2) : commands;
 }
 
-/** The command, and its form for one shard, whose last argument is the slots. */
+/**
+ * Declares a read command, and its internal variant for one shard, whose last argument is the slot ranges.
+ */
 function read(
   name: string,
   facts: Facts,

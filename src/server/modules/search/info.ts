@@ -12,7 +12,9 @@ import { record, type ShardedRead, simple } from './replies.js';
 
 const COUNTS = ['documents', 'lastId', 'terms', 'records', 'indexing', 'uses'] as const;
 
-/** The failures are those of the index, and then those of each field. */
+/**
+ * One shard's counters and indexing failures. The failures are those of the index, then those of each field.
+ */
 type Part = readonly [counts: readonly number[], failures: readonly Failures[]];
 
 const FLAG_ORDER = 'CASESENSITIVE SORTABLE UNF NOSTEM NOINDEX WITHSUFFIXTRIE INDEXEMPTY INDEXMISSING'.split(

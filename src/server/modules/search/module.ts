@@ -1,3 +1,4 @@
+/** Declares the search module: its name, version, directives, commands and INFO sections. */
 import type { RedisModule } from '../../commands/redis-module.js';
 import { SEARCH_DIRECTIVES } from './directives.js';
 import { countIndexes, loadSearch } from './index.js';

@@ -21,7 +21,7 @@ export function fieldsReply(fields: Iterable<readonly [ByteString, Value]>): Map
   return new MapReply(flat);
 }
 
-/** For RESP3. @param isMerged the order of the keys in a cluster's FT.SEARCH. */
+/** Builds the RESP3 reply. @param isMerged uses the key order that FT.SEARCH has in a cluster. */
 export function resultsReply(
   total: number,
   results: Reply[],
@@ -36,11 +36,11 @@ export function resultsReply(
 
 /** A command that reads each shard, and merges their parts. A standalone server is one shard. */
 export interface ShardedRead<Part> {
-  /** @param isAlone no other part will be merged with it. */
+  /** @param isAlone true if this is the only shard. */
   readShard(isAlone: boolean): Part;
   merge(parts: readonly Part[], isAlone: boolean): Reply;
   /** Replies on a server without other shards, in place of `readShard` and `merge`. */
   readAlone?(): Reply;
-  /** The limit of the wait for the shards, and the reply after it. */
+  /** How long to wait for the shards, and the reply after a timeout. */
   readonly timeout?: { readonly ms: number; reply(): Reply };
 }

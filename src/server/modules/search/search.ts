@@ -29,9 +29,9 @@ export class Search implements ShardedRead<Part> {
   readonly #request: Request;
   #page: Page = { offset: 0, count: 10 };
   #sort: { readonly name: ByteString; readonly isDescending: boolean } | null = null;
-  /** What to load, by the name that it gets. Null for everything. */
+  /** The paths of RETURN, by their names in the reply; null to return all fields. */
   #returned: Map<ByteString, ByteString> | null = null;
-  /** Every hit has its fields in the order in which the reply first has them. */
+  /** Each field's position. All hits list their fields in the order of first appearance in the reply. */
   readonly #fieldOrder = new Map<ByteString, number>();
   readonly #flags = new Set<string>();
   readonly #filters: PendingFilter[] = [];
@@ -66,7 +66,7 @@ export class Search implements ShardedRead<Part> {
       const sortCell = this.#sortCellOf(found, match);
       return { match, sortCell, sortKey: sortCell?.[0] };
     });
-    // Which of its neighbours are among the nearest of all shards is not known here.
+    // With KNN a shard returns all its hits, because it cannot know which are the nearest overall.
     const needed = isAlone || this.#request.query.nearest === null ? offset + count : ranked.length;
     const first = firstSorted(ranked, needed, (one, other) => {
       const byId = one.match.document.id - other.match.document.id;
@@ -113,7 +113,10 @@ export class Search implements ShardedRead<Part> {
     );
   }
 
-  /** Loading a whole hash replaces the number by which it was sorted with the text of the field. */
+  /**
+   * The key for WITHSORTKEYS. If the whole hash is loaded, a NUMERIC field without SORTABLE gives its text,
+   * not its number.
+   */
   #shownSortKey(sortKey: Value | undefined, fields: Fields | null): Value | undefined {
     const { schema } = this.#request.index;
     const field = this.#sort === null ? undefined : schema.fields.get(this.#sort.name);
@@ -191,7 +194,7 @@ export class Search implements ShardedRead<Part> {
         if (!distances.has(name)) fields.set(name, value);
     }
     for (const [name, path] of returned ?? []) {
-      // With AS, Redis looks for the path in the document, which has no distance.
+      // A distance can be returned only under its own name. With AS, Redis looks for it in the document.
       const cell: Cell | undefined =
         name === path && distances.has(path)
           ? [distances.get(path)!]

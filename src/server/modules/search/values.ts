@@ -8,8 +8,8 @@ import { DoubleReply, OK, type Reply } from '../../resp/reply.js';
 export type Value = ByteString | number | null | readonly Value[];
 
 /**
- * A value, and what replies have instead: in dialect 3 the JSON array of all matches of its path, after `LOAD *` the text
- * of a hash's NUMERIC field, or `-nan`.
+ * A value, and optionally the text that replies show instead. That is `-nan`, the JSON array of all matches in dialect 3,
+ * or the original text of a hash's NUMERIC field after `LOAD *`.
  */
 export type Cell = readonly [value: Value, printed?: ByteString];
 
@@ -41,7 +41,7 @@ function order<Key>(one: Key, other: Key): number {
   return one < other ? -1 : one > other ? 1 : 0;
 }
 
-/** Null comes first. A number and a text compare as numbers if the text is one. */
+/** Compares two values; null sorts first. A number and a numeric string compare as numbers. */
 export function compareValues(one: Value, other: Value): number {
   if (one === null || other === null) return Number(other === null) - Number(one === null);
   if (typeof one === 'object') return compareValues(one[0] ?? null, other);
@@ -62,7 +62,7 @@ export function compareSortKeys(
   return isDescending ? compareValues(other, one) : compareValues(one, other);
 }
 
-/** Equal for equal values, for grouping. */
+/** A key for grouping, which is the same for equal values. */
 export function identityOf(value: Value): string {
   if (value === null || typeof value === 'number') return String(value);
   return typeof value === 'string' ? `${value.length}:${value}` : `[${value.map(identityOf)}]`;
@@ -88,7 +88,7 @@ export function firstSorted<Item>(
 /** The partial result of a shard. */
 export type Partial = Value | undefined | readonly Partial[];
 
-/** For RESP3, without losing digits or types. */
+/** Encodes a shard's partial result for RESP3, without losing digits or types. */
 export function encodePartial(part: Partial): Reply {
   if (part === undefined) return OK;
   if (typeof part === 'number') return new DoubleReply(part, String(part));

@@ -1,13 +1,19 @@
-/** Errors and arguments. As in Redis, an option is found by its first occurrence, and unknown words are ignored. */
+/**
+ * Argument parsing and errors for the TS commands. As in Redis, an option's first occurrence counts, and unknown
+ * words are ignored.
+ */
 import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { parseBigInteger } from '../../resp/integer.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 
 export const MAX_TIME = 2n ** 63n - 1n;
 
-/** Ends a command, or one sample of TS.MADD. It is no Error, since a stack would cost more than the command. */
+/**
+ * Thrown to fail a command, or one sample of TS.MADD. It is not an Error, because a stack trace would cost more
+ * than the command.
+ */
 class Refusal {
-  /** Null: a wrong number of arguments. */
+  /** The error text; null for a wrong number of arguments. */
   readonly text: ByteString | null;
 
   constructor(text: ByteString | null) {
@@ -36,12 +42,12 @@ export function replyOf(name: string, run: () => Reply): Reply {
   }
 }
 
-/** The longest keyword is shorter. */
+/** Only this many bytes of an argument are lowercased; every keyword is shorter. */
 const MAX_WORD_LENGTH = 32;
 
 export class Words {
   readonly texts: readonly ByteString[];
-  /** In lower case. */
+  /** The arguments in lower case, for finding keywords. */
   readonly words: readonly string[];
 
   constructor(texts: readonly ByteString[]) {
@@ -74,7 +80,7 @@ export function notNegative(text: ByteString | undefined, reason: string): bigin
   return value < 0n ? refuse(reason) : value;
 }
 
-/** Both ends are included. */
+/** A time range that includes both ends. */
 export interface Span {
   readonly from: bigint;
   readonly to: bigint;

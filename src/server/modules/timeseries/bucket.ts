@@ -28,13 +28,13 @@ export interface Grid {
   readonly alignment: bigint;
 }
 
-/** The start of the bucket that holds the time. That of the first bucket can be negative. */
+/** The start of the bucket that contains `time`. The first bucket's start can be negative. */
 export function bucketStart(time: bigint, { duration, alignment }: Grid): bigint {
   const offset = (time - alignment) % duration;
   return time - (offset < 0n ? offset + duration : offset);
 }
 
-/** The time under which a bucket is stored and shown. */
+/** The timestamp that is stored and shown for a bucket: its start, or 0 if that is negative. */
 export function shownStart(start: bigint): bigint {
   return later(start, 0n);
 }
@@ -47,19 +47,19 @@ export const isNumber = ({ value }: Sample): boolean => !Number.isNaN(value);
 
 export class Bucket {
   start: bigint;
-  /** Without NaN, like all other totals. */
+  /** The number of samples that are not NaN. Only `nanCount` includes NaN samples. */
   count = 0;
   nanCount = 0;
   sum = 0;
   sumOfSquares = 0;
   min = Number.POSITIVE_INFINITY;
   max = Number.NEGATIVE_INFINITY;
-  /** Below the straight lines between the samples. */
+  /** The area under the straight lines between the samples, for twa. */
   area = 0;
-  /** In the order of add(), which a reverse range turns round. */
+  /** The first and last samples added, ignoring NaN. A reverse range adds the newest first. */
   first = NO_SAMPLE;
   last = NO_SAMPLE;
-  /** For twa: the neighbours in time outside of the bucket. */
+  /** For twa (time-weighted average): the nearest samples before and after the bucket. */
   before = NO_SAMPLE;
   after = NO_SAMPLE;
 
@@ -102,7 +102,7 @@ export class Bucket {
     if (value > this.max) this.max = value;
   }
 
-  /** Whether the aggregator has had a sample that it takes. */
+  /** Whether the bucket has a sample that counts for this aggregator. */
   feeds(aggregator: Aggregator): boolean {
     if (aggregator === 'countnan') return this.nanCount > 0;
     return this.count > 0 || (aggregator === 'countall' && this.nanCount > 0);
@@ -126,7 +126,10 @@ export class Bucket {
     return aggregator.startsWith('std') ? Math.sqrt(variance) : variance;
   }
 
-  /** Between the two edges. Without a neighbour beyond an edge, the average ends at the bucket's outermost sample. */
+  /**
+   * The time-weighted average from `from` to `to`. If a side has no neighbouring sample, it ends at the bucket's
+   * outermost sample.
+   */
   timeWeightedAverage({ from, to }: Span): number {
     const { before, after } = this;
     if (this.count === 0) return (onLine(before, after, from).value + onLine(before, after, to).value) / 2;

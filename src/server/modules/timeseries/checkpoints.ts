@@ -1,4 +1,7 @@
-/** Computes a rule's bucket again from shortly before a changed sample. The totals are the same as from its start, to the last digit. */
+/**
+ * Recomputes a compaction rule's bucket from a checkpoint shortly before the changed sample. The totals equal those of a
+ * full recomputation, to the last digit.
+ */
 import type { Span } from './arguments.js';
 import { Bucket } from './bucket.js';
 import type { Sample } from './samples.js';
@@ -7,15 +10,18 @@ import type { Rule, Series } from './series.js';
 const SAMPLES_PER_CHECKPOINT = 64;
 
 interface Checkpoint {
-  /** Of the samples before `time`. */
+  /** The totals of the samples before `time`. */
   readonly totals: Bucket;
   readonly time: bigint;
 }
 
-/** Of the bucket that was computed last. Retention makes them useless when it drops the first sample. */
+/**
+ * For each rule, the checkpoints of its last computed bucket. They become invalid when retention drops that bucket's first
+ * sample.
+ */
 const byRule = new WeakMap<Rule, { readonly first: Sample | undefined; readonly list: Checkpoint[] }>();
 
-/** Call it when the samples from this time on may have changed. */
+/** Drops the checkpoints after `time`. Call it when samples from then on may have changed. */
 export function forgetFrom(rule: Rule, time: bigint): void {
   const list = byRule.get(rule)?.list ?? [];
   while (list.length > 0 && list.at(-1)!.time > time) list.pop();

@@ -1,4 +1,4 @@
-/** Keeps the destinations of a series' rules up to date. */
+/** Updates the destination series of compaction rules when their source changes. */
 import type { CommandContext } from '../../commands/context.js';
 import type { Span } from './arguments.js';
 import { Bucket, bucketStart, shownStart } from './bucket.js';
@@ -44,7 +44,10 @@ export function compactChanged(context: CommandContext, source: Keyed, time: big
   }
 }
 
-/** Call it after the samples were deleted. The buckets at both ends are computed again, and the newest one is open again. */
+/**
+ * Call it after samples were deleted. It recomputes the buckets at both ends of the range, and the open bucket if the
+ * range reaches it.
+ */
 export function compactDeleted(context: CommandContext, source: Keyed, { from, to }: Span): void {
   for (const rule of source.series.rules) forgetFrom(rule, from);
   for (const link of destinationsOf(context, source)) {

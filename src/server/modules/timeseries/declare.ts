@@ -15,10 +15,10 @@ interface Declaration {
   readonly arity: number;
   readonly flags: readonly CommandFlag[];
   readonly keySpecs: readonly KeySpec[];
-  /** It has the ACL category `fast`. */
+  /** Adds the command to the ACL category `fast`. */
   readonly isFast?: true;
   readonly isSystemCommand?: true;
-  /** @param args those after the name. */
+  /** @param args the arguments after the command name. */
   run(context: CommandContext, args: readonly ByteString[]): Reply;
 }
 
@@ -40,7 +40,7 @@ export function command({ isFast, run, ...facts }: Declaration): Command {
   };
 }
 
-/** Null: no key. Undefined: a key of another type. */
+/** The key's series; null if the key is missing, and undefined if it has another type. */
 export function peekSeries({ db, command }: CommandContext, key: ByteString): Series | null | undefined {
   const value = command.isWrite ? db.lookupWrite(key) : db.lookupRead(key);
   if (value === undefined) return null;

@@ -1,4 +1,4 @@
-/** The time series of Redis 8. */
+/** Collects the commands and the type of Redis 8's time series module. */
 import type { ModuleCode } from '../../commands/redis-module.js';
 import { TIME_SERIES_ARGUMENTS } from './argument-docs.js';
 import { labelCommands } from './label-commands.js';

@@ -4,7 +4,7 @@ import type { ModulePart } from '../../commands/modules-port.js';
 import { type Shard, shardOf, slotOwners } from '../ask-shards.js';
 
 export class KnownShards implements ModulePart {
-  /** Null: the node answers for itself. */
+  /** The known masters; null if the node answers queries from its own keys only. */
   list: readonly Shard[] | null = null;
   readonly #node: NodeContext;
 

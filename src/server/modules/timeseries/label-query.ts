@@ -14,7 +14,7 @@ export interface Grouping {
 
 interface Filter {
   readonly label: ByteString;
-  /** Null: any value. */
+  /** The values to match; null for any value. */
   readonly values: ReadonlySet<ByteString> | null;
   /** Whether the series must have the label with one of the values, or must not. */
   readonly isWanted: boolean;
@@ -22,7 +22,7 @@ interface Filter {
 
 export interface LabelQuery {
   readonly filters: readonly Filter[];
-  /** What is read of each series. */
+  /** What to read from each series: only its key, its newest sample, that sample with LATEST, or a range. */
   readonly reads: 'key' | 'newest' | 'latest' | RangeQuery;
   readonly shownLabels: 'all' | readonly ByteString[];
   readonly grouping: Grouping | null;
@@ -41,7 +41,7 @@ const ENDS_LABELS = [
   'count',
 ];
 
-/** @param name of the command, in lower case. */
+/** @param name the command's name, in lower case. */
 export function parseLabelQuery(name: string, texts: readonly ByteString[]): LabelQuery {
   if (name === 'ts.queryindex')
     return { filters: filtersOf(texts), reads: 'key', shownLabels: [], grouping: null };
@@ -90,7 +90,7 @@ function filterOf(text: ByteString): Filter | null {
   const at = text.indexOf(isNegated ? '!=' : '=');
   if (at < 0) return null;
   const [label, value] = [text.slice(0, at), text.slice(at + (isNegated ? 2 : 1))];
-  // Redis reads `=a` as `a=`.
+  // Redis reads the filter `=a` as `a=`.
   if (label === '' || value === '')
     return label === value ? null : { label: label || value, values: null, isWanted: isNegated };
   if (!value.startsWith('(')) return { label, values: new Set([value]), isWanted: !isNegated };

@@ -22,7 +22,8 @@ const byKey = (a: Found, b: Found): number => (a.key < b.key ? -1 : Number(a.key
 
 export function findOnNode(context: CommandContext, { filters, reads, grouping }: LabelQuery): Found[] {
   const budget = new EmptyBudget();
-  // The members of a group are read forwards, which matters to `first` and `last`.
+  // With GROUPBY, each series is read oldest first even in reverse, which affects the aggregators `first` and
+  // `last`.
   const inOrder = (range: RangeQuery): RangeQuery =>
     grouping !== null && range.isReversed
       ? { ...range, isReversed: false, count: Number.POSITIVE_INFINITY }
@@ -46,7 +47,7 @@ export function findOnNode(context: CommandContext, { filters, reads, grouping }
 
 export function labelReply(context: CommandContext, query: LabelQuery, all: readonly Found[]): Reply {
   const { reads, grouping } = query;
-  // Two shards can have a key while its slot moves.
+  // Removes duplicates, because two shards can have a key while its slot migrates.
   const found = [...new Map(all.map((one) => [one.key, one])).values()].sort(byKey);
   if (reads === 'key') return new SetReply(found.map(({ key }) => key));
   const entries =

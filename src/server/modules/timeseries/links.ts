@@ -1,4 +1,4 @@
-/** The other ends of a series' compaction rules. A rule whose other key is gone, or no longer names this one, does not count. */
+/** Finds the series at the other end of compaction rules. A rule counts only while both keys exist and name each other. */
 import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { type Rule, Series } from './series.js';

@@ -1,3 +1,4 @@
+/** Declares the time series module: its name, version, directives, commands and type. */
 import type { RedisModule } from '../../commands/redis-module.js';
 import { TIME_SERIES_DIRECTIVES } from './directives.js';
 import { loadTimeSeries } from './index.js';

@@ -4,7 +4,10 @@ import { type Bucket, isNumber, NO_SAMPLE } from './bucket.js';
 import type { Sample } from './samples.js';
 import type { Series } from './series.js';
 
-/** It remembers its last search, so that the buckets of a long run of NaN do not each walk the whole run. */
+/**
+ * Searches in one direction. It remembers its last result, so that a long run of NaN is not walked once per
+ * bucket.
+ */
 class Side {
   readonly #series: Series;
   readonly #isBefore: boolean;
@@ -16,7 +19,7 @@ class Side {
     this.#isBefore = isBefore;
   }
 
-  /** @param time the first that may be returned. */
+  /** The nearest sample that is not NaN, at `time` or beyond it in this direction. */
   nearest(time: bigint): Sample {
     const isBeyond = (a: bigint, b: bigint): boolean => (this.#isBefore ? a < b : a > b);
     const last = this.#searchedFrom;

@@ -17,7 +17,7 @@ import { AGGREGATORS, type Aggregator, type Grid } from './bucket.js';
 export interface Aggregation extends Grid {
   readonly aggregators: readonly Aggregator[];
   readonly fillsEmpty: boolean;
-  /** What BUCKETTIMESTAMP adds to the start. */
+  /** The offset that BUCKETTIMESTAMP adds to a bucket's start time. */
   readonly shift: bigint;
 }
 
@@ -26,20 +26,20 @@ export interface RangeQuery extends Span {
   readonly isLatest: boolean;
   readonly count: number;
   readonly aggregation: Aggregation | null;
-  /** In ascending order. */
+  /** The timestamps of FILTER_BY_TS, ascending; null without it. */
   readonly times: readonly bigint[] | null;
   readonly values: { readonly min: number; readonly max: number } | null;
 }
 
 const MAX_AGGREGATORS = 16;
-/** Redis ignores further ones. */
+/** Redis ignores FILTER_BY_TS timestamps beyond this number. */
 const MAX_FILTER_TIMES = 128;
-/** The halves of a bucket that each word of BUCKETTIMESTAMP adds. */
+/** For each BUCKETTIMESTAMP value, the offset from the bucket's start, in half buckets. */
 const POSITIONS = new Map(
   Object.entries({ '-': 0n, start: 0n, low: 0n, '~': 1n, mid: 1n, '+': 2n, end: 2n, high: 2n }),
 );
 
-/** @param args from the start of the range on. */
+/** @param args the arguments, beginning with fromTimestamp. */
 export function parseRange(args: Words, isReversed: boolean): RangeQuery {
   const span = spanOf(args.texts[0], args.texts[1]);
   const count = countIn(args);
@@ -56,7 +56,7 @@ export function parseRange(args: Words, isReversed: boolean): RangeQuery {
   };
 }
 
-/** The two arguments after AGGREGATION. */
+/** Parses the aggregators and the bucket duration after AGGREGATION. */
 export function parseBuckets([names, length]: readonly ByteString[]): Pick<
   Aggregation,
   'aggregators' | 'duration'
@@ -70,7 +70,7 @@ export function parseBuckets([names, length]: readonly ByteString[]): Pick<
 }
 
 function countIn({ words, texts }: Words): number {
-  // It is also the name of an aggregator.
+  // COUNT is also the name of an aggregator, so it is skipped after AGGREGATION or REDUCE.
   const at = words.findIndex(
     (word, index) => word === 'count' && !['aggregation', 'reduce'].includes(words[index - 1] ?? ''),
   );

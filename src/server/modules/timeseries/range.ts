@@ -6,7 +6,7 @@ import type { Aggregation, RangeQuery } from './range-query.js';
 import type { Sample } from './samples.js';
 import type { Series } from './series.js';
 
-/** With one value for each aggregator. */
+/** A row of a range reply: a sample's value, or one value for each aggregator. */
 export interface Row {
   readonly time: bigint;
   readonly values: readonly number[];
@@ -14,7 +14,7 @@ export interface Row {
 
 const MAX_EMPTY_BUCKETS = 1_000_000;
 
-/** Counts the values that EMPTY makes up for one command, since they are not bounded by the data. */
+/** Limits how many values EMPTY generates for one command, because the stored data does not bound them. */
 export class EmptyBudget {
   #left = MAX_EMPTY_BUCKETS;
 
@@ -29,7 +29,7 @@ export class EmptyBudget {
 
 export const rowOf = ({ time, value }: Sample): Row => ({ time, values: [value] });
 
-/** @param open the open bucket of a destination, with LATEST. */
+/** @param open with LATEST, the sample for a compaction destination's unfinished bucket. */
 export function readRange(
   series: Series,
   open: Sample | undefined,
@@ -45,7 +45,10 @@ export function readRange(
   return rows;
 }
 
-/** Redis finds no buckets in a reverse range with LATEST that passes the newest sample of a destination and misses its open bucket. */
+/**
+ * Redis returns no buckets for a reverse range with LATEST on a compaction destination, if the range ends after the newest
+ * sample but does not reach an open bucket.
+ */
 function losesReverseBuckets({ source }: Series, open: Sample | undefined, query: RangeQuery): boolean {
   const { isReversed, isLatest, aggregation, to, times, values } = query;
   if (!isReversed || !isLatest || aggregation === null || source === null) return false;
@@ -69,7 +72,7 @@ function* filtered(series: Series, open: Sample | undefined, query: RangeQuery):
   if (!isReversed) yield* extra;
 }
 
-/** Each bucket with the sample that has ended it. */
+/** Yields each bucket together with the first sample beyond it, if any. */
 function* bucketsOf(samples: Iterable<Sample>, grid: Grid): Generator<[Bucket, Sample | undefined], void> {
   let bucket: Bucket | null = null;
   let end = 0n;
@@ -99,7 +102,7 @@ function aggregate(
   let last = Number.NaN;
   let previous: Bucket | undefined;
 
-  /** Within the range, the neighbours are the samples that have passed the filters. */
+  /** Computes twa. Within the range, a bucket's neighbouring samples are those that passed the filters. */
   const timeWeighted = (bucket: Bucket, following?: Sample): number => {
     const [from, end] = [later(bucket.start, query.from), bucket.start + duration];
     neighbours.addTo(bucket, { from, to: earlier(end - 1n, query.to) });

@@ -15,7 +15,7 @@ import type { Series } from './series.js';
 
 const ALL_TIME = { from: 0n, to: MAX_TIME };
 
-/** None for an empty series. */
+/** The newest sample as one row, or no row for an empty series. */
 export function newestRows(context: CommandContext, target: Keyed, isLatest: boolean): Row[] {
   const sample = (isLatest ? openSampleOf(context, target) : undefined) ?? target.series.newest;
   return sample === undefined ? [] : [rowOf(sample)];
@@ -82,7 +82,7 @@ function runInfo(context: CommandContext, [key = '', option, ...rest]: readonly 
   });
 }
 
-/** As if every chunk held the same number of samples. */
+/** The chunks for TS.INFO DEBUG, as if every full chunk held the same number of samples. */
 function chunksReply({ samples, settings, chunkCount, samplesPerChunk }: Series): Reply {
   const all = [...samples.within(ALL_TIME)];
   return Array.from({ length: chunkCount }, (_, index) => {

@@ -26,7 +26,7 @@ export function labelsReply(
   return isResp3(context) ? new MapReply(labels.flat()) : labels.map((label) => [...label]);
 }
 
-/** The shortest digits, with an exponent below 1 and from about 1e16 on. */
+/** Prints the shortest digits. Magnitudes between 0 and 1, or from about 1e16 up, get an exponent. */
 function printed(value: number): string {
   if (Object.is(value, -0)) return '-0';
   const size = Math.abs(value);

@@ -1,4 +1,4 @@
-/** Samples in the order of their times. They are kept in blocks, so that no change or short read costs the size of the series. */
+/** Samples sorted by time. They are kept in blocks, so that changes and short reads stay cheap in a large series. */
 import type { Span } from './arguments.js';
 
 export interface Sample {
@@ -20,7 +20,7 @@ function firstIndex(length: number, isReached: (index: number) => boolean): numb
 }
 
 export class Samples {
-  /** None is empty. */
+  /** The samples, in blocks that are never empty. */
   readonly #blocks: Sample[][];
   #size: number;
 

@@ -15,7 +15,7 @@ import { type Sample, Samples } from './samples.js';
 export type Label = readonly [name: ByteString, value: ByteString];
 
 export interface Settings {
-  /** 0: for ever. */
+  /** The retention in milliseconds; 0 keeps samples forever. */
   readonly retention: bigint;
   readonly chunkSize: number;
   readonly isCompressed: boolean;
@@ -30,18 +30,20 @@ export interface Rule extends Grid {
   readonly aggregator: Aggregator;
   /** The bucket of the newest sample. */
   open: Bucket;
-  /** False until a sample is appended. As in Redis, that one joins the open bucket whatever its time. */
+  /** False until a sample is appended. As in Redis, the first one joins the open bucket whatever its timestamp. */
   hasBegun: boolean;
 }
 
-/** Redis frees whole chunks, so a longer retention brings recent expired samples back. This many are kept here. */
+/**
+ * Up to this many expired samples are kept. Redis frees only whole chunks, so a longer retention brings recent ones back.
+ */
 const MAX_EXPIRED_SAMPLES = 1024;
 const SAMPLE_BYTES = 16;
-/** An estimate for values that change with every sample. */
+/** The estimated size of a compressed sample, if the value changes with every sample. */
 const COMPRESSED_SAMPLE_BYTES = 4;
 const SERIES_BYTES = 328;
 
-/** The layout is not that of Redis, whose versions count from 0. */
+/** Our RDB layout differs from Redis's, so it has a version far from Redis's own, which count up from 0. */
 const OWN_ENCODING_VERSION = 1023;
 
 export const seriesType: ModuleType = {
@@ -57,15 +59,17 @@ export const seriesType: ModuleType = {
 };
 
 /**
- * A rule holds only while both of its keys exist and name each other. So deletion, expiry and eviction need no hook, and the
- * two keys can be loaded in any order. Read `rules` and `source` through links.ts.
+ * A time series. A compaction rule applies only while both of its keys exist and name each other. So deletion, expiry and
+ * eviction need no hook, and the two keys can be loaded in any order. Read `rules` and `source` through links.ts.
  */
 export class Series extends ModuleValue {
   readonly moduleType = seriesType;
   readonly samples: Samples;
   rules: Rule[] = [];
   source: ByteString | null = null;
-  /** What TS.GET and retention go by. Only in a destination can it differ from the last sample: see `backfill`. */
+  /**
+   * The sample that TS.GET and retention use. Only in a compaction destination can it differ from the last; see backfill().
+   */
   newest: Sample | undefined;
   #settings: Settings;
   #labelBytes = 0;
@@ -94,7 +98,7 @@ export class Series extends ModuleValue {
     return SERIES_BYTES + this.#labelBytes + this.chunkCount * this.#settings.chunkSize;
   }
 
-  /** Older samples have expired. */
+  /** The oldest timestamp within the retention period. */
   get retainedFrom(): bigint {
     const { retention } = this.#settings;
     return retention === 0n ? 0n : later((this.newest?.time ?? 0n) - retention, 0n);
@@ -125,7 +129,7 @@ export class Series extends ModuleValue {
       this.samples.delete({ from: 0n, to: retainedFrom - 1n });
   }
 
-  /** Stores a bucket that was computed again. Redis does not notice if that is later than the newest sample. */
+  /** Stores a recomputed bucket. As in Redis, one that is later than `newest` does not replace it. */
   backfill(sample: Sample): void {
     if (this.newest !== undefined && sample.time > this.newest.time) this.samples.set(sample);
     else this.store(sample);

@@ -13,7 +13,7 @@ import {
 } from './directives.js';
 import { type Label, Series, type Settings } from './series.js';
 
-/** Only those that are given. */
+/** Parses the settings. The result has only those that the arguments give. */
 export function settingsIn(args: Words): Partial<Settings> {
   const [labels, retention, chunkSize] = [
     args.after('labels'),
@@ -29,7 +29,7 @@ export function settingsIn(args: Words): Partial<Settings> {
     ...(labels && { labels: labelsOf(labels) }),
     ...(retention && { retention: notNegative(retention[0], "Couldn't parse RETENTION") }),
     ...(chunkSize && { chunkSize: chunkSizeOf(chunkSize[0]) }),
-    // The bare word is the older form.
+    // UNCOMPRESSED alone is the older form of ENCODING UNCOMPRESSED.
     ...(args.has('uncompressed') && { isCompressed: false }),
     ...(encoding && { isCompressed: isCompressed(encoding[0]) }),
     ...(policy && { duplicatePolicy: policyOf(policy[0]) }),
@@ -56,7 +56,7 @@ export function policyOf(text: ByteString | undefined): DuplicatePolicy {
   return oneOf(DUPLICATE_POLICIES, text) ?? refuse('Unknown DUPLICATE_POLICY');
 }
 
-/** A name without a value is dropped. */
+/** Parses label-value pairs. A final name without a value is dropped. */
 function labelsOf(texts: readonly ByteString[]): Label[] {
   return Array.from({ length: Math.floor(texts.length / 2) }, (_, index) => {
     const [name = '', value = ''] = texts.slice(2 * index, 2 * index + 2);

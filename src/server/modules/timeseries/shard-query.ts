@@ -7,7 +7,7 @@ import { askShards, type Shard } from '../ask-shards.js';
 import type { Found } from './label-results.js';
 
 export const SHARD_QUERY = 'timeseries.shardquery';
-/** The asking node treats this reply as silence. */
+/** The reply of a shard that has not run REFRESHCLUSTER. The asking node treats it as no reply. */
 export const NOT_REFRESHED = new ErrorReply('NOTREFRESHED this node has not got timeseries.REFRESHCLUSTER');
 
 const TIMEOUT_MS = 5000;
@@ -18,7 +18,7 @@ const CANNOT_BLOCK = new ErrorReply(
   'Can not run multi sharded command inside a multi exec, lua, or when blocking is not allowed',
 );
 
-/** A row is its time and its values as text, which keeps every bit. */
+/** A series as one shard sends it. Times and values are text, which loses no precision. */
 type Packed = [key: ByteString, labels: [ByteString, ByteString][], rows: string[][]];
 
 export function packed(found: readonly Found[]): Packed[] {

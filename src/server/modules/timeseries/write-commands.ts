@@ -51,7 +51,7 @@ function isIgnored(
   return time - newest.time <= ignoredTime && Math.abs(value - newest.value) <= ignoredValue;
 }
 
-/** @returns the time of the sample, or that of the newest one if IGNORE has dropped it. */
+/** @returns the sample's timestamp, or that of the newest sample if IGNORE dropped this one. */
 function addSample(
   context: CommandContext,
   target: Keyed,
@@ -98,7 +98,7 @@ function runAlter(context: CommandContext, [key = '', ...options]: readonly Byte
   return OK;
 }
 
-/** Redis publishes the event also for a sample that it refuses. */
+/** Redis sends the keyspace notification even if it rejects the sample. */
 function runAdd(context: CommandContext, args: readonly ByteString[]): Reply {
   const reply = replyOf('ts.add', () => addOrCreate(context, args));
   context.notify('d', 'ts.add', args[0]!);
@@ -141,7 +141,10 @@ function runMultiAdd(context: CommandContext, args: readonly ByteString[]): Repl
   return replies;
 }
 
-/** As in Redis, it is replicated as it is, so without TIMESTAMP a replica uses its own clock. */
+/**
+ * Declares TS.INCRBY or TS.DECRBY. As in Redis, they replicate verbatim, so without TIMESTAMP a replica uses
+ * its own clock.
+ */
 function increment(name: string, summary: string, sign: 1 | -1): Command {
   const run = (context: CommandContext, [key = '', amount = '', ...rest]: readonly ByteString[]): Reply => {
     const options = new Words(rest);

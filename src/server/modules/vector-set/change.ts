@@ -15,7 +15,7 @@ import { VectorSetValue } from './vector-set-value.js';
 
 interface AddArguments {
   readonly values: Float32Array;
-  /** REDUCE: to so many dimensions; null = as it is. */
+  /** The number of dimensions given with REDUCE; null without it. */
   readonly reducedTo: number | null;
   readonly name: ByteString;
   quantization: Quantization;
@@ -48,7 +48,7 @@ function runVadd(context: CommandContext, argv: readonly ByteString[]): Reply {
   }
   const isNew = set.set(given.name, set.vectorOf(given.values));
   if (given.attributes !== null) set.setAttributes(given.name, given.attributes);
-  // Like the server, which replicates nothing when the element was there.
+  // Like Redis, replicate nothing if the element already existed.
   if (isNew) context.db.signalModified(key);
   return isNew ? TRUE : FALSE;
 }
@@ -103,7 +103,7 @@ function parseAdd(argv: readonly ByteString[]): AddArguments | ErrorReply {
   return given;
 }
 
-/** What of the set cannot be changed any more; null: it all fits. */
+/** The error if VADD conflicts with the set's dimensions, quantization or M; otherwise null. */
 function mismatchOf({ shape }: VectorSetValue, given: AddArguments): ErrorReply | null {
   const { length } = given.values;
   if (given.reducedTo !== null) {

@@ -1,3 +1,4 @@
+/** Declares the vector set module, which is built into Redis 8. */
 import type { RedisModule } from '../../commands/redis-module.js';
 import { loadVectorSets } from './index.js';
 

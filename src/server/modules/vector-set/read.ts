@@ -1,4 +1,7 @@
-/** What there is to know about a vector set and its elements: VCARD, VDIM, VEMB, VGETATTR, VINFO, VISMEMBER, VLINKS, VRANDMEMBER, VRANGE. https://redis.io/docs/latest/commands/?group=vector_set */
+/**
+ * The commands that read a vector set: VCARD, VDIM, VEMB, VGETATTR, VINFO, VISMEMBER, VLINKS, VRANDMEMBER, VRANGE.
+ * https://redis.io/docs/latest/commands/?group=vector_set
+ */
 
 import type { Command } from '../../commands/command.js';
 import type { CommandContext } from '../../commands/context.js';
@@ -22,7 +25,7 @@ import { bytesOfVector, originalOf, type Quantization, type StoredVector } from 
 import { VECTOR_SET_COMMAND, vectorSetForRead } from './vector-set-lookup.js';
 import type { VectorSetValue } from './vector-set-value.js';
 
-/** @param missing the answer where there is no key. */
+/** @param missing the reply if the key does not exist. */
 function readSet(
   context: CommandContext,
   argv: readonly ByteString[],
@@ -46,7 +49,7 @@ function runVemb(context: CommandContext, argv: readonly ByteString[]): Reply {
   });
 }
 
-/** As the server holds it: bytes, the length that it had, and for int8 the greatest value. */
+/** The reply of VEMB RAW: the quantization, the stored bytes, the original L2 norm and, for int8, the range. */
 function rawReply({ values, range, length }: StoredVector, quantization: Quantization): Reply {
   const head = [
     new SimpleString(quantization),
@@ -74,7 +77,7 @@ function runVinfo(context: CommandContext, argv: readonly ByteString[]): Reply {
   });
 }
 
-/** The graph that a server would have is all on one level here, each element linked with those nearest to it. */
+/** Simulates Redis's graph as a single level, in which each element links to its nearest neighbours. */
 function runVlinks(context: CommandContext, argv: readonly ByteString[]): Reply {
   const withScores = argv.length === 4 && wordAt(argv, 3) === 'withscores';
   if (argv.length > 3 && !withScores) return wrongArity('VLINKS');
@@ -104,7 +107,7 @@ function runVrandmember(context: CommandContext, argv: readonly ByteString[]): R
   });
 }
 
-/** `-`, `+`, `[name` or `(name`; null when it is none. */
+/** Parses a VRANGE bound (`-`, `+`, `[name` or `(name`); null if it is invalid. */
 function parseEdge(text: ByteString): { readonly name: ByteString; readonly isIncluded: boolean } | null {
   if (text === '-' || text === '+') return { name: text, isIncluded: true };
   if (text.length < 2 || !/^[[(]/.test(text)) return null;

@@ -1,4 +1,4 @@
-/** VSIM: the elements that are most like a vector, by looking at every one. https://redis.io/docs/latest/commands/vsim/ */
+/** VSIM: finds the elements most similar to a vector, by exhaustive search. https://redis.io/docs/latest/commands/vsim/ */
 
 import type { Command } from '../../commands/command.js';
 import type { CommandContext } from '../../commands/context.js';
@@ -48,7 +48,7 @@ interface AskedVector {
   readonly end: number;
 }
 
-/** `ELE element`, or a vector. */
+/** Parses the query vector, given as `ELE element`, FP32 or VALUES. */
 function askedVector(set: VectorSetValue, argv: readonly ByteString[]): AskedVector | ErrorReply {
   const { dimensions, inputDimensions, quantization } = set.shape;
   if (wordAt(argv, 2) === 'ele') {
@@ -88,7 +88,7 @@ function parseOptions(argv: readonly ByteString[], start: number): SearchOptions
   return options;
 }
 
-/** @returns what is wrong with it, or null. */
+/** Applies an option that has a value. @returns the error, or null if it is valid. */
 function setOption(options: SearchOptions, option: string, value: ByteString): ErrorReply | null {
   const number = parseInteger(value);
   switch (option) {

@@ -13,7 +13,7 @@ export interface GivenVector {
 const FLOAT_BYTES = 4;
 const MAX_DIMENSIONS = 65_536;
 
-/** Null: there is none at argv[start], or it is broken. */
+/** Parses the vector at argv[start]; null if it is missing or invalid. */
 export function parseVector(argv: readonly ByteString[], start: number): GivenVector | null {
   const format = wordAt(argv, start);
   const first = argv[start + 1];

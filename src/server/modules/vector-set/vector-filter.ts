@@ -2,7 +2,7 @@
 
 export type FilterValue = number | string | null | readonly FilterValue[];
 
-/** @param attributes JSON, or not; null = none. */
+/** @param attributes the element's attributes, which may be invalid JSON; null if it has none. */
 export type VectorFilter = (attributes: string | null) => boolean;
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -58,7 +58,7 @@ export function compileFilter(text: string): VectorFilter {
   };
 }
 
-/** By the shunting yard of Dijkstra: no depth of brackets can exhaust the stack. */
+/** Uses Dijkstra's shunting-yard algorithm, so that deep nesting cannot overflow the call stack. */
 function inPostfixOrder(text: string, tokens: readonly Token[]): Token[] {
   const program: Token[] = [];
   const waiting: string[] = [];
@@ -98,7 +98,7 @@ function leavesOneValue(program: readonly Token[]): boolean {
   return values === 1;
 }
 
-/** An attribute that is not there decides: the element is left out (null), whatever else the expression says. */
+/** Evaluates the filter. A missing attribute makes the result null, which excludes the element. */
 function run(program: readonly Token[], fields: Fields): FilterValue {
   const stack: FilterValue[] = [];
   for (const token of program) {
@@ -117,7 +117,7 @@ function run(program: readonly Token[], fields: Fields): FilterValue {
   return stack[0] as FilterValue;
 }
 
-/** That of `not` is the highest. */
+/** `not` has the highest precedence. */
 function precedenceOf(operator: string): number {
   return OPERATORS[operator]?.precedence ?? Number.POSITIVE_INFINITY;
 }
@@ -157,9 +157,9 @@ function tokenOrRefusal(text: string, rest: string, previous: Token | undefined)
 
 const NUMBER = /^-?\d+(\.\d*)?([eE][+-]?\d+)?/;
 
-/** @returns the token at the beginning, and its length. */
+/** @returns the first token of `text`, and its length. */
 function nextToken(text: string, previous: Token | undefined): [Token, number] {
-  // A minus belongs to the number unless something comes before from which it can be taken.
+  // A minus after a value is a subtraction. Otherwise it is the sign of a number.
   const followsValue =
     previous !== undefined && (previous.kind !== 'operator' || /^[)\]]$/.test(previous.name));
   const number = text.startsWith('-') && followsValue ? null : NUMBER.exec(text);
@@ -200,7 +200,7 @@ function listToken(text: string): [Token, number] {
   return [{ kind: 'value', value: items }, text.length - rest.length + 1];
 }
 
-/** Undefined: an object, which no expression can look into. */
+/** Converts a JSON value; undefined for an object, which expressions cannot use. */
 function filterValueOf(value: unknown): FilterValue | undefined {
   return Array.isArray(value) ? value.map(scalarOf).filter((item) => item !== undefined) : scalarOf(value);
 }
@@ -210,7 +210,7 @@ function scalarOf(value: unknown): number | string | null | undefined {
   return typeof value === 'number' || typeof value === 'string' || value === null ? value : undefined;
 }
 
-/** What is no number counts as 0. */
+/** A value that is not numeric counts as 0. */
 function numberOf(value: FilterValue): number {
   if (typeof value === 'number') return value;
   return typeof value === 'string' ? Number.parseFloat(value) || 0 : 0;

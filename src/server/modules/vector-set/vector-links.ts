@@ -1,4 +1,7 @@
-/** A graph on which a server finds its way through a vector set: each element with those near to it, both ways. */
+/**
+ * Builds the graph that a real server needs to search a loaded vector set. It links nearby elements in both
+ * directions.
+ */
 
 import { distanceOf } from './vector.js';
 import type { VectorElement, VectorSet } from './vector-set.js';
@@ -11,7 +14,7 @@ const CANDIDATES = 300;
 export function linksBetween(set: VectorSet): Links {
   const { quantization, links: perElement } = set.shape;
   const graph: Links = new Map();
-  /** Elements that may have more links yet, in their order. */
+  /** The elements that still have room for links, in insertion order. */
   let open: VectorElement[] = [];
   for (const [, element] of set.entries()) {
     const nearest = open

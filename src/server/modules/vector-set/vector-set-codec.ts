@@ -1,6 +1,6 @@
 /**
- * Vector sets in RDB data: type 7, a value of the module that is built into Redis 8. The server saves its graph too; here
- * the graph is made for the file, so that a server finds its way, and passed over when one is read.
+ * Vector sets in RDB data: type 7, a value of the module that is built into Redis 8. Redis also saves its search graph. We
+ * build one when writing, so that a real server can search the set, and skip it when reading.
  */
 
 import type { ModuleReader, ModuleWriter } from '../../keyspace/values/module-value.js';
@@ -19,7 +19,10 @@ const QUANTIZATIONS: readonly Quantization[] = ['f32', 'int8', 'bin'];
 const HAS_PROJECTION = 1;
 const HAS_ATTRIBUTES = 2;
 const NODE_VERSION = 1 << 24;
-/** What is said of a node beside its links: id, level, their number, the most there may be, the weakest, and how the vector was scaled. */
+/**
+ * The number of fields that RDB stores for a graph node besides its links: id, level, link count, maximum links, weakest
+ * link, and the vector's scale.
+ */
 const FACTS_OF_NODE = 6;
 
 /** @param create makes the empty set. */
@@ -62,7 +65,7 @@ export function writeVectorSet(set: VectorSet, parts: ModuleWriter): void {
     parts.bytes(projectionMatrix(dimensions, inputDimensions));
   }
   const graph = linksBetween(set);
-  // The newest comes first.
+  // The newest element is written first.
   for (const [name, element] of [...set.entries()].reverse()) {
     parts.string(name);
     if (set.attributeCount > 0) parts.string(element.attributes ?? '');
@@ -94,7 +97,7 @@ function writeNode(
   parts.number64((BigInt(floatBits(vector.range)) << 32n) | BigInt(floatBits(vector.length)));
 }
 
-/** @returns its id, and what adds it to the set. */
+/** @returns the element's id, and a function that adds it to the set. */
 function readElement(
   parts: ModuleReader,
   set: VectorSet,

@@ -32,7 +32,7 @@ function asVectorSet(value: StoredValue | undefined): VectorSetValue | null | Er
   return value instanceof VectorSetValue ? value : WRONG_TYPE;
 }
 
-/** What all commands of vector sets have in common: they come as a module that is built in. */
+/** The properties shared by all vector set commands, which belong to a built-in module. */
 export const VECTOR_SET_COMMAND = {
   since: { redis: '8.0.0' },
   group: 'module',

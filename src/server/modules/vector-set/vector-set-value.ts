@@ -48,7 +48,7 @@ export class VectorSetValue extends ModuleValue {
     return SET_BYTES + this.#textLength + this.size * elementBytes;
   }
 
-  /** The greatest id that was ever given. */
+  /** The highest element id assigned so far. */
   get lastId(): number {
     return this.#lastId;
   }
@@ -57,7 +57,9 @@ export class VectorSetValue extends ModuleValue {
     return this.#elements.get(name);
   }
 
-  /** Reduces and quantizes an input vector. @param given of `shape.inputDimensions`, or of `shape.dimensions`. */
+  /**
+   * Reduces and quantizes an input vector, which has `shape.inputDimensions` values with REDUCE, else `shape.dimensions`.
+   */
   vectorOf(given: Float32Array): StoredVector {
     const { dimensions, quantization, inputDimensions } = this.shape;
     return storedVectorOf(inputDimensions === 0 ? given : projected(given, dimensions), quantization);
@@ -75,7 +77,7 @@ export class VectorSetValue extends ModuleValue {
     return true;
   }
 
-  /** The element has to be there. @param attributes '' = none. */
+  /** Sets the attributes of an existing element. An empty string removes them. */
   setAttributes(name: ByteString, attributes: ByteString): void {
     const element = this.#elements.get(name) as VectorElement;
     if (element.attributes !== null) this.#attributeCount--;

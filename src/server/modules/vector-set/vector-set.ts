@@ -5,7 +5,7 @@ import type { Quantization, StoredVector } from './vector.js';
 export interface VectorSetShape {
   readonly dimensions: number;
   readonly quantization: Quantization;
-  /** The M parameter of a real server's graph. It is reported, but not used here. */
+  /** The M parameter of a real server's graph. VSIM does not use it here. */
   readonly links: number;
   /** The dimensions of input vectors before REDUCE; 0 without it. */
   readonly inputDimensions: number;
@@ -15,7 +15,7 @@ export interface VectorElement {
   /** Counts up, so that the order of ids is that of insertion. */
   readonly id: number;
   vector: StoredVector;
-  /** JSON, mostly; null = none. */
+  /** The attributes, which should be JSON but are not validated; null if there are none. */
   attributes: ByteString | null;
 }
 

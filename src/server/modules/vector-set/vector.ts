@@ -1,6 +1,6 @@
 /**
- * Vectors as vector sets hold them: of length one, in floats of 32 bits, in bytes, or in bits, and how alike two of them
- * are. Each step is rounded to 32 bits, as the server does, so that scores are the same to the last digit for small vectors.
+ * Normalizes, quantizes (to 32-bit floats, bytes or bits) and compares the vectors of vector sets. Each step is rounded to
+ * 32 bits, as in Redis, so that scores are the same to the last digit for small vectors.
  * https://redis.io/docs/latest/develop/data-types/vector-sets/memory/
  */
 
@@ -9,9 +9,9 @@ export type Quantization = 'f32' | 'int8' | 'bin';
 export interface StoredVector {
   /** Whole numbers for int8 (-127 to 127) and bin (-1 or 1), fractions for f32. */
   readonly values: Float32Array;
-  /** Greatest absolute value before it became bytes; 1 for the others. */
+  /** For int8, the greatest absolute value of the normalized vector; otherwise 1. */
   readonly range: number;
-  /** Length that the vector had when it was given. */
+  /** The L2 norm of the vector before it was normalized. */
   readonly length: number;
 }
 
@@ -31,7 +31,7 @@ export function storedVectorOf(given: Float32Array, quantization: Quantization):
   return { values: bytes, range, length };
 }
 
-/** As near to what was given as the quantization allows (VEMB). */
+/** Reconstructs the input vector as closely as the quantization allows, for VEMB. */
 export function originalOf(
   { values, range, length }: StoredVector,
   quantization: Quantization,
@@ -40,12 +40,12 @@ export function originalOf(
   return unitVectorOf({ values, range, length }, quantization).map((value) => value * length);
 }
 
-/** The vector of length one that is stored. */
+/** The normalized vector, with int8 values scaled back to fractions. */
 function unitVectorOf({ values, range }: StoredVector, quantization: Quantization): Float32Array {
   return quantization === 'int8' ? values.map((value) => Math.fround(value * range) / MAX_BYTE) : values;
 }
 
-/** 1 less the cosine of the angle between them; of bits, how many differ. */
+/** The cosine distance, from 0 to 2. For `bin`, it is twice the fraction of bits that differ. */
 export function distanceOf(one: StoredVector, other: StoredVector, quantization: Quantization): number {
   const { length } = one.values;
   if (quantization === 'bin') {
@@ -69,7 +69,7 @@ export function distanceOf(one: StoredVector, other: StoredVector, quantization:
   return Math.fround(1 - Math.max(-1, Math.min(1, Math.fround(Math.fround(product) * scale))));
 }
 
-/** Fewer dimensions: each is a sum of the given ones with signs of their own (REDUCE). */
+/** Projects a vector to fewer dimensions (REDUCE). Each is a scaled sum of the inputs, with its own pattern of signs. */
 export function projected(given: Float32Array, dimensions: number): Float32Array {
   const factor = projectionFactor(given.length);
   const result = new Float32Array(dimensions);
@@ -83,7 +83,7 @@ export function projected(given: Float32Array, dimensions: number): Float32Array
   return result;
 }
 
-/** The matrix of Walsh and Hadamard: by the bits that row and column have in common. */
+/** An entry of the Walsh-Hadamard matrix: -1 if row and column share an odd number of set bits. */
 export function projectionSign(row: number, column: number): 1 | -1 {
   let common = row & column;
   let isOdd = false;
@@ -98,7 +98,7 @@ export function projectionFactor(inputDimensions: number): number {
 const BITS_IN_WORD = 64;
 const FLOAT_BYTES = 4;
 
-/** As the server holds them: floats, bytes, or bits in words of 64. */
+/** Encodes the values as Redis stores them: floats, bytes, or bits in 64-bit words. */
 export function bytesOfVector(values: Float32Array, quantization: Quantization): Uint8Array {
   if (quantization === 'f32') return new Uint8Array(values.buffer, values.byteOffset, values.byteLength);
   if (quantization === 'int8') return Uint8Array.from(values, (value) => value & 255);
@@ -109,7 +109,7 @@ export function bytesOfVector(values: Float32Array, quantization: Quantization):
   return bits;
 }
 
-/** The other way round; null when there are too few bytes. */
+/** The inverse of bytesOfVector(); null if there are too few bytes. */
 export function vectorOfBytes(
   bytes: Uint8Array,
   dimensions: number,
@@ -131,7 +131,7 @@ function lengthOf(vector: Float32Array): number {
   return Math.fround(Math.sqrt(sum));
 }
 
-/** Halves go away from zero, as C's roundf has it. */
+/** Rounds halves away from zero, like C's roundf. */
 function roundAway(value: number): number {
   return Math.sign(value) * Math.floor(Math.abs(value) + 0.5);
 }

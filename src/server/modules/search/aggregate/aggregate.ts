@@ -1,4 +1,4 @@
-/** FT.AGGREGATE. */
+/** Implements FT.AGGREGATE, on one node or across shards. */
 import type { CommandContext } from '../../../commands/context.js';
 import type { Database } from '../../../keyspace/database.js';
 import type { ByteString } from '../../../resp/byte-string.js';
@@ -20,7 +20,7 @@ type LoadedRow = readonly [distance: number | undefined, cells: readonly (readon
 type Part = readonly [rows: readonly LoadedRow[], warnings: readonly string[]];
 
 const ONLY_IN_SEARCH = ['RETURN', 'HIGHLIGHT', 'SUMMARIZE'];
-/** Redis does not know these after LOAD, APPLY, FILTER or GROUPBY. */
+/** Redis rejects these options as unknown after LOAD, APPLY, FILTER or GROUPBY. */
 const ONLY_BEFORE_STEPS = ['SCORER', 'ADDSCORES', 'VERBATIM', ...ONLY_IN_SEARCH];
 const REFUSED = ['WITHSCORES', 'NOCONTENT', 'WITHSORTKEYS'];
 
@@ -50,7 +50,7 @@ export class Aggregate implements ShardedRead<Part> {
       else return takeStep(args, steps, { offset: config['search-max-search-results'], count: MAX_RESULTS });
       return true;
     });
-    // redis-py always names TFIDF. Without ADDSCORES no scorer changes the result.
+    // redis-py always sends SCORER TFIDF, which is harmless: without ADDSCORES no scorer changes the result.
     checkScorer(scorer, this.#addsScores);
     if (this.#cursor !== null && hasShards(context)) unsupported('WITHCURSOR in a cluster');
     if (this.#cursor !== null && this.#isCounted) unsupported('WITHCOUNT together with WITHCURSOR');
@@ -66,7 +66,7 @@ export class Aggregate implements ShardedRead<Part> {
 
   get #counting(): Counting {
     if (this.#isCounted) return 'all';
-    // Inside MULTI and scripts, Redis uses no worker threads.
+    // Inside MULTI and scripts, Redis uses no worker threads, so it does not load rows in batches.
     return this.#context.mayBlock ? 'batches' : 'rows';
   }
 
@@ -89,7 +89,7 @@ export class Aggregate implements ShardedRead<Part> {
     ];
   }
 
-  /** The count of a real cluster was not recorded. This one includes the rows of all shards. */
+  /** Merges the shards' rows. The leading count includes all shards; a real cluster's count was not recorded. */
   merge(parts: readonly Part[]): Reply {
     const { nearest } = this.#request.query;
     const all = parts.flatMap(([rows]) => rows);

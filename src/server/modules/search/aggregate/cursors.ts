@@ -8,7 +8,7 @@ import { Indexes } from '../indexing/indexes.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { type Pages, pageReply } from './pages.js';
 
-/** Redis's defaults. */
+/** Redis's default limits for cursors. */
 export const MAX_CURSORS = 128;
 const MAX_IDLE_MS = 300_000;
 const DEFAULT_PAGE_SIZE = 1000;
@@ -19,7 +19,7 @@ export interface CursorOptions {
   maxIdleMs: number;
 }
 
-/** Later pages load their keys from the database of the connection that reads them. */
+/** The database from which a cursor loads keys. It is that of the connection that reads the page. */
 export interface Reader {
   dbIndex: number;
 }
@@ -32,7 +32,7 @@ interface Cursor extends CursorOptions {
 
 const cursorsByIndex = new WeakMap<SearchIndex, Map<number, Cursor>>();
 
-/** By their ids. Those that were idle for too long are deleted first. */
+/** The cursors of an index, by id. Cursors that were idle for too long are deleted first. */
 export function cursorsOf(index: SearchIndex, nowMs: number): Map<number, Cursor> {
   const cursors = cursorsByIndex.get(index) ?? new Map<number, Cursor>();
   cursorsByIndex.set(index, cursors);
@@ -40,7 +40,7 @@ export function cursorsOf(index: SearchIndex, nowMs: number): Map<number, Cursor
   return cursors;
 }
 
-/** After WITHCURSOR. */
+/** Parses the options after WITHCURSOR. */
 export function takeCursorOptions(args: Arguments): CursorOptions {
   const options = { size: DEFAULT_PAGE_SIZE, maxIdleMs: MAX_IDLE_MS };
   for (;;) {
@@ -50,7 +50,7 @@ export function takeCursorOptions(args: Arguments): CursorOptions {
   }
 }
 
-/** Replies with the first page. */
+/** Creates a cursor, and replies with its first page. */
 export function openCursor(
   context: CommandContext,
   index: SearchIndex,
@@ -67,7 +67,7 @@ export function openCursor(
   return nextPage(context, cursors, id, { ...options, pages, reader, usedAtMs: context.nowMs });
 }
 
-/** Only a short page ends a cursor, so the last one can be empty. An error ends it too. */
+/** Reads a page. Only a short page or an error ends the cursor, so the last page can be empty. */
 function nextPage(
   { session: { protocol }, nowMs }: CommandContext,
   cursors: Map<number, Cursor>,
@@ -81,7 +81,7 @@ function nextPage(
   return [pageReply(page, protocol), page.isLast ? 0 : id];
 }
 
-/** The index has to exist, but need not be that of the cursor. */
+/** Finds a cursor's table and id. The named index must exist, but the cursor may belong to another. */
 function lookUp(
   { node, nowMs }: CommandContext,
   argv: readonly ByteString[],
@@ -105,7 +105,7 @@ export function readCursor(context: CommandContext, argv: readonly ByteString[])
   return nextPage(context, cursors, id, cursor);
 }
 
-/** FT.CURSOR DEL. */
+/** Implements FT.CURSOR DEL. */
 export function deleteCursor(context: CommandContext, argv: readonly ByteString[]): Reply {
   const [cursors, id] = lookUp(context, argv);
   return cursors.delete(id) ? OK : fail('Cursor does not exist');

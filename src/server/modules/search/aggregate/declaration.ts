@@ -1,4 +1,4 @@
-/** What the functions of expressions share. */
+/** The declaration type and argument check shared by the functions of APPLY and FILTER expressions. */
 import type { ByteString } from '../../../resp/byte-string.js';
 import { badArguments } from '../errors.js';
 import type { Value } from '../values.js';

@@ -18,9 +18,9 @@ import { FUNCTIONS, isTrue } from './functions.js';
 
 export interface Properties {
   get(name: ByteString): Value | undefined;
-  /** Whether the property, which is not a number, prints as `-nan`. */
+  /** Whether a property that is NaN prints as `-nan`. */
   hasNanSign?(name: ByteString): boolean;
-  /** What string functions get instead of the value. */
+  /** The text that string functions use instead of the property's value, if there is one. */
   textOf?(name: ByteString): ByteString | undefined;
 }
 
@@ -28,9 +28,9 @@ type Evaluate = (row: Properties) => Value;
 
 export interface Expression<Input = Properties> {
   readonly evaluate: (row: Input) => Value;
-  /** As `evaluate`, with the form that a reply gives to the result. */
+  /** Like `evaluate`, but also returns how a reply prints the result. */
   readonly cellOf: (row: Input) => Cell;
-  /** The names after `@`. */
+  /** The properties that the expression refers to, without `@`. */
   readonly properties: readonly ByteString[];
   /** The properties that timefmt() takes as its format. */
   readonly timeFormats: readonly ByteString[];
@@ -59,15 +59,15 @@ const COMPARISONS: Readonly<Record<string, readonly number[]>> = {
   '>': [1],
   '>=': [0, 1],
 };
-/** From the weakest to the strongest. */
+/** The binary operators, from the lowest precedence to the highest. */
 const LEVELS = [['||'], ['&&'], ['==', '!='], ['<', '<=', '>', '>='], ['+', '-'], ['*', '/', '%'], ['^']];
 const EQUALITY_LEVEL = 2;
 const ORDER_LEVEL = 3;
-/** The functions whose arguments are texts. Of substr(), only the first is. */
+/** The functions whose arguments are strings. For substr(), only the first is. */
 const STRING_FUNCTIONS = ['lower', 'upper', 'strlen', 'startswith', 'contains', 'substr', 'format', 'split'];
 export const VALUE_NOT_FOUND = 'SEARCH_VALUE_NOT_FOUND';
 
-/** @param isStored it may come from a file of release 0.3.0, which accepted `@n+1` and `1 < 2 < 3`. */
+/** @param isStored the text may come from a file of redis-test-cluster 0.3.0, which accepted `@n+1` and `1 < 2 < 3`. */
 export function parseExpression(text: ByteString, isStored = false): Expression {
   if (text.length > MAX_QUERY_BYTES) overLimit('The length of the expression', MAX_QUERY_BYTES);
   return new Parser(text, isStored).all();
@@ -95,8 +95,8 @@ function compare(left: Value, right: Value): number {
 }
 
 /**
- * The sign of the latest result that is not a number, which JavaScript does not keep. On x86 an invalid operation on numbers,
- * such as 0/0, sets the sign, and further operations pass it on.
+ * Tracks the sign of the latest NaN result, which JavaScript does not keep. On x86 an invalid operation on numbers, such as
+ * 0/0, sets the sign, and further operations pass it on.
  */
 class NanSign {
   isSet = false;
@@ -124,7 +124,7 @@ function binary(operator: string, left: Evaluate, right: Evaluate, sign: NanSign
   };
 }
 
-/** A bare word, or a function that does not exist. */
+/** The error for an unknown symbol or function name. */
 class UnknownName extends SearchError {}
 
 function unknownName(kind: string, name: string): never {
@@ -134,7 +134,7 @@ function unknownName(kind: string, name: string): never {
 class Parser {
   readonly #tokens: { readonly text: string; readonly offset: number }[] = [];
   readonly #properties = new Set<ByteString>();
-  /** The operands that are only a property. */
+  /** The property name of each operand that is just a property, such as `@price`. */
   readonly #bare = new Map<Evaluate, ByteString>();
   readonly #timeFormats: ByteString[] = [];
   readonly #nanSign = new NanSign();
@@ -147,7 +147,7 @@ class Parser {
     for (const { 0: all, 1: text = '', index } of source.matchAll(isStored ? UNSIGNED_TOKEN : TOKEN)) {
       if (this.#tokens.push({ text, offset: index + all.length - text.length }) > MAX_EXPRESSION_TOKENS)
         overLimit('The number of tokens in the expression', MAX_EXPRESSION_TOKENS);
-      // A quote without an end is a syntax error, and each further one would be scanned to the end too.
+      // An unclosed quote is a syntax error. Stop here, because each further one would scan to the end again.
       if (text === '"' || text === "'") break;
     }
   }
@@ -178,7 +178,7 @@ class Parser {
     return fail(`SEARCH_EXPR Syntax error at offset ${seen.at(-1)?.offset ?? 0} near '${near}'`);
   }
 
-  /** Reads operators of this level and stronger ones. */
+  /** Parses an expression whose operators have at least the precedence `weakest`. */
   #level(weakest: number): Evaluate {
     if (++this.#depth > MAX_DEPTH) overLimit('The depth of the expression', MAX_DEPTH);
     let left = this.#operand();
@@ -195,7 +195,7 @@ class Parser {
     return left;
   }
 
-  /** For an unknown name here, Redis reports the place instead of the name. */
+  /** Parses a right operand. For an unknown name in it, Redis reports a missing operand instead of the name. */
   #rightOf(operator: string, level: number): Evaluate {
     try {
       return this.#level(operator === '^' ? level : level + 1);
@@ -207,8 +207,8 @@ class Parser {
   }
 
   /**
-   * In a query, an operand that is only a missing property is false. Its error is put off until a later row makes the result true.
-   * The FILTER of FT.CREATE has no later rows, and fails at once.
+   * Builds `&&`. In a query, an operand that is just a missing property is false, and its error is delayed until a later row
+   * makes the result true. The FILTER of FT.CREATE has no later rows, and fails at once.
    */
   #and(left: Evaluate, right: Evaluate): Evaluate {
     let lacked: ByteString | undefined;
@@ -282,7 +282,7 @@ class Parser {
       const expected = min === max ? min : `between ${min} and ${max}`;
       fail(`SEARCH_EXPR Function '${name}' expects ${expected} arguments, but got ${operands.length}`);
     }
-    // Only the chosen branch may fail for a missing value.
+    // case() evaluates only the chosen branch, so a missing value in the other is no error.
     if (name === 'case') return (row) => operands[isTrue(operands[0]!(row)) ? 1 : 2]!(row);
     const format = name === 'timefmt' && operands.length > 1 ? this.#bare.get(operands[1]!) : undefined;
     if (format !== undefined) this.#timeFormats.push(format);

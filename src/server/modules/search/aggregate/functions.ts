@@ -1,4 +1,4 @@
-/** The functions of expressions. */
+/** The functions that APPLY and FILTER expressions can call. */
 import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
 import { distanceBetween } from '../../../structures/geo-search.js';
 import type { Position } from '../../../structures/geohash.js';
@@ -62,7 +62,7 @@ function split(value: Value, separators: Value = ',', stripped: Value = ' '): Va
   return parts;
 }
 
-/** Counts occurrences that overlap too. */
+/** Counts the occurrences of a substring, including overlapping ones. */
 function contains(value: Value, wanted: Value): Value {
   const [text, part] = [textIn('contains', value), textIn('contains', wanted)];
   if (part === '') return text.length + 1;

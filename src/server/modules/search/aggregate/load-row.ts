@@ -1,4 +1,4 @@
-/** Reads from a document what a pipeline needs. */
+/** Builds the row for a document, with the columns that an aggregation pipeline needs. */
 import type { Database } from '../../../keyspace/database.js';
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Document } from '../indexing/document.js';

@@ -18,7 +18,7 @@ export class Pages {
   readonly #rows: Iterator<Row>;
   #warnings: string[];
 
-  /** @param warnings those of the query, which the first page has. */
+  /** @param warnings the query's warnings, which are sent with the first page. */
   constructor(pipeline: Pipeline, rows: Iterable<Row>, warnings: readonly string[]) {
     this.#pipeline = pipeline;
     this.#rows = pipeline.run(rows);
@@ -53,7 +53,7 @@ export class Pages {
   }
 }
 
-/** As FT.AGGREGATE sends it. */
+/** Formats a page as the reply of FT.AGGREGATE. */
 export function pageReply({ total, rows, warnings }: Omit<RowPage, 'isLast'>, protocol: number): Reply {
   if (protocol === 2) return [total, ...rows];
   const maps = rows.map((row) => record({ extra_attributes: row, values: [] }));

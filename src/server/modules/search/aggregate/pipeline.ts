@@ -1,4 +1,7 @@
-/** Checks the steps of FT.AGGREGATE and FT.HYBRID against an index. Shards load the columns, and the asked node runs the stages on all rows. */
+/**
+ * Checks the steps of FT.AGGREGATE and FT.HYBRID against an index, and builds their pipeline. Shards load the columns, and
+ * the node that got the command runs the stages on all rows.
+ */
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Random } from '../../../time/random.js';
 import { badArguments, fail, unsupported } from '../errors.js';
@@ -17,7 +20,7 @@ type Stage = (rows: Iterable<Row>) => Iterable<Row>;
 type StepOf<Kind> = Step & { readonly kind: Kind };
 
 /**
- * How far ahead of the reply rows are read, which decides its leading count.
+ * How far rows are read ahead of the reply, which decides the count at the start of the reply.
  * - `all`: to the end.
  * - `batches`: LOAD reads as many keys as the page still needs, as Redis's worker threads do.
  * - `rows`: not at all.
@@ -25,19 +28,19 @@ type StepOf<Kind> = Step & { readonly kind: Kind };
 export type Counting = 'all' | 'batches' | 'rows';
 
 const DEFAULT_SORTED_ROWS = 10;
-/** The reducers that return the values themselves. Their form in dialect 3 was not recorded. */
+/** The reducers that return their input values. Their dialect 3 replies were not recorded from a real server. */
 const COPYING_REDUCERS = /^(TOLIST|FIRST_VALUE|RANDOM_SAMPLE)$/i;
 
 export class Pipeline {
-  /** The paths to load from each document, by the names that they get. Null for the value that a SORTABLE field has in the index. */
+  /** The path to load for each column name; null to use the value that a SORTABLE field has in the index. */
   readonly columns = new Map<ByteString, ByteString | null>();
   loadsAll = false;
-  /** Whether a LOAD needs more than the index has. */
+  /** Whether a LOAD has to read the keys, because the index lacks a value. */
   readsKeys = false;
   /** The columns that steps use and that only `LOAD *` on a hash has loaded. */
   readonly fromWholeHash = new Set<ByteString>();
   readonly progress: Progress = { total: 0, wanted: Number.POSITIVE_INFINITY };
-  /** The properties that rows have at this point, in the order of the reply. */
+  /** The properties that rows have after the steps so far, in the order of the reply. */
   #names = new Set<ByteString>();
   #isGrouped = false;
   #stepsSeeAll = false;
@@ -68,7 +71,7 @@ export class Pipeline {
     }
   }
 
-  /** Lazy, so that the rows before a failing one are sent. */
+  /** Runs the stages lazily, so that the rows before a failing one are sent. */
   *run(rows: Iterable<Row>): Generator<Row> {
     yield* this.#stages.reduce((input, stage) => stage(input), counted(rows, this.progress));
   }
@@ -78,7 +81,7 @@ export class Pipeline {
     this.#names.delete(name);
   }
 
-  /** What the reply has of a row. */
+  /** The fields of a row that appear in the reply. */
   fieldsOf({ cells }: Row): (readonly [ByteString, Value])[] {
     const names = this.loadsAll && !this.#isGrouped ? cells.keys() : this.#names;
     return [...names].filter((name) => cells.has(name)).map((name) => [name, shownOf(cells.get(name)!)]);
@@ -106,12 +109,12 @@ export class Pipeline {
     this.columns.set(name, path);
   }
 
-  /** Whether rows have the property, which is loaded for this if it can be. */
+  /** Whether rows have the property. If it is missing and can be loaded, it is added to the columns. */
   #provides(name: ByteString, loadsAnyField: boolean): boolean {
     if (this.#names.has(name)) return true;
     const field = this.#schema.fields.get(name);
     const { isJson } = this.#schema;
-    // Of a JSON document, `LOAD *` gives expressions only `$`.
+    // For a JSON document, `LOAD *` gives expressions only the property `$`.
     const isInWhole = this.#stepsSeeAll
       ? !isJson || loadsAnyField || name === '$'
       : this.loadsAll &&

@@ -27,7 +27,7 @@ function deviation(numbers: readonly number[]): number {
   return numbers.length > 1 ? Math.sqrt(squares / (numbers.length - 1)) : 0;
 }
 
-/** Values that are no numbers are left out. */
+/** The numeric reducers, which ignore values that are not numbers. */
 const OF_NUMBERS = new Map<string, (numbers: readonly number[]) => number>(
   Object.entries({
     SUM: (numbers) => (numbers.length === 0 ? Number.NaN : sum(numbers)),
@@ -38,7 +38,7 @@ const OF_NUMBERS = new Map<string, (numbers: readonly number[]) => number>(
   }),
 );
 
-/** For these a list is no number. The others use its elements. */
+/** These reducers ignore a list value. The other numeric reducers use its elements. */
 const SKIPPING_LISTS = ['SUM', 'AVG', 'MIN', 'MAX'];
 
 const OF_VALUES = new Map<string, (values: readonly Value[]) => Value>(
@@ -102,7 +102,7 @@ function ofProperty(name: string, property: ByteString, args: Arguments, random:
 function quantile(args: Arguments): (numbers: readonly number[]) => number {
   const part = args.number('<percentage>');
   if (part < 0 || part > 1) badArguments('Percentage must be between 0.0 and 1.0');
-  // The resolution of Redis's estimate. This one is exact.
+  // The resolution tunes Redis's estimate. It is only validated here, because our quantile is exact.
   const resolution = args.remaining > 0 ? args.integer('<resolution>') : 1;
   if (resolution < 1 || resolution > MAX_RESOLUTION) badArguments('Invalid resolution');
   return (numbers) =>
@@ -123,7 +123,7 @@ function firstValue(
     const best = rows.reduce((best, row) =>
       compareSortKeys(keyOf(row), keyOf(best), isDescending) < 0 ? row : best,
     );
-    // As in Redis 8.8, the first row that has a key does not displace a leading row without one.
+    // As in Redis 8.8, the first row that has the BY property does not replace a leading row that lacks it.
     const firstWithKey = rows.find((row) => keyOf(row) !== undefined);
     return (best === firstWithKey ? rows[0]! : best).get(property) ?? null;
   };

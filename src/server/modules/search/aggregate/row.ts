@@ -18,7 +18,7 @@ export class Row implements Properties {
     return this.cells.get(name)?.[1] === NEGATIVE_NAN;
   }
 
-  /** For expressions after `LOAD *` on a hash, where a NUMERIC field is the text that the hash has. */
+  /** The row as expressions see it after `LOAD *` on a hash: a NUMERIC field has its original text. */
   asWritten(): Properties {
     return {
       get: (name) => {

@@ -21,7 +21,7 @@ interface Group {
 
 const MAX_GROUPS_PER_ROW = 100_000;
 
-/** The rows of an array are all there, so they count at once. */
+/** Adds the rows to `progress.total` as they are read. An array's rows are all counted at once. */
 export function* counted(rows: Iterable<Row>, progress: Progress): Iterable<Row> {
   const isComplete = Array.isArray(rows);
   if (isComplete) progress.total = rows.length;
@@ -66,7 +66,7 @@ export function* arranged(
   // LIMIT 0 0 asks for the count, so all rows have to pass the steps before it.
   else if (readsAll || count === 0) rows = [...input];
   if (count === 0) return;
-  // While it skips rows, LIMIT asks for just those and its own.
+  // While LIMIT skips its offset, it requests only the skipped rows plus those that it will return.
   const { wanted } = progress;
   if (offset > 0) progress.wanted = offset + Math.min(count, wanted);
   let seen = 0;

@@ -20,7 +20,7 @@ export type Step =
       readonly kind: 'load';
       readonly fields: readonly { readonly path: ByteString; readonly name: ByteString }[];
     }
-  /** With `isOnlyForReply`, later steps get no properties from it. */
+  /** `LOAD *`. With `isOnlyForReply`, the loaded fields are meant for the reply, not for later steps. */
   | { readonly kind: 'load-all'; readonly isOnlyForReply?: boolean }
   /** Properties that the caller puts into the rows. */
   | { readonly kind: 'declare'; readonly names: readonly ByteString[] }
@@ -39,7 +39,7 @@ export const MAX_RESULTS = 2 ** 31;
 
 export const withoutAt = (name: ByteString): ByteString => name.replace(/^@/, '');
 
-/** @returns false if the next argument begins no step. */
+/** Parses one step into `steps`. @returns false if the next argument does not begin a step. */
 export function takeStep(args: Arguments, steps: Step[], maxPage: Page): boolean {
   if (args.accept('LOAD')) steps.push(takeLoad(args));
   else if (args.accept('GROUPBY')) steps.push(takeGroup(args));
@@ -65,7 +65,10 @@ export function takeStep(args: Arguments, steps: Step[], maxPage: Page): boolean
   return true;
 }
 
-/** A SORTBY and a LIMIT are one step, at the place of the first, unless a GROUPBY is between them. */
+/**
+ * SORTBY and LIMIT share one step, at the position of whichever comes first, unless a GROUPBY is between
+ * them.
+ */
 function arrangementOf(steps: Step[]): Step & { kind: 'arrange' } {
   const last = steps.findLast(({ kind }) => kind === 'arrange' || kind === 'group');
   if (last?.kind === 'arrange') return last;

@@ -1,4 +1,4 @@
-/** The functions of expressions for Unix seconds, in UTC. */
+/** The date and time functions of expressions. They take Unix seconds, and use UTC. */
 // biome-ignore-all lint/style/noRestrictedGlobals: Date is the calendar here, and reads no clock.
 import type { ByteString } from '../../../resp/byte-string.js';
 import { overLimit, unsupported } from '../errors.js';

@@ -11,7 +11,7 @@ export function refuse(form: string): never {
 export const isLoadAll = ({ kind }: Step): boolean => kind === 'load-all';
 export const isLoad = ({ kind }: Step): boolean => kind === 'load' || kind === 'load-all';
 
-/** @returns false if the next argument begins no step. */
+/** Parses one step into `steps`. @returns false if the next argument does not begin a step. */
 export function takeHybridStep(args: Arguments, steps: Step[], maxResults: number): boolean {
   const { word, position } = args;
   if (word === 'LOAD' && steps.some((step) => !isLoad(step) && step.kind !== 'arrange'))

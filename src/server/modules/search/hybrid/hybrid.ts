@@ -21,7 +21,7 @@ import { type Ranking, textSide, vectorSide } from './sides.js';
 interface Fused {
   readonly document: Document;
   score: number;
-  /** The scores of the text side and of the vector side, where they have found the document. */
+  /** The scores from the text query and the vector query; undefined if that query did not find the document. */
   readonly parts: [number?, number?];
 }
 
@@ -77,7 +77,7 @@ function fuse(rankings: readonly Ranking[], { method, constant, alpha, beta }: F
   return [...byDocument.values()];
 }
 
-/** SORTBY takes the place of the order by score, so its ties go by the numbers of the documents too. */
+/** Sorts by fused score, then by document id. SORTBY replaces the score, so its ties also go by document id. */
 function ordered(all: Fused[], steps: readonly Step[]): Fused[] {
   const isByScore = steps.find((step) => step.kind === 'arrange')?.keys == null;
   return all.sort(
@@ -85,7 +85,10 @@ function ordered(all: Fused[], steps: readonly Step[]): Fused[] {
   );
 }
 
-/** Where names collide, a loaded field replaces the text score, and the two other scores replace the field. */
+/**
+ * Adds the scores to a row. If names collide, a loaded field beats the text score, and the vector and fused scores beat the
+ * field.
+ */
 function withScores(loaded: Row, { score, parts }: Fused, args: HybridArguments): Row {
   const { text, vector, fusion, steps } = args;
   const row = new Row();
@@ -97,8 +100,8 @@ function withScores(loaded: Row, { score, parts }: Fused, args: HybridArguments)
 }
 
 /**
- * Rows have the text score, the loaded fields, the vector score and the fused score, in this order. What `LOAD *` loads is only
- * for the reply, and beside it so are the scores of the sides.
+ * Builds the steps so that rows have the text score, the loaded fields, the vector score and the fused score, in this order.
+ * With `LOAD *`, the loaded fields and the text and vector scores are only for the reply.
  */
 function stepsOf({ text, vector, fusion, steps }: HybridArguments): Step[] {
   const declare = (...names: (ByteString | null)[]): Step => ({

@@ -1,6 +1,7 @@
 /**
- * Reads the arguments of FT.HYBRID. https://redis.io/docs/latest/commands/ft.hybrid/
- * That page has forms that Redis rejects, so a form needs a recording or a client's test. The others are refused by name.
+ * Parses the arguments of FT.HYBRID. https://redis.io/docs/latest/commands/ft.hybrid/
+ * That page shows forms that Redis rejects, so we accept only forms seen in a recorded reply or a client's test. The
+ * others get an error that names them.
  */
 import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
 import type { Step } from '../aggregate/steps.js';
@@ -18,12 +19,12 @@ export interface VectorSide {
   readonly field: ByteString;
   /** The name of the parameter that has the vector. */
   readonly param: ByteString;
-  /** K of KNN. */
+  /** The number of nearest neighbours (K of KNN). */
   count: number;
-  /** Set for RANGE. */
+  /** The RADIUS of a RANGE query; null for KNN. */
   radius: number | null;
   filter: ByteString | null;
-  /** Named as the attributes of a vector clause. */
+  /** Options such as EF_RUNTIME, under the names that they have as attributes of a vector query. */
   readonly tuning: [name: string, value: ByteString][];
   alias: ByteString | null;
 }
@@ -87,7 +88,7 @@ export function parseHybrid(argv: readonly ByteString[], maxResults: number): Hy
     if (word === 'COMBINE') refuse('COMBINE anywhere but directly after the VSIM clause');
     else if (args.accept('PARAMS')) params = takeParams(args, params);
     else if (args.accept('TIMEOUT')) takeTimeout(args);
-    // NOSORT allows any order, so also that of the scores.
+    // NOSORT allows any order, so the order by score is kept.
     else if (!args.accept('NOSORT') && !takeHybridStep(args, steps, maxResults)) unknownArgument(args, null);
   }
   if (seen.has('NOSORT') && seen.has('SORTBY')) badArguments('NOSORT is not allowed with SORTBY');
@@ -98,7 +99,7 @@ function isCount(word: string): boolean {
   return /^\d+$/.test(word);
 }
 
-/** @param clause null after the subqueries. */
+/** @param clause the subquery being parsed; null after both subqueries. */
 function unknownArgument(args: Arguments, clause: string | null): never {
   if (args.word === 'DIALECT')
     badArguments(
@@ -142,7 +143,7 @@ function takeVectorSide(args: Arguments): VectorSide {
     side.filter = args.text('FILTER');
   }
   if (args.accept(ALIAS)) side.alias = args.text(ALIAS);
-  // Such a FILTER could be meant for the vectors or for the fused rows.
+  // A FILTER at this point is ambiguous: it could apply to the vectors or to the fused rows.
   if (['KNN', 'RANGE', 'FILTER', ALIAS].includes(args.word)) refuse(`${args.word} repeated or out of order`);
   return side;
 }

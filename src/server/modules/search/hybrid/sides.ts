@@ -13,15 +13,15 @@ import { firstSorted } from '../values.js';
 import type { HybridArguments } from './parse-hybrid.js';
 
 export interface Ranking {
-  /** The best comes first. */
+  /** The documents found, best first. */
   readonly hits: readonly { readonly document: Document; readonly score: number }[];
   readonly warnings: readonly string[];
 }
 
-/** A query that is checked, and has not run yet. */
+/** A validated query that has not run yet. */
 export type Side = (context: CommandContext) => Ranking;
 
-/** The score for a distance. With IP, Redis favours the farthest vectors. */
+/** Converts a distance to a score, for each metric. With IP, Redis favours the farthest vectors. */
 const SIMILARITIES = {
   L2: (distance: number) => 1 / (1 + distance),
   COSINE: (distance: number) => 1 - distance / 2,
@@ -80,7 +80,7 @@ export function vectorSide(view: IndexView, args: HybridArguments): Side {
     const root: QueryNode = restriction === null ? range : { kind: 'and', children: [restriction, range] };
     query = { root, nearest: null, targets: [target] };
   }
-  // Redis ranks a filtered range by the numbers of its documents.
+  // Redis ranks a RANGE query with a FILTER by document id instead of distance.
   const isByDistance = radius === null || restriction === null;
   return (context) => {
     const found = run(context, view, query);

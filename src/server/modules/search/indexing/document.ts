@@ -1,4 +1,4 @@
-/** What an index takes from one key. */
+/** Extracts the terms and field values that an index stores for one key. */
 import { asCString, type ByteString } from '../../../resp/byte-string.js';
 import { parseDouble } from '../../../resp/double.js';
 import { isArray, isNumber, isObject, isString, type Json } from '../../json/tree.js';
@@ -12,7 +12,7 @@ import { lowerCase, stemOf, wordsOf } from './words.js';
 
 /** The uses of a term in a document. */
 export interface Occurrences {
-  /** Weighted, over all fields. */
+  /** The term's count over all fields. A word counts by its field's weight, and a stem counts 1. */
   frequency: number;
   /** The names of the fields that have the term. */
   readonly fields: ByteString[];
@@ -24,29 +24,32 @@ export interface FieldValues {
   readonly items: readonly (ByteString | number | Vector)[];
   /** Set for SORTABLE fields. */
   readonly sortKey: Value | undefined;
-  /** What RETURN gives, for fields with UNF. */
+  /** The value for RETURN, stored only for fields with UNF. */
   readonly stored: Value | undefined;
   /** For an indexed TEXT field, the position that precedes its first word. */
   readonly wordsBefore: number | undefined;
 }
 
-/** Only `id` and `key` change after it has been read, so indexes with the same definition can share the rest. */
+/**
+ * An indexed key. Once it is read, only `id` and `key` change, so indexes with the same definition can share
+ * the rest.
+ */
 export interface Document {
   /** Grows with each write to the index, and breaks ties. */
   id: number;
   key: ByteString;
   readonly score: number;
-  /** Its words, each counted by the weight of its field. */
+  /** The number of words, each weighted by its field. */
   length: number;
   readonly words: Map<ByteString, Occurrences>;
-  /** Only of words that differ from their stem. */
+  /** The stems of the words that differ from their stem. */
   readonly stems: Map<ByteString, Occurrences>;
-  /** By the name of the field. Lacks the fields that the key lacks. */
+  /** The values by field name, without the fields that the key lacks. */
   readonly values: Map<ByteString, FieldValues>;
 }
 
 const MIN_STEMMED_BYTES = 4;
-/** Between the strings of a JSON array, so that no phrase spans two of them. */
+/** The gap in word positions between the strings of a JSON array, so that no phrase spans two of them. */
 const POSITION_GAP = 100;
 const JSON_TYPE = 'SEARCH_JSON_TYPE_INVALID Invalid JSON type:';
 
@@ -194,7 +197,7 @@ function jsonVector(options: VectorOptions, elements: readonly Json[]): Vector {
   return vectorOf(options, elements.map(Number));
 }
 
-/** A NUL ends the value. */
+/** Splits a value into tags. A NUL byte ends the value. */
 function tagsOf({ separator, flags }: Field, value: ByteString): ByteString[] {
   const text = asCString(value);
   const cased = flags.has('CASESENSITIVE') ? (tag: ByteString) => tag : lowerCase;

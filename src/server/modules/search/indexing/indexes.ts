@@ -37,7 +37,7 @@ export class Indexes implements ModulePart, KeyspaceObserver {
     for (const [alias, target] of this.aliases) if (target === index) this.aliases.delete(alias);
   }
 
-  /** Indexes the keys that exist, in the background unless `isImmediate`. */
+  /** Indexes the existing keys, in the background unless `isImmediate`. */
   scan(index: SearchIndex, isImmediate: boolean): void {
     const database = this.#node.keyspace.database(0);
     if (database.size === 0) return;

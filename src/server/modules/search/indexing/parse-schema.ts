@@ -17,7 +17,7 @@ const INDEX_FLAGS = ['SKIPINITIALSCAN', 'MAXTEXTFIELDS', 'NOHL'];
 const REFUSED_OPTIONS = 'TEMPORARY NOOFFSETS NOFIELDS NOFREQS PAYLOAD_FIELD LANGUAGE_FIELD ASYNC'.split(' ');
 const OTHER_VECTOR_TYPES = ['FLOAT16', 'BFLOAT16', 'INT8', 'UINT8'];
 const MAX_DIMENSIONS = 32_768;
-/** FT.ALTER cannot take an index past this number without MAXTEXTFIELDS. */
+/** Without MAXTEXTFIELDS, FT.ALTER cannot grow an index beyond this many TEXT fields. */
 const NARROW_TEXT_FIELDS = 32;
 
 const FIELD_FLAGS: Readonly<Record<FieldType, readonly string[]>> = {
@@ -33,7 +33,7 @@ const VECTOR_NUMBERS = {
   HNSW: ['DIM', 'INITIAL_CAP', 'M', 'EF_CONSTRUCTION', 'EF_RUNTIME'],
 };
 
-/** @returns false for a word that is no language. */
+/** @returns true for English and false for an unknown language. Throws for the other languages. */
 export function checkLanguage(language: ByteString): boolean {
   if (OTHER_LANGUAGES.includes(lowerCase(language))) unsupported(`LANGUAGE ${language}`);
   return lowerCase(language) === 'english';
@@ -89,7 +89,7 @@ function applyOption(schema: Schema, option: string, text: ByteString): void {
   }
 }
 
-/** Reads all remaining arguments, and leaves the schema as it is. */
+/** Parses all remaining arguments as new fields, without changing the schema. */
 export function parseFields(args: Arguments, { fields, isJson }: Schema): Field[] {
   const all = new Map(fields);
   while (args.remaining > 0) {
@@ -107,8 +107,9 @@ export function parseFields(args: Arguments, { fields, isJson }: Schema): Field[
 }
 
 /**
- * The checks that only clients get, because a file of release 0.3.0 can have such fields.
- * @param altered the schema to which FT.ALTER adds them.
+ * Checks that apply only to clients, because a file of redis-test-cluster 0.3.0 can have fields that fail
+ * them.
+ * @param altered the schema to which FT.ALTER adds the fields.
  */
 export function checkNewFields(added: readonly Field[], altered?: Schema): void {
   for (const { name, path, vector } of added) {
@@ -135,7 +136,7 @@ function parseField(args: Arguments, path: ByteString, name: ByteString, isJson:
   const vector = type === 'VECTOR' ? parseVector(args) : null;
   const field: Field = { path, name, type, flags, weight: 1, separator: isJson ? '' : ',', vector };
   while (takeTypeOption(args, field));
-  // An option of the type after one of these is read as the next field, as in Redis.
+  // As in Redis, a type's option that follows SORTABLE or NOINDEX is read as the name of the next field.
   while (type !== 'VECTOR') {
     if (args.accept('SORTABLE')) {
       flags.add('SORTABLE');
@@ -159,7 +160,7 @@ function takeTypeOption(args: Arguments, field: Field): boolean {
     unsupported('PHONETIC');
   } else if (type === 'TAG' && args.accept('SEPARATOR')) {
     field.separator = args.next() ?? badArguments('SEPARATOR requires an argument');
-    // The placeholder is in Redis's text.
+    // Redis's own message contains the literal `%s`.
     if (field.separator.length !== 1)
       badArguments(`Tag separator must be a single character. Got \`%s\`${field.separator}`);
   } else {

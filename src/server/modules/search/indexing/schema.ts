@@ -1,4 +1,4 @@
-/** What FT.CREATE and FT.ALTER define. */
+/** The types for an index's schema, as FT.CREATE and FT.ALTER define it. */
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Expression } from '../aggregate/expression.js';
 import type { VectorOptions } from './vectors.js';
@@ -14,7 +14,7 @@ export interface Field {
   /** The options without a value, such as SORTABLE. UNF is also set where it is implied. */
   readonly flags: Set<string>;
   weight: number;
-  /** Empty: a value is one tag. */
+  /** The separator of tags; if empty, the whole value is one tag. */
   separator: ByteString;
   vector: VectorOptions | null;
 }

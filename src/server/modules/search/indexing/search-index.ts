@@ -13,7 +13,7 @@ import type { Field, Schema } from './schema.js';
 import { loadMatches, loadValue, type Source, sourceOf } from './source.js';
 import { TermTable } from './term-table.js';
 
-/** The defaults of Redis's garbage collector. */
+/** The default interval and threshold of the search module's garbage collector in Redis. */
 const CLEAN_UP_INTERVAL_MS = 30_000;
 const CLEAN_UP_THRESHOLD = 100;
 
@@ -26,7 +26,7 @@ export type Failures = readonly [count: number, lastError: string | null, lastKe
 export class SearchIndex {
   readonly name: ByteString;
   readonly schema: Schema;
-  /** The FT.CREATE and the FT.ALTERs that made it. */
+  /** The FT.CREATE and FT.ALTER commands that defined this index. */
   readonly definitions: Definition[] = [];
   /** In the order of their ids. */
   readonly documents = new Set<Document>();
@@ -39,11 +39,11 @@ export class SearchIndex {
   lastId = 0;
   totalLength = 0;
   records = 0;
-  /** By the name of the field, and under null for the whole index. */
+  /** The indexing failures by field name, and under null for the whole index. */
   readonly failures = new Map<ByteString | null, Failures>();
   uses = 0;
   pendingScans = 0;
-  /** Equal for indexes that read every key alike. */
+  /** The definitions as JSON. Indexes with the same text read every key in the same way. */
   #definitionsText = '';
   #removals = 0;
   #cleanedAtMs: number;
@@ -68,7 +68,7 @@ export class SearchIndex {
     return entryOf(this.#numbers, field, RankedTree);
   }
 
-  /** Kept for fields with INDEXMISSING. */
+  /** The documents that lack the field, tracked only for fields with INDEXMISSING. */
   lacking(field: Field): Set<Document> {
     return entryOf(this.#missing, field, Set<Document>);
   }
@@ -88,7 +88,7 @@ export class SearchIndex {
   }
 
   /**
-   * As `load`, but from the index where that has the exact value.
+   * Like load(), but uses the index if it stores the exact value (UNF).
    * @param listsMatches also prints all matches of a JSON path, as dialect 3 does.
    */
   cellOf(
@@ -106,7 +106,7 @@ export class SearchIndex {
     return value === undefined ? undefined : [value];
   }
 
-  /** @param value undefined: the key is gone. */
+  /** Indexes a key again. @param value undefined if the key was deleted. */
   update(key: ByteString, value: StoredValue | PackedValue | undefined): void {
     const old = this.#byKey.get(key);
     if (old !== undefined) this.#remove(old);
@@ -121,8 +121,8 @@ export class SearchIndex {
   }
 
   /**
-   * As in Redis 8.8, a rename within the index only relabels the document. One that the target key had stays behind, so queries
-   * find that key twice.
+   * As in Redis 8.8, a rename within the index only changes the document's key. The target key's old document stays, so
+   * queries find that key twice.
    */
   rename(from: ByteString, to: ByteString, value: StoredValue | undefined): void {
     const isTaken = this.covers(to) && (this.schema.filter === null || this.#accepted(to, value) !== null);
@@ -151,7 +151,10 @@ export class SearchIndex {
     return source && readDocument(this.schema, key, source);
   }
 
-  /** Reads a packed value once for all nodes and tests. Such a value always has the same key. */
+  /**
+   * Reads the document of a PackedValue once, for all nodes and tests that share it. Such a value always has the same
+   * key.
+   */
   #readPacked(key: ByteString, packed: PackedValue): Document | null {
     const shared = packed.derive(this.#definitionsText, (value) => this.#read(key, value));
     return shared && { ...shared };

@@ -59,7 +59,7 @@ export function matchesOf({ root }: JsonValue, path: ByteString): Json[] {
   }
 }
 
-/** What RETURN and LOAD give. */
+/** The value of a field or JSON path, as RETURN and LOAD give it. */
 export function loadValue(source: Source, path: ByteString, isNumeric: boolean): Value | undefined {
   if (source.type === 'hash') {
     const text = source.get(path);
@@ -77,7 +77,10 @@ export function loadMatches(source: JsonValue, path: ByteString): Cell | undefin
   return value === undefined ? undefined : [jsonValueOf(value), printJson(matches)];
 }
 
-/** In dialect 3, a SORTABLE field gives its bare value from the index. That was recorded only for paths with one match. */
+/**
+ * In dialect 3, a SORTABLE field returns its plain value from the index. Real replies were recorded only for paths with
+ * one match, so others are refused.
+ */
 export function checkListed({ isJson, fields }: Schema, name: ByteString): void {
   const field = fields.get(name);
   if (isJson && field?.flags.has('SORTABLE') && !hasOneMatch(field.path))

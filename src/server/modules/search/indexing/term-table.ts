@@ -5,14 +5,14 @@ import type { Document } from './document.js';
 
 export interface Term {
   readonly documents: Set<Document>;
-  /** Scores count the documents that were changed or deleted since the last clean-up too. */
+  /** The document count for scoring. It includes documents changed or deleted since the last clean-up. */
   indexings: number;
 }
 
 export class TermTable {
   readonly #terms = new Map<ByteString, Term>();
   readonly #outdated = new Set<ByteString>();
-  /** Built for the first query with a prefix. */
+  /** The sorted terms, built when a query first needs them. */
   #sorted: RankedTree | null = null;
 
   get size(): number {

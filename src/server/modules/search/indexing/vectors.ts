@@ -8,13 +8,16 @@ export interface VectorOptions {
   readonly type: 'FLOAT32' | 'FLOAT64';
   readonly dimensions: number;
   readonly metric: 'L2' | 'IP' | 'COSINE';
-  /** Only reported: the search is exhaustive. */
+  /** The HNSW parameters. They do not affect results, because the search is exhaustive. */
   readonly m: number;
   readonly efConstruction: number;
   readonly epsilon: number;
 }
 
-/** Redis sums longer vectors with SIMD instructions, so their last digits depend on the processor. */
+/**
+ * Up to this many dimensions, FLOAT32 sums are rounded at each step, as in Redis. Redis sums longer vectors
+ * with SIMD instructions, so their last digits depend on the processor.
+ */
 const MAX_STEPWISE_DIMENSIONS = 16;
 
 export function blobBytes({ type, dimensions }: VectorOptions): number {
@@ -49,7 +52,8 @@ export function distancesOf(
   if (isSingle && query.length <= MAX_STEPWISE_DIMENSIONS) {
     for (const vector of vectors) sums.push(stepwiseSum(query, vector, metric === 'L2'));
   } else {
-    // Four at a time take half as long: they share the query's elements, and no addition waits for another.
+    // Summing four vectors at once halves the time: they share the query's elements, and their additions are
+    // independent.
     const sumsOf = metric === 'L2' ? squaredDistances : dotProducts;
     for (let at = 0; at < vectors.length; at += 4) {
       const [a = query, b = a, c = a, d = a] = vectors.slice(at, at + 4);

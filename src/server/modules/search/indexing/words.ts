@@ -1,4 +1,4 @@
-/** How texts become terms. */
+/** Splits text into lowercase words, and finds their stems. */
 // biome-ignore lint/correctness/noUndeclaredDependencies: the build bundles it.
 import { stem } from 'porter2';
 import {
@@ -18,16 +18,16 @@ export const DEFAULT_STOP_WORDS: ReadonlySet<ByteString> = new Set(
 const NOT_ASCII = /[\x80-\xff]/;
 /** Spaces, tabs and ASCII punctuation separate words. Other control characters, line breaks too, do not. */
 const PLAIN_WORD = /[^\t -/:-@[-^`{-~]+/g;
-/** Pieces that touch each other are one word. */
+/** Matches plain characters or one backslash escape. Adjacent matches form one word. */
 const PIECE = new RegExp(String.raw`${PLAIN_WORD.source}|\\[\s\S]?`, 'g');
-/** What a word loses: its escapes and its control characters. */
+/** Matches what is removed from a word: escaping backslashes and control characters. */
 const DROPPED = /\\(\\?)|[^\t -~\x80-\xff]/g;
 const ESCAPE = /\\([^A-Za-z0-9\x80-\xff])/g;
 
 export function lowerCase(bytes: ByteString): ByteString {
   if (!NOT_ASCII.test(bytes)) return bytes.toLowerCase();
   const text = fromByteString(bytes);
-  // Redis lowercases each character by itself, so it makes no final sigma.
+  // Redis lowercases each character by itself, so Σ always becomes σ, never the word-final form.
   return text.includes('\ufffd')
     ? toLowerAscii(bytes)
     : toByteString(text.replaceAll('Σ', 'σ').toLowerCase());
@@ -45,7 +45,7 @@ export interface WordSpan {
   readonly end: number;
 }
 
-/** With stop words. A NUL ends the text. */
+/** The words of a text with their byte ranges, including stop words. A NUL byte ends the text. */
 export function wordSpansOf(text: ByteString): WordSpan[] {
   const spans: { start: number; end: number }[] = [];
   for (const { 0: piece, index: start } of asCString(text).matchAll(PIECE)) {
@@ -58,7 +58,7 @@ export function wordSpansOf(text: ByteString): WordSpan[] {
     .filter(({ word }) => word !== '');
 }
 
-/** In lower case, with stop words. */
+/** The words of a text in lower case, including stop words. */
 export function wordsOf(text: ByteString): ByteString[] {
   // Most texts have nothing to drop, and can be lowercased at once.
   if (text.search(DROPPED) < 0) return lowerCase(text).match(PLAIN_WORD) ?? [];

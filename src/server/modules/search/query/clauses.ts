@@ -47,7 +47,7 @@ interface Bound {
 export class Clauses {
   readonly tokens: Tokens;
   readonly targets: VectorTarget[] = [];
-  /** Redis looks at parameters and values only if the whole query is well formed. */
+  /** An error that is delayed, because Redis checks parameters and values only after the whole query has parsed. */
   laterError: SearchError | null = null;
   readonly #schema: Schema;
   readonly #params: ReadonlyMap<ByteString, ByteString>;
@@ -65,7 +65,7 @@ export class Clauses {
     this.#isSecond = dialect === 2;
   }
 
-  /** Dialect 1 finds nothing where dialect 2 has an error. */
+  /** Looks up a field. If it is unknown or has another type, dialect 1 gets null and dialect 2 throws. */
   field(token: Token, type?: FieldType): Field | null {
     const field = this.#schema.fields.get(unescaped(token.text));
     if (field !== undefined && (type ?? field.type) === field.type) return field;
@@ -81,7 +81,7 @@ export class Clauses {
     return value ?? '';
   }
 
-  /** A word, a number, or in dialect 2 a parameter. */
+  /** Whether the next token is a word, a number or, in dialect 2, a parameter. */
   get isAtWord(): boolean {
     return this.tokens.is('word', 'number') || (this.#isSecond && this.tokens.is('param'));
   }
@@ -91,7 +91,7 @@ export class Clauses {
     return { kind: token.kind as 'prefix', text: this.textOf(token) };
   }
 
-  /** After `{`. In dialect 1 the closing brace is optional, and the list goes on after it. */
+  /** Parses a tag list after `{`. In dialect 1 the closing brace is optional, and the list can continue after it. */
   tags(fieldToken: Token): QueryNode {
     const { tokens } = this;
     const patterns: Pattern[] = [];
@@ -115,7 +115,8 @@ export class Clauses {
     const isAtStopWord = (): boolean => this.#schema.stopWords.has(lowerCase(tokens.peek().text));
     const startsWithStopWord = isAtStopWord();
     const words = [this.#tagTextOf(tokens.take())];
-    // In dialect 1, a stop word in any case cannot be among the first two of several words, and is dropped after them.
+    // In dialect 1, a stop word (upper or lower case) cannot be among the first two of several words. Later stop
+    // words are dropped.
     const continues = (): boolean =>
       this.isAtWord && (this.#isSecond || (!startsWithStopWord && (words.length > 1 || !isAtStopWord())));
     while (continues()) {
@@ -123,7 +124,7 @@ export class Clauses {
       const word = this.#tagTextOf(tokens.take());
       if (!isDropped) words.push(word);
     }
-    // Several words are lowercased whatever the field is.
+    // A tag of several words is lowercased, even in a CASESENSITIVE field.
     return { kind: 'word', text: words.length > 1 ? lowerCase(words.join(' ')) : words[0]! };
   }
 
@@ -133,7 +134,7 @@ export class Clauses {
     return token.kind === 'param' || (token.isParam && token.kind !== 'wildcard') ? unescaped(text) : text;
   }
 
-  /** After `[`. */
+  /** Parses a numeric range, geo radius or vector range after `[`. */
   brackets(fieldToken: Token): QueryNode {
     const { tokens } = this;
     if (this.#isSecond && tokens.is('word')) return this.#vectorRange(fieldToken);
@@ -156,7 +157,7 @@ export class Clauses {
     });
   }
 
-  /** At the operator of `@n>1`. */
+  /** Parses a comparison such as `@n>1`, starting at its operator. */
   comparison(fieldToken: Token): QueryNode {
     const operator = this.tokens.take().text;
     if (this.tokens.is('(')) this.tokens.fail();
@@ -223,7 +224,7 @@ export class Clauses {
     });
   }
 
-  /** After `=>[`. */
+  /** Parses a KNN clause after `=>[`. */
   nearest(): Query['nearest'] {
     const { tokens } = this;
     if (!tokens.isKeyword('KNN')) tokens.fail();
@@ -263,7 +264,7 @@ export class Clauses {
     return target;
   }
 
-  /** After `=>`: `{ $name: value; ... }`, with the names in lower case. */
+  /** Parses the attributes `{ $name: value; ... }` after `=>`, and lowercases their names. */
   attributes(): [string, ByteString][] {
     const { tokens } = this;
     const attributes: [string, ByteString][] = [];

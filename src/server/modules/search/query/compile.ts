@@ -15,22 +15,22 @@ import { isWithinEdits, lowerCase, stemOf } from '../indexing/words.js';
 import { among, EMPTY, intersection, type Matcher, NO_MATCH, union, weighted } from './matchers.js';
 import type { Circle, Pattern, QueryNode, Range, VectorTarget } from './syntax.js';
 
-// Redis has the constants as floats, which shows in the digits of a score.
+// The BM25 constants. Redis keeps them as 32-bit floats, which shows in the digits of a score.
 const K1 = Math.fround(1.2);
 const K1_PLUS_1 = Math.fround(K1 + 1);
 const B = 0.75;
 /** A prefix, suffix or fuzzy word with a character beyond U+FFFF, such as an emoji, finds no text. */
 const BEYOND_BASIC_PLANE = /[\xf0-\xf4]/;
-/** In characters. Redis's list of words, which patterns search, has no longer ones. */
+/** Patterns match only words of up to this many characters, because Redis's word list has no longer ones. */
 const MAX_LISTED_WORD = 255;
-/** In characters. */
+/** The maximum length of a pattern, in characters. */
 const MAX_PATTERN = 1024;
 
 export interface MatchOptions {
   readonly isVerbatim: boolean;
   readonly slop: number;
   readonly inOrder: boolean;
-  /** False in FT.HYBRID. */
+  /** Whether matched tags add to the score; false in FT.HYBRID. */
   readonly scoresTags: boolean;
 }
 
@@ -59,7 +59,7 @@ export function distancesTo(
 }
 
 export class Compiler {
-  /** A pattern matched more terms than search-max-prefix-expansions. */
+  /** Whether a pattern matched more terms than search-max-prefix-expansions. */
   isTruncated = false;
   /** The distances that vector ranges have found. */
   readonly distances = new Map<VectorTarget, Map<Document, number>>();

@@ -7,7 +7,9 @@ import { checkBounds, circleOf, METERS, NOTHING } from './clauses.js';
 import type { Request } from './request.js';
 import type { QueryNode } from './syntax.js';
 
-/** Its errors depend on the dialect, which a later option can set. */
+/**
+ * A filter that is built after all options are read, because its errors depend on a DIALECT that may follow.
+ */
 export type PendingFilter = (request: Request) => QueryNode;
 
 export function takeFilter(option: string, args: Arguments): PendingFilter {

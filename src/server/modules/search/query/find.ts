@@ -12,7 +12,7 @@ const TRUNCATED = 'Max prefix expansions limit was reached';
 export interface Match {
   readonly document: Document;
   readonly score: number;
-  /** To the vector of the KNN clause. */
+  /** The distance to the vector of the KNN clause. */
   distance: number | undefined;
 }
 
@@ -20,9 +20,9 @@ export interface Found {
   /** In no particular order. */
   readonly matches: Match[];
   readonly warnings: readonly string[];
-  /** The distances that the query has named. */
+  /** The vector distances of a match, under the names that the query gave them. */
   distancesOf(match: Match): [ByteString, number][];
-  /** Where the words are that have given the match its score. */
+  /** The positions of the words that contributed to the match's score. */
   positionsOf(match: Match): readonly number[];
 }
 

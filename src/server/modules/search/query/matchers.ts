@@ -1,17 +1,20 @@
-/** The parts of a running query. An intersection lists its smallest part and tests the others, so it costs what that part finds. */
+/**
+ * The matchers that evaluate a query. An intersection iterates over its smallest part and tests the others, so that part
+ * decides its cost.
+ */
 import type { Document } from '../indexing/document.js';
 
-/** In place of a score. */
+/** The score of a document that does not match. */
 export const NO_MATCH = -1;
 
 export interface Matcher {
-  /** At least the number of candidates. */
+  /** An upper bound on the number of candidates. */
   readonly size: number;
   /** Every document that may match, once. */
   candidates(): Iterable<Document>;
   score(document: Document): number;
   /**
-   * Where its words are in a document that it matches, ascending. Absent if it is not about words.
+   * The ascending positions of the matched words in a document. Absent if the matcher does not match words.
    * @param isScoredOnly leaves out the words that add nothing to the score.
    */
   readonly positions?: ((document: Document, isScoredOnly?: boolean) => readonly number[]) | undefined;
@@ -44,7 +47,7 @@ function positionsOf(children: readonly Matcher[], addsScores: boolean): Matcher
       .sort((one, other) => one - other);
 }
 
-/** @param addsScores false: the first child that matches gives the score. */
+/** @param addsScores whether the children's scores are summed; otherwise the first match gives the score. */
 export function union(all: readonly Matcher[], addsScores: boolean): Matcher {
   const children = all.filter(({ size }) => size > 0);
   if (children.length <= 1) return children[0] ?? EMPTY;
@@ -68,7 +71,7 @@ export function union(all: readonly Matcher[], addsScores: boolean): Matcher {
     size,
     candidates: () => listed().keys(),
     score(document) {
-      // Testing each child is cheaper than listing them all only for a few documents.
+      // For a few documents, test each child. For many, it is cheaper to list all matches once.
       tests += children.length;
       if (scores !== null || tests > size) return listed().get(document) ?? NO_MATCH;
       return children.reduce((sum, child) => combine(sum, child.score(document)), NO_MATCH);
@@ -93,7 +96,7 @@ export function intersection(children: readonly Matcher[], slop = -1, inOrder = 
     const lists = worded.map((child) => child.positions!(document)).filter(({ length }) => length > 0);
     return lists.length < 2 || (inOrder ? areInSequence : areNear)(lists, maxGaps) ? sum : NO_MATCH;
   };
-  // A parent asks again when it needs the positions, which would double the work with each level.
+  // Caches the last score. A parent asks again when it needs positions, which would double the work at each level.
   let lastDocument: Document | undefined;
   let lastScore = NO_MATCH;
   return {
@@ -108,7 +111,7 @@ export function intersection(children: readonly Matcher[], slop = -1, inOrder = 
   };
 }
 
-/** As in Redis, one word of the document can stand for two equal words in a row. */
+/** Checks word order and slop. As in Redis, one word of the document can match two equal words in a row of the query. */
 function areInSequence(lists: readonly (readonly number[])[], maxGaps: number): boolean {
   const cursors = lists.map(() => 0);
   return lists[0]!.some((start) => {

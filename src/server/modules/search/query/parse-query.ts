@@ -14,12 +14,12 @@ import { checkNearest } from './vector-target.js';
 type Part = QueryNode | null;
 
 const MAX_EDITS = 3;
-/** It also matches each escape, so that an escaped line break is passed over. */
+/** Matches a line break. It also matches each escape, so that an escaped line break is skipped. */
 const LINE_BREAK = /\\.|[\n-\r]/gs;
 const STARTS = ['word', 'number', 'quoted', '"', '(', '-', '~', '%', 'field', ...PATTERN_TOKENS];
-/** Where the operands of `-` and `~` end in dialect 1. */
+/** The tokens that end the operand of `-` and of `~` in dialect 1. */
 const OPERAND_ENDS = { not: ['-', '~', '"'], optional: ['~'] };
-/** What falls under the `-`, `~` or `@field:` before it in dialect 2. */
+/** In dialect 2, these tokens extend the operand of a preceding `-`, `~` or `@field:`. */
 const JOINS_OPERAND = ['%', 'number', 'param', ...PATTERN_TOKENS];
 
 export function parseQuery(
@@ -59,7 +59,7 @@ class Parser {
   #depth = 0;
   /** How many clauses have named a field so far. A part that adds none is plain text. */
   #fieldClauses = 0;
-  /** The units of the outermost level. Only a single one can be the filter of KNN. */
+  /** The number of top-level units so far. The filter before a KNN clause must be a single unit. */
   #outerUnits = 0;
 
   constructor(clauses: Clauses, isSecond: boolean, schema: Schema) {
@@ -79,7 +79,7 @@ class Parser {
       nearest = this.#clauses.nearest();
     }
     tokens.expect('end');
-    // A filter of only stop words restricts nothing.
+    // If the filter before KNN has only stop words, it matches every document.
     return { root: root ?? (nearest && { kind: 'all' }), nearest };
   }
 
@@ -108,7 +108,8 @@ class Parser {
     let parts: Part[] = [];
     do {
       let units: Part[] = [];
-      // After two alternatives of plain text, Redis accepts no other kind. A clause that follows applies to all of them.
+      // After two alternatives of plain text, Redis accepts only more plain text. A field clause that follows applies to
+      // all of them.
       if (parts.length > 1 && this.#fieldClauses === before) {
         do units.push(this.#unit(true));
         while (this.#isAtUnit && !this.#isAtClause);
@@ -137,7 +138,10 @@ class Parser {
     return joined('and', items);
   }
 
-  /** A field's name covers all later alternatives, so each further name narrows the fields that those can match. */
+  /**
+   * Parses alternatives in dialect 1. `@field:` also applies to all later ones, so each further `@field:` narrows their
+   * fields.
+   */
   #firstDialectItem(): Part {
     const parts: Part[] = [];
     let scope: readonly Field[] | null = null;
@@ -156,7 +160,7 @@ class Parser {
     return tokens.is('field') && !(tokens.peek(1).kind === ':' && ['{', '['].includes(tokens.peek(2).kind));
   }
 
-  /** A stop word can continue a run of two or more words, but cannot be among its first two, nor be its last before `|`. */
+  /** Parses a run of words in dialect 1. A stop word cannot be among its first two words, nor its last before `|`. */
   #wordsOrUnit(): Part {
     const tokens = this.#tokens;
     const units: Part[] = [];
@@ -223,7 +227,7 @@ class Parser {
     const token = this.#clauses.isAtWord ? tokens.take() : tokens.fail();
     if (this.#isStopWord(token)) return null;
     const text = this.#clauses.textOf(token);
-    // Redis removes the escapes of a written word twice.
+    // Redis unescapes a literal word twice.
     return { kind: 'word', text: token.kind === 'param' ? text : unescaped(text) };
   }
 

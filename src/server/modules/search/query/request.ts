@@ -13,7 +13,7 @@ import type { Query, QueryNode } from './syntax.js';
 
 const REFUSED = 'WITHCURSOR EXPLAINSCORE EXPANDER PAYLOAD WITHPAYLOADS WITHOUTCOUNT'.split(' ');
 const OTHER_SCORERS = 'TFIDF TFIDF.DOCNORM BM25 BM25STD.NORM BM25STD.TANH DISMAX DOCSCORE HAMMING'.split(' ');
-/** The name of the command, the index and the query. */
+/** Options start after the command name, the index and the query. */
 const FIRST_OPTION = 3;
 
 export type Params = ReadonlyMap<ByteString, ByteString>;
@@ -35,7 +35,7 @@ export interface Selection extends MatchOptions, Pick<IndexView, 'index' | 'conf
   readonly inFields: readonly ByteString[] | null;
 }
 
-/** Without any option. */
+/** The defaults for a query without options. */
 export const PLAIN_SELECTION = {
   filters: [],
   inKeys: null,
@@ -57,13 +57,16 @@ export class Request implements IndexView, Selection {
   isVerbatim = false;
   slop = -1;
   inOrder = false;
-  /** Applies to the wait for other shards. Local work takes no virtual time. */
+  /** The timeout for the wait for other shards. Local work takes no virtual time. */
   timeoutMs: number;
   dialect: number;
   #params: Params | null = null;
   #keepsStopWords = false;
 
-  /** @param takeOption reads an option of the command itself, and returns false if the next argument is none. */
+  /**
+   * @param takeOption parses an option specific to the command, and returns false if the next argument is not
+   * one.
+   */
   constructor(
     node: NodeContext,
     argv: readonly ByteString[],
@@ -105,26 +108,29 @@ export class Request implements IndexView, Selection {
       if (toUpperAscii(format) === 'EXPAND') unsupported(`FORMAT ${format}`);
       if (toUpperAscii(format) !== 'STRING') badArguments(`FORMAT ${format} is not supported`);
     } else if (REFUSED.includes(word)) unsupported(word);
-    // The total of FT.SEARCH is always exact.
+    // WITHCOUNT is accepted and ignored, because the total of FT.SEARCH is always exact.
     else if (word !== 'WITHCOUNT') unknownArgument(option, position);
   }
 }
 
-/** The names are case-sensitive. @param isUsed false if no score reaches the reply. */
+/** Validates the case-sensitive name of a SCORER. @param isUsed false if no score reaches the reply. */
 export function checkScorer(name: ByteString, isUsed = true): void {
   if (name === 'BM25STD') return;
   if (!OTHER_SCORERS.includes(name)) fail(`SEARCH_QUERY_BAD No such scorer ${name}`);
   if (isUsed) unsupported(`SCORER ${name}`);
 }
 
-/** @param position of the argument in the whole command. */
+/** @param position the argument's index in the whole command. */
 export function unknownArgument(written: ByteString, position: number): never {
   return fail(
     `SEARCH_ARG_UNRECOGNIZED Unknown argument \`${written}\` at position ${position - FIRST_OPTION + 1} for <main>`,
   );
 }
 
-/** After PARAMS. @param earlier those of an earlier PARAMS. */
+/**
+ * Parses the arguments of PARAMS. @param earlier the result of an earlier PARAMS; a second PARAMS is an
+ * error.
+ */
 export function takeParams(args: Arguments, earlier: Params | null): Params {
   const list = args.list('PARAMS');
   if (earlier !== null)
@@ -139,7 +145,7 @@ export function takeParams(args: Arguments, earlier: Params | null): Params {
   return params;
 }
 
-/** After TIMEOUT. */
+/** Parses the argument of TIMEOUT. */
 export function takeTimeout(args: Arguments): number {
   const timeoutMs = integerIn(args.next() ?? badArguments('Need argument for TIMEOUT')) ?? -1;
   return timeoutMs < 0 ? badArguments('TIMEOUT requires a non negative integer') : timeoutMs;
@@ -150,7 +156,7 @@ export interface Page {
   readonly count: number;
 }
 
-/** After LIMIT. */
+/** Parses the arguments of LIMIT. */
 export function takePage(args: Arguments, max: Page): Page {
   if (args.remaining < 2) badArguments('LIMIT requires two arguments');
   const [offset, count] = [integerIn(args.next()) ?? -1, integerIn(args.next()) ?? -1];

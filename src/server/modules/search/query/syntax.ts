@@ -4,7 +4,7 @@ import type { Position } from '../../../structures/geohash.js';
 import type { Field } from '../indexing/schema.js';
 import type { Vector } from '../indexing/vectors.js';
 
-/** What selects words or tags. */
+/** A word or pattern that selects terms or tags. */
 export type Pattern =
   | { readonly kind: 'word'; readonly text: ByteString; readonly isVerbatim?: boolean }
   | { readonly kind: 'prefix' | 'suffix' | 'infix' | 'wildcard'; readonly text: ByteString }
@@ -25,7 +25,7 @@ export interface Circle {
 export interface VectorTarget {
   readonly field: Field;
   readonly vector: Vector;
-  /** The name under which hits have their distance. */
+  /** The name of the result field that holds the distance. */
   distanceName: ByteString | null;
   /** The options that tune the search, with names and values in lower case. */
   readonly tuning: Map<string, string>;
@@ -45,9 +45,9 @@ export type QueryNode = (
 ) & { weight?: number; slop?: number; inOrder?: boolean };
 
 export interface Query {
-  /** Null: there are only stop words. */
+  /** Null if the query is empty or has only stop words. */
   readonly root: QueryNode | null;
   readonly nearest: { readonly target: VectorTarget; readonly count: number } | null;
-  /** Of the KNN clause and of all vector ranges. */
+  /** The vectors of the KNN clause and of all vector ranges. */
   readonly targets: readonly VectorTarget[];
 }

@@ -6,21 +6,23 @@ export interface Token {
   /** `word`, `number`, `field`, `param`, `quoted`, a kind of pattern, `end`, or the punctuation itself. */
   readonly kind: string;
   readonly offset: number;
-  /** Without `@`, `$`, quotes and stars. Punctuation has the text of the token before it, which errors quote. */
+  /**
+   * The text without `@`, `$`, quotes and stars. Punctuation has the previous token's text, which errors quote.
+   */
   readonly text: ByteString;
-  /** The text of a pattern is the name of a parameter. */
+  /** Whether a pattern's text names a parameter, as in `$name*`. */
   readonly isParam?: boolean;
 }
 
 // A backslash that escapes nothing separates words.
-// A text has only one way to match, so that a rule which fails after it takes linear time.
+// The pattern is unambiguous, so a rule that fails after it backtracks in linear time.
 const WORD = String.raw`(?:[\w\x80-\xff]|\\[^A-Za-z0-9\x80-\xff])+`;
 const NUMBER = String.raw`-?(?:\d+(?:\.\d+)?)(?:[eE]-?\d+)?`;
 const NUMBER_2 = String.raw`[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?`;
 
 type Rule = readonly [kind: string, pattern: RegExp];
 
-/** The longest match wins, and then the first. */
+/** Builds the token rules of a dialect. The longest match wins, and the earlier rule wins a tie. */
 function rulesOf(number: string, infinity: string, more: Readonly<Record<string, string>>): Rule[] {
   const stem = String.raw`(\$?${WORD}|${number})`;
   const sources = {
@@ -73,7 +75,7 @@ function tokenize(query: ByteString, dialect: 1 | 2): Token[] {
       const isParam = PATTERNS.includes(best.kind) && best.match[1]!.startsWith('$');
       const kind = best.kind.replace(/^single-|^quoted-/, '');
       const end = offset + best.match[0].length;
-      // In `(@n>$p)`, Redis takes the bracket for a part of the parameter's name.
+      // In `(@n>$p)`, Redis reads the closing parenthesis as part of the parameter's name.
       const isGreedy = kind === 'param' && last?.kind === 'comparison';
       const text = best.match[1]!.slice(Number(isParam)) + (isGreedy ? query.charAt(end).trim() : '');
       tokens.push({ kind, offset, text, isParam });

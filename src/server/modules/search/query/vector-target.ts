@@ -28,7 +28,10 @@ export function checkRadius(radius: number): number {
   return radius < 0 ? fail(`${VECTOR_ERROR} negative radius (${radius}) given in a range query`) : radius;
 }
 
-/** The other options tune an approximate search, so they are checked and cannot change an exact result. */
+/**
+ * Applies an option of a vector query. Options other than YIELD_DISTANCE_AS tune approximate search, so they
+ * are validated but cannot change our exact result.
+ */
 export function applyVectorOption(
   target: VectorTarget,
   name: string,
