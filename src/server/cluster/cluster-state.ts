@@ -98,7 +98,7 @@ export class ClusterState {
   reconnectedAt = -1;
   /** The cached replica counts, and the value of NodeTable.changes when they were taken. */
   census: { readonly at: number; readonly count: ReplicaCensus } | null = null;
-  /** The ping interval that the check schedule was computed with. */
+  /** The interval with which the cron last scheduled its checks of healthy nodes. */
   watchedWithMs = 0;
   /** When the cron last checked nodes. The schedule is invalid if the clock was set back. */
   watchedAtMs = 0;
@@ -128,7 +128,7 @@ export class ClusterState {
   preventsMigrationFailover = false;
   /** Pings, pongs and meets built so far. */
   pingsBuilt = 0;
-  /** Cached ping extensions, valid while this node's description is unchanged. */
+  /** Cached ping extensions, used while this node's description is unchanged and its blacklist is empty. */
   announced: { readonly description: NodeDescription; readonly extensions: PingExtensions } | null = null;
   /** The counter that supplies ClusterNode.shardOrder. */
   shardJoins = 0;

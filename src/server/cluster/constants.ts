@@ -1,6 +1,4 @@
-/**
- * The constants of the Redis Cluster specification and of Redis 7.2's implementation of it. Times in milliseconds.
- */
+/** The constants of the Redis Cluster specification and of its implementations in Redis and Valkey. */
 
 export const SLOT_COUNT = 16384;
 export const SLOT_BITMAP_BYTES = SLOT_COUNT / 8;
@@ -31,9 +29,10 @@ export const ELECTION_TIMEOUTS_A_DELAY = 30;
 /** In Valkey 9, a replica with the offset 0 delays its election by this much more. */
 export const ELECTION_NEWCOMER_DELAY_MS = 500;
 
-/** Seconds that have to pass before the same reason for not failing over is logged again. */
-export const STALLED_RELOG_PERIOD_S = 10;
 /**
- * Nothing is logged about a stalled failover before the master has been FAIL for the node timeout plus this delay.
+ * Seconds that have to pass before the same reason for not failing over is logged again. Valkey 8 and later mostly wait
+ * only one.
  */
+export const STALLED_RELOG_PERIOD_S = 10;
+/** Redis logs no stalled failover while the master has been FAIL for less than the node timeout plus this delay. */
 export const STALLED_LOG_DELAY_MS = 5000;

@@ -1,4 +1,7 @@
-/** What happens in a node's cluster state machine, for the timeline and for tests. The recorder adds virtual time and the node that reported it. */
+/**
+ * What happens in a node's cluster state machine, for the timeline and for tests. The timeline adds virtual time and
+ * the node that reported it.
+ */
 
 export type ClusterEvent =
   | { readonly kind: 'state-changed'; readonly ok: boolean }

@@ -56,7 +56,7 @@ const REASONS = {
   minority: 'I am part of a minority partition.',
 };
 
-/** Logs why the cluster is down, each time the reason changes. */
+/** Since Valkey 8.1, logs why the cluster is down each time the reason changes. */
 function logFailReason(state: ClusterState, reason: ClusterState['failReason']): void {
   if (reason === state.failReason) return;
   state.failReason = reason;

@@ -1,4 +1,7 @@
-/** Exports the code that only cluster nodes need. It is loaded on first use, so other nodes start without it. */
+/**
+ * Exports the code that only cluster nodes need. The built package loads it on first use, so other nodes start without
+ * it.
+ */
 export {
   completeGossip,
   restartClusterTiming,

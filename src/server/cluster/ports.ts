@@ -1,6 +1,6 @@
 /**
- * The interfaces through which the cluster state machine uses its node. It has no socket, timer, file, clock or
- * randomness of its own.
+ * The interfaces through which the cluster state machine uses its node. The state machine has no socket, timer, file,
+ * clock or randomness of its own.
  */
 import type { RedisVersion } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
@@ -33,7 +33,7 @@ export interface ClusterConfig {
   readonly 'tls-port': number;
   readonly 'cluster-port': number;
   readonly 'repl-ping-replica-period': number;
-  // Directives of newer releases. An absent one has its default value.
+  // Optional directives, mostly of newer releases. An absent one has its default value.
   readonly 'cluster-message-gossip-perc'?: number;
   readonly loglevel?: string;
   readonly 'cluster-blacklist-ttl'?: number;
@@ -49,15 +49,15 @@ export interface ClusterConfig {
 /** The data of the node, by slot. */
 export interface SlotKeys {
   countKeysInSlot(slot: number): number;
-  /** Up to `count` keys of the slot, oldest first. */
+  /** Up to `count` keys of the slot in database 0, oldest first. */
   keysInSlot(slot: number, count: number): ByteString[];
-  /** Deletes every key of a slot that this node lost, and propagates the deletions as Redis does. */
+  /** Deletes every key of a slot that this node lost, and propagates the deletions since 7.2. */
   deleteKeysInSlot(slot: number): number;
   /** The slots from `first` to `last` that hold keys in any database, in order. */
   slotsWithKeys?(first: number, last: number): number[];
   /** Hides the keys of exactly these slots from listings, active expiry and eviction. */
   hideForeignSlots?(slots: ReadonlySet<number>): void;
-  /** The number of keys in the dataset (DB 0). */
+  /** The number of keys in all databases. */
   totalKeys(): number;
   /** True when the key exists and has not expired. It has no side effects. */
   keyExists(key: ByteString, dbIndex?: number): boolean;
@@ -75,7 +75,7 @@ export interface ReplicationPort {
   isMasterLinkUp(): boolean;
   /** Unix ms of the last byte from the master; meaningful while the link is up. */
   lastMasterInteractionMs(): number;
-  /** When the link to the master went down, in Unix ms; 0 if it was never up. */
+  /** When the link to the master went down, in Unix ms; 0 if it is up or never was. */
   masterLinkDownSinceMs(): number;
   /** Starts replicating from this address. @param knowsStream false rules out a partial resync. */
   replicateFrom(host: string, port: number, knowsStream?: boolean): void;
@@ -92,13 +92,13 @@ export interface ClientsPort {
   deliverPublish(channel: ByteString, payload: ByteString, sharded: boolean): void;
   /** Unsubscribes clients from the shard channels of these slots, with sunsubscribe pushes. */
   dropShardChannels(first: number, last: number): void;
-  /** Disconnects or redirects blocked clients when the node gets a new master. */
+  /** The node gets a new master: blocked clients are disconnected or, since Valkey 9, redirected or left blocked. */
   disconnectBlockedClients(): void;
 }
 
 /** Atomic slot migrations of this node (Valkey 9, Redis 8.4). */
 export interface SlotMigrationsPort {
-  /** Called when a slot's owner or this node's role has changed. */
+  /** Makes the migrations check again who owns their slots, and whether this node is a master. */
   onOwnershipChanged(): void;
   /** Whether this node, as the source, has released the slot, so that a claim succeeds with any epoch. */
   isGranted(slot: number): boolean;
@@ -127,7 +127,7 @@ export interface ClusterHost {
   readonly slotMigrations?: SlotMigrationsPort;
   /** Unix milliseconds, constant while the node handles one input. */
   nowMs(): number;
-  /** True when a connection to that address would be refused at once. The host wakes the cron when that changes. */
+  /** True when a connection to that address would be refused at once. The cron is woken when that changes. */
   isRefused?(ip: string, busPort: number): boolean;
   /** Opens a bus link, which connects later. @returns null if it fails immediately. */
   connect(ip: string, busPort: number): BusLink | null;

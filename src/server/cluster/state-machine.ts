@@ -1,4 +1,7 @@
-/** The cluster state machine of one node. It takes ticks, messages and commands, acts through the host, and never waits or does IO. */
+/**
+ * The cluster state machine of one node. It takes ticks, messages and commands, acts through `ClusterHost`, and never
+ * waits or does IO.
+ */
 
 import { since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
@@ -100,7 +103,7 @@ export class ClusterStateMachine {
     receiveMessage(this.state, link, message);
   }
 
-  /** Handles a dropped packet. Redis still counts it, and reads its header if the type is unknown. */
+  /** Handles a dropped packet. Redis may still count it, and reads its header if the type is unknown. */
   onDroppedPacket(link: BusLink, packet: IgnoredPacket): void {
     receiveIgnored(this.state, link, packet);
   }
@@ -129,7 +132,7 @@ export class ClusterStateMachine {
     this.state.host.log('verbose', `Accepting cluster node connection from ${link.peerIp}:${link.peerPort}`);
   }
 
-  /** Broadcasts this node's state without waiting for the next heartbeats. */
+  /** Sends this node's state without waiting for the next heartbeats. */
   announce(to: 'all' | 'my-master'): void {
     const { state } = this;
     if (to === 'all') broadcastPong(state, 'all');
@@ -161,7 +164,6 @@ export class ClusterStateMachine {
     replicateNobody(this.state);
   }
 
-  /** CLUSTER FAILOVER. */
   requestFailover(mode: FailoverMode, requester?: Requester): void {
     requestFailover(this.state, mode, requester);
   }
@@ -176,7 +178,6 @@ export class ClusterStateMachine {
     unassignSlots(this.state, slots);
   }
 
-  /** CLUSTER FLUSHSLOTS. */
   flushSlots(): void {
     flushMySlots(this.state);
   }
@@ -206,12 +207,10 @@ export class ClusterStateMachine {
     return bumpConfigEpoch(this.state);
   }
 
-  /** CLUSTER SET-CONFIG-EPOCH. */
   setConfigEpoch(epoch: number): void {
     setConfigEpoch(this.state, epoch);
   }
 
-  /** CLUSTER RESET. */
   reset(hard: boolean): void {
     resetCluster(this.state, hard);
   }
@@ -234,13 +233,13 @@ export class ClusterStateMachine {
     return saveConfig(this.state, fsync);
   }
 
-  /** CLUSTER COUNT-FAILURE-REPORTS. */
   countFailureReports(node: ClusterNode): number {
     return countFailureReports(this.state, node);
   }
 
   /**
-   * Forwards a published message to all nodes, or to this shard for SPUBLISH. The node serves local subscribers itself.
+   * Forwards a published message to the other nodes, or to this shard for SPUBLISH. The node serves local subscribers
+   * itself.
    */
   publish(channel: ByteString, payload: ByteString, sharded: boolean): void {
     sendPublish(this.state, channel, payload, sharded);

@@ -89,7 +89,7 @@ export function sendManualFailoverStart(state: ClusterState, master: ClusterNode
   sendMessage(state, master.link, { type: 'mfstart', ...buildHeader(state) });
 }
 
-/** Spreads a PUBLISH to every node, an SPUBLISH to the nodes of my shard. */
+/** Forwards a PUBLISH to the other nodes, and an SPUBLISH to those of this shard. */
 export function sendPublish(
   state: ClusterState,
   channel: ByteString,

@@ -23,7 +23,7 @@ export const hasUndocumentedExtension = since({ redis: '8.0.0' });
 
 const NOTHING: PingExtensions = {};
 
-/** True until the peer has shown that it supports extensions. */
+/** In releases that negotiate extensions, true until the peer has shown support for them. */
 export function holdsExtensionsBack({ version }: ClusterState, link: BusLink): boolean {
   if (!negotiatesExtensions(version) || link.node?.hasFlag(NodeFlag.EXTENSIONS) === true) return false;
   return !(tracksExtensionsPerLink(version) && link.takesExtensions === true);

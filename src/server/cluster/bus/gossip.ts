@@ -2,7 +2,7 @@
  * Chooses the gossip section of a ping, pong or meet (cluster.c, clusterSendPing; specification, "Heartbeat packet
  * content").
  *
- * Each heartbeat describes a few random nodes and every node that the sender has flagged PFAIL. The receiver
+ * Each heartbeat describes a few random nodes and those that the sender has flagged PFAIL. The receiver
  * (receive-gossip.ts) adds the nodes that it does not know, so one MEET is enough to join a cluster. It also stores the
  * failure reports of masters, which add up to FAIL, and adopts newer pong times, which saves pings.
  */
@@ -17,15 +17,18 @@ const GOSSIP_PERCENT = 10;
 const GOSSIP_MIN_ENTRIES = 3;
 const GOSSIP_TRIES_PER_ENTRY = 3;
 
-/** The gossip section never mentions its receiver. */
+/** The random picks for a gossip section leave out its receiver. */
 export const excludesReceiverFromGossip = since({ redis: '7.4.0', valkey: '8.0.0' });
 
-/** Picks random nodes (by default a tenth, at least three), and adds all nodes that are flagged PFAIL. */
+/**
+ * Tries to pick a tenth of the nodes (by default), at least three. Adds those flagged PFAIL, unless they are in
+ * handshake or have no address.
+ */
 export function chooseGossip(state: ClusterState, receiver: ClusterNode | null = null): Gossip {
   const { nodes, myself } = state;
   const tls = state.host.config['tls-cluster'];
   const spared = receiver !== null && excludesReceiverFromGossip(state.version) ? receiver : null;
-  // The count excludes this node and the receiver, even in releases that may pick the receiver.
+  // `candidates` excludes this node and the receiver, even in releases that may pick the receiver.
   let candidates = nodes.size - 2;
   const percent = state.host.config['cluster-message-gossip-perc'] ?? GOSSIP_PERCENT;
   const wanted = Math.min(Math.max(Math.floor((nodes.size * percent) / 100), GOSSIP_MIN_ENTRIES), candidates);
@@ -57,7 +60,7 @@ export function chooseGossip(state: ClusterState, receiver: ClusterNode | null =
     const node = list[place] as ClusterNode;
     if (node === myself || node === spared || node.hasFlag(NodeFlag.PFAIL)) continue;
     if (node.hasFlag(NodeFlag.HANDSHAKE | NodeFlag.NOADDR) || (!node.hasLink && node.slots.count === 0)) {
-      // As in Redis, an unusable node lowers the count each time that it is drawn.
+      // As in Redis, an unusable node lowers `candidates` each time that it is drawn.
       candidates--;
       continue;
     }

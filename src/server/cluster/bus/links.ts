@@ -22,7 +22,7 @@ export function freeLink(state: ClusterState, link: BusLink): void {
   link.close();
 }
 
-/** Unbinds a link that is already closed. */
+/** Unbinds a link from its node, without closing it. */
 export function unbindLink(link: BusLink, nowMs: number): void {
   const { node } = link;
   if (node === null) return;

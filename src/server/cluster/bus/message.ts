@@ -22,7 +22,7 @@ export const MESSAGE_TYPES = [
 /** Names as CLUSTER INFO prints them; the index in MESSAGE_TYPES is the type number on the wire. */
 export type MessageType = (typeof MESSAGE_TYPES)[number];
 
-/** The header of every message, which describes its sender. */
+/** The full header of a message, which describes its sender. */
 export interface MessageHeader {
   readonly sender: string;
   readonly currentEpoch: number;
@@ -79,7 +79,7 @@ export interface PingExtensions {
   readonly availabilityZone?: string;
   readonly forgottenNodes?: readonly { readonly id: string; readonly ttlS: number }[];
   readonly shardId?: string;
-  /** Unknown extension types that were received. Each is logged and skipped. */
+  /** Unknown extension types that were received. They are skipped, and logged since 7.2. */
   readonly unknownTypes?: readonly number[];
 }
 
@@ -94,7 +94,7 @@ export interface FailMessage extends MessageHeader {
   readonly type: 'fail';
   readonly failedNode: string;
 }
-/** Valkey sends frequent messages with a 16-byte header. The link identifies their sender. */
+/** Since 8.0, Valkey can send frequent messages with a 16-byte header. The link identifies their sender. */
 interface LightMessage {
   readonly light?: true;
 }

@@ -27,7 +27,7 @@ const CLOCK_TOLERANCE_MS = 500;
 
 /** One invalid node id discards the whole gossip section. */
 const checksIds = since({ redis: '7.4.0', valkey: '8.0.0' });
-/** Gossip from any node can withdraw a failure report or trigger the quorum check. */
+/** Gossip from any known node can withdraw a failure report or trigger the quorum check. */
 const takesGossipOfAllNodes = since({ valkey: '8.1.0' });
 const skipsMyself = since({ redis: '7.4.0', valkey: '8.0.0' });
 /** Gossiped pong times are ignored for nodes that are failing or in handshake. */
@@ -40,7 +40,7 @@ const levelOfReports = perRelease<'verbose' | 'notice'>('verbose', [
 
 /** Applies a gossip section. If `sender` is null (an unknown node), it updates known nodes but adds none. */
 export function processGossip(state: ClusterState, sender: ClusterNode | null, gossip: Gossip): void {
-  // Nodes that started together agree on every row, so most entries need no lookup by ID.
+  // Nodes that were preconfigured together know each other by the same indexes, so most entries need no lookup by ID.
   if (gossip instanceof GossipPicks && gossip.kin === state.nodes.rows.kin) {
     const latestMs = state.host.nowMs() + CLOCK_TOLERANCE_MS;
     gossip.hear(state.nodes.rows, latestMs, (entry) => processEntry(state, sender, entry));

@@ -93,7 +93,7 @@ function answer(state: ClusterState, link: BusLink, message: PingMessage, sender
   if (sender === null && message.type === 'meet') {
     // A second MEET may arrive before the handshake of the first has finished.
     if (link.node === null || !bindsLinkOnMeet(state.version)) onMeetOfUnknownNode(state, link, message);
-    // The gossip of an unknown sender only updates known nodes, and adds none.
+    // An unknown sender's gossip adds nodes only if its link is bound to a node, as since Valkey 8.0.
     processGossip(state, link.node, message.gossip);
   } else if (message.type === 'meet' && sender?.link && meetsAgain(state.version)) {
     const ageMs = host.nowMs() - sender.createdAtMs;

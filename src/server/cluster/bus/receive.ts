@@ -1,10 +1,11 @@
 /**
  * Dispatches bus messages by type (cluster.c, clusterProcessPacket). No input may make it throw.
  *
- * Nodes keep two links to each other, one opened by each side, and send their pings on the one that they opened. For
- * each message, the receiver identifies the sender, takes the epochs and the replication offset from the header, and
- * then handles the type. So every full header spreads a newer epoch. From an unknown sender only heartbeats are
- * processed. It becomes known only by its MEET or by a known node's gossip, which keeps separate clusters from merging.
+ * Nodes keep two links to each other, one opened by each side, and normally send their pings on the one that they
+ * opened. The receiver of a message identifies the sender, takes the epochs and the replication offset from the header,
+ * and then handles the type. So a known sender's full header spreads a newer epoch. From an unknown sender only
+ * heartbeats are processed. A MEET or a known node's gossip makes it known, but a PING does not, which keeps separate
+ * clusters from merging.
  */
 import { since } from '../../releases/since.js';
 import { type ClusterState, Todo } from '../cluster-state.js';
@@ -132,7 +133,7 @@ export interface IgnoredPacket {
   readonly type: MessageType | null;
   /** The warning that Redis logs about the packet; null if none. */
   readonly warning: string | null;
-  /** The header if the packet's type is unknown, otherwise null. */
+  /** The header if it is a full one and the packet's type is unknown, otherwise null. */
   readonly header: MessageHeader | null;
 }
 
@@ -157,7 +158,7 @@ function identifySender(state: ClusterState, link: BusLink, id: string): Cluster
   return sender;
 }
 
-/** Applies the epochs and the offset that every header carries. */
+/** Applies the epochs and the offset of a full header. */
 function takeHeader(state: ClusterState, sender: ClusterNode, header: MessageHeader): void {
   const { myself, manualFailover } = state;
   if (header.currentEpoch > state.currentEpoch) state.currentEpoch = header.currentEpoch;

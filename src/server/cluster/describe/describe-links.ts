@@ -7,7 +7,7 @@ import type { ClusterState } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import type { ClusterAudience } from './endpoint.js';
 
-/** The size of an empty send queue (a struct of six words). */
+/** The size of an empty send queue (a struct of six words), which counts since 7.2. */
 const emptyQueueBytes = perRelease(48, [until('7.2'), 0]);
 
 /** Lists the links of all known nodes. A link whose peer is not identified yet is omitted. */

@@ -34,8 +34,8 @@ function nodesServing(state: ClusterState, owner: ClusterNode, audience: Cluster
 }
 
 /**
- * Whether CLUSTER SLOTS lists a replica. The offset 0 means that its first synchronization has not finished. This
- * node's own offset is not in the node table.
+ * Whether CLUSTER SLOTS lists a replica. The offset 0 is taken to mean that its first synchronization has not finished.
+ * This node's own offset is not in the node table.
  */
 function isAvailable(state: ClusterState, replica: ClusterNode): boolean {
   if (replica.isFailing) return false;

@@ -49,7 +49,7 @@ export function preferredEndpoint(
   }
 }
 
-/** The IP that clients are told. Valkey can override it with cluster-announce-client-ipv4 and -ipv6. */
+/** The IP that clients are told. `mapAddresses` overrides it, as do Valkey's cluster-announce-client-ipv4 and -ipv6. */
 export function clientIp(node: ClusterNode, { ipv6, announced }: ClusterAudience): ByteString {
   const mapped = announced?.(node.id);
   if (mapped != null) return mapped.host;

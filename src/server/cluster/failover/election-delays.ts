@@ -11,7 +11,7 @@ import type { ClusterNode } from '../membership/cluster-node.js';
 import { NodeFlag } from '../membership/node-flags.js';
 
 export interface ElectionDelays {
-  /** The delay of every election, which gives the FAIL message time to spread. */
+  /** The base delay of an election, which gives the FAIL message time to spread. */
   readonly fixedMs: number;
   /** The maximum random delay, which keeps replicas from asking at the same moment. */
   readonly randomMs: number;
@@ -63,7 +63,10 @@ export function replicaRank(state: ClusterState, master: ClusterNode): number {
 
 const ranksFailedMasters = since({ valkey: '8.1.0' });
 
-/** How many failed masters have a smaller shard id than this node. Shards elect in that order, so that they do not compete for votes. */
+/**
+ * Since Valkey 8.1, how many recently failed masters with slots and replicas have a smaller shard id than this node.
+ * Shards elect in that order, so that they do not compete for votes.
+ */
 export function failedMasterRank(state: ClusterState): number {
   if (!ranksFailedMasters(state.version)) return 0;
   const { config } = state.host;
@@ -80,7 +83,10 @@ export function failedMasterRank(state: ClusterState): number {
 
 const bestReplicaSkipsDelay = since({ valkey: '9.1.0' });
 
-/** True when all replicas have flagged the master as failed, so their offsets are final, and this one ranks first. */
+/**
+ * Whether this replica skips the delay of an automatic election (Valkey 9.1). It must have an offset and rank first, as
+ * must its shard. All replicas must have flagged the master FAIL, so that their offsets are final.
+ */
 export function isBestReplica(state: ClusterState, master: ClusterNode): boolean {
   const { election, host, manualFailover } = state;
   return (

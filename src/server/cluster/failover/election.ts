@@ -140,7 +140,10 @@ function scheduleElection(state: ClusterState, master: ClusterNode, nowMs: numbe
   return delayMs > 0 || !startsElectionImmediately(state.version);
 }
 
-/** Moves a scheduled election if the rank of this replica or of its failed master has changed since it was scheduled. */
+/**
+ * Moves a scheduled election if the rank of this replica or of its failed master has changed. Before Valkey 8.0, it
+ * only moves later.
+ */
 function followRanks(state: ClusterState, master: ClusterNode, nowMs: number): void {
   const { host, election } = state;
   const delays = electionDelays(state);

@@ -20,8 +20,8 @@ function maxEpoch(state: ClusterState): number {
 }
 
 /**
- * Gives this node the next config epoch without an election, unless it has the greatest one already. If two nodes take
- * the same epoch, resolveEpochCollision() repairs that.
+ * Gives this node the next config epoch without an election, unless its own is the greatest and not 0. If two nodes
+ * take the same epoch, resolveEpochCollision() repairs that.
  *
  * @returns false when nothing changed.
  */

@@ -12,7 +12,7 @@ const textsOf = (primary: string): Record<StalledReason, string> => ({
   'waiting-votes': 'Waiting for votes, but majority still not reached.',
 });
 
-/** A stalled failover is logged from its start, and then every second. */
+/** A stalled failover is logged from its start, and then normally every second. */
 const logsEverySecond = since({ valkey: '8.0.0' });
 /** A replica whose data is too old logs that only every ten seconds. */
 const logsOldDataRarely = since({ valkey: '8.1.0' });
@@ -29,7 +29,7 @@ export function logStalledFailover(state: ClusterState, reason: StalledReason): 
   if (reason === election.stalledReason && elapsedS < relogPeriodS(state, reason)) return;
   election.stalledReason = reason;
 
-  // Redis logs nothing until the failover has taken longer than usual.
+  // After the master's failure, Redis logs nothing until the failover has taken longer than usual.
   const master = myself.replicaOf;
   const quietMs = host.config['cluster-node-timeout'] + STALLED_LOG_DELAY_MS;
   if (master?.isFailing && nowMs - master.failTimeMs < quietMs && !logsEverySecond(state.version)) return;

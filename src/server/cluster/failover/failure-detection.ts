@@ -2,8 +2,9 @@
  * Sets the flag FAIL on other nodes, and clears FAIL and PFAIL (cluster.c, markNodeAsFailingIfNeeded and
  * clearNodeFailureIfNeeded; specification, "Failure detection").
  *
- * A node flags another PFAIL when a ping has gone unanswered for the node timeout (periodic/cron.ts). That may be a
- * local problem, so it becomes FAIL only when a majority of the masters agree. A FAIL message then tells all nodes.
+ * A node flags another PFAIL when that has been silent for the node timeout since a ping (periodic/cron.ts). That may
+ * be a local problem, so PFAIL becomes FAIL only when a majority of the masters agree. A FAIL message then tells all
+ * nodes.
  */
 import { wordsOf } from '../../releases/releases.js';
 import { inValkey, since } from '../../releases/since.js';
@@ -32,7 +33,7 @@ export function markFailingIfNeeded(state: ClusterState, node: ClusterNode): voi
   sendFail(state, node);
 }
 
-/** Applies a FAIL message, whatever this node's own view is. */
+/** Applies a FAIL message, even if this node can reach the failed one. */
 export function onFail(state: ClusterState, sender: ClusterNode, failing: ClusterNode): void {
   if (failing.hasFlag(NodeFlag.FAIL | NodeFlag.MYSELF)) return;
   state.host.log(

@@ -20,7 +20,10 @@ export function takesReportsAbout({ version }: ClusterState, node: ClusterNode):
   return !node.isFailing || !ignoresReportsAfterFail(version);
 }
 
-/** Stores a report, or renews the time of an existing one. @returns true if the report is new. */
+/**
+ * Stores a report, or renews the time of an existing one, if takesReportsAbout() allows it. @returns true if the report
+ * is new.
+ */
 export function addFailureReport(state: ClusterState, failing: ClusterNode, reporter: ClusterNode): boolean {
   if (!takesReportsAbout(state, failing)) return false;
   const isNew = !failing.failReports.has(reporter);

@@ -2,8 +2,8 @@
  * The steps of CLUSTER FAILOVER before the election: the master pauses and the replica catches up (cluster.c, "CLUSTER
  * manual failover"; specification, "Manual failover").
  *
- * The replica sends MFSTART. Its master pauses writes and answers with its final replication offset. The election
- * starts once the replica has reached that offset, so that no acknowledged write is lost.
+ * Without FORCE or TAKEOVER, the replica sends MFSTART. Its master pauses writes and answers with its final replication
+ * offset. The election starts once the replica has reached that offset, so that no acknowledged write is lost.
  */
 import { wordsOf } from '../../releases/releases.js';
 import { since } from '../../releases/since.js';

@@ -15,10 +15,10 @@ import { resetManualFailover } from './manual-failover.js';
 const logsPromotionInShard = since({ valkey: '8.1.0' });
 /** A promoted replica saves and announces its role in beforeSleep(), and clears its election time. */
 const defersSaveAfterPromotion = since({ valkey: '8.1.0' });
-/** A promoted replica deletes its keys in slots that it does not own. */
+/** A promoted replica deletes its keys in slots that other nodes own. */
 const dropsForeignKeys = since({ valkey: '9.0.0' });
 
-/** Makes this replica the master of its master's slots. The caller has already given it a new config epoch. */
+/** Makes this replica the master of its master's slots. The caller has already set its config epoch. */
 export function replaceMyMaster(state: ClusterState): void {
   const { host, myself } = state;
   const formerMaster = myself.replicaOf;

@@ -16,7 +16,7 @@ const waitsBeforeVoting = since({ valkey: '9.1.0' });
 /** A candidate that claims a slot with an outdated epoch gets an UPDATE about the slot's owner. */
 const updatesStaleCandidates = since({ valkey: '9.0.0' });
 
-/** Grants or denies this node's vote. The header of the request has already raised this node's currentEpoch. */
+/** Grants or denies this node's vote. The epochs in the request's header have already been applied. */
 export function onVoteRequest(state: ClusterState, candidate: ClusterNode, request: MessageHeader): void {
   const { host, myself } = state;
   if (myself.isReplica || myself.slots.count === 0) return;
@@ -84,7 +84,10 @@ export function onVoteRequest(state: ClusterState, candidate: ClusterNode, reque
   host.emit({ kind: 'vote-granted', to: candidate.id, epoch: currentEpoch });
 }
 
-/** The first claimed slot whose owner, as this node sees it, has a config epoch greater than `epoch`. */
+/**
+ * The first claimed slot whose owner, as this node sees it, still claims it and has a config epoch greater than
+ * `epoch`.
+ */
 function slotWithGreaterEpoch(state: ClusterState, claimed: SlotSet, epoch: number): number | null {
   for (const [start, end] of claimed.ranges) {
     let slot = start;

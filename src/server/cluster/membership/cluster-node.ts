@@ -12,7 +12,7 @@ export interface NodeWatcher {
   onNodeChanged(node: ClusterNode): void;
   /** The node's outbound link has changed. @param hadLink whether it had one before. */
   onLinkChanged(node: ClusterNode, hadLink: boolean): void;
-  /** Creates a lazy link; see `joinLazily`. */
+  /** Creates a bus link that joinLazily() has put off until its first use. */
   makeLink(node: ClusterNode, inbound: boolean): void;
 }
 
@@ -36,8 +36,8 @@ export class ClusterNode {
   replicaOf: ClusterNode | null = null;
   replicationOffset = 0;
   /**
-   * The number of the last ping with a full gossip entry for this node, so that no ping names it twice.
-   * `Kin.gossiped` does the same for the nodes that a ping names by their row.
+   * The number of the last ping that picked this node at random for a full gossip entry, so that no ping names it
+   * twice. `Kin.gossiped` does the same for the nodes that a ping names by their row.
    */
   gossipedInPing = 0;
   /** Orders the members of a shard: a node with a greater number joined later. */
@@ -168,7 +168,7 @@ export class ClusterNode {
     if (this.#inboundLink === 'late') this.watcher?.makeLink(this, true);
   }
 
-  /** Stores a lazy link that has just been created. */
+  /** Stores a link that joinLazily() had put off, once it is created. */
   takeLazyLink(link: BusLink): void {
     if (link.inbound) {
       this.#inboundLink = link;

@@ -31,7 +31,7 @@ export interface PreconfiguredState {
 
 export class FormedView implements Kin {
   readonly #nodes: readonly FormedNode[];
-  /** Each node's slots, shared by all views until they differ. */
+  /** Each node's slots, which the nodes' cluster states share until they change them. */
   readonly #slots: readonly SlotBitmap[];
   readonly gossiped: GossipedRows;
   readonly ids: readonly string[];
@@ -95,7 +95,7 @@ export class FormedView implements Kin {
     for (const node of nodes) if (node !== myself) state.nodes.add(node);
     state.slots.begin(this.#owners, nodes);
     state.shardJoins = nodes.length;
-    // redis-cli gives every node its own epoch.
+    // redis-cli gives every node its own epoch, so the greatest equals the number of nodes.
     state.currentEpoch = nodes.length;
     return state;
   }

@@ -11,7 +11,7 @@ import { ClusterNode } from './cluster-node.js';
 import { addressOf, setAddress } from './node-address.js';
 import { GOSSIPED_FLAGS, NodeFlag } from './node-flags.js';
 
-/** MEET is sent again until an answer comes. */
+/** Each new link to a node sends MEET again, until the node has answered. */
 export const meetsUntilAnswered = since({ valkey: '8.0.0' });
 /** The link of an incoming MEET is bound to the new handshake node, so that the MEET's gossip is accepted. */
 export const bindsLinkOnMeet = since({ valkey: '8.0.0' });

@@ -1,4 +1,4 @@
-/** The address and names that a node announces. Immutable, so that equal views share one object. */
+/** The address and names that a node announces. Immutable, so that the nodes of a cluster can share one object. */
 
 export interface NodeDescription {
   readonly shardId: string;

@@ -24,10 +24,13 @@ export const NodeFlag = {
   MY_MASTER_FAILS: 8192,
 } as const;
 
-/** The flags that are copied from a node's own headers. */
+/** The flags that Valkey 8 and later copy from each full header to the sender's entry. */
 export const CAPABILITY_FLAGS = NodeFlag.LIGHT_PUBLISH | NodeFlag.LIGHT_MODULE | NodeFlag.MY_MASTER_FAILS;
 
-/** The flags of a gossip entry that may be stored; the others are local knowledge of the gossiping node. */
+/**
+ * The flags of a gossip entry that all releases store; newer ones add EXTENSIONS. The rest is the gossiping node's
+ * local knowledge.
+ */
 export const GOSSIPED_FLAGS =
   NodeFlag.MASTER |
   NodeFlag.REPLICA |

@@ -1,16 +1,16 @@
 /**
- * The node fields that each heartbeat updates, stored in typed arrays. In a cluster of a thousand nodes, the
- * node tables have a million entries, and gossip touches thousands of them in a virtual second. As ordinary
- * fields, each timestamp would be a heap object, and each entry a cache miss.
+ * The node fields that heartbeats read and update, stored in typed arrays. In a cluster of a thousand nodes, the node
+ * tables have a million entries, and gossip touches thousands of them in a virtual second. As ordinary fields, each
+ * timestamp would be a heap object, and each entry a cache miss.
  *
  * The cron and the gossip use three terms for this optimization, which Redis does not have:
  *
  * - A node's **row** is its index in the typed arrays of a `NodeRows`. It never changes.
- * - The **kin** are the nodes that started together as one preconfigured cluster. Each of them has the same
- *   row in the tables of all of them, so their gossip can name a node by its row instead of its ID and
- *   address. A node that joins later is not among the kin, and gets its row from `rowsWithRoom()`.
- * - A node's **place** is its index in `NodeTable.list`. It differs between tables, and can change whenever a
- *   node is added, removed or renamed. `NodeTable.rowAt` gives the row for a place.
+ * - The **kin** are the nodes that started together as one preconfigured cluster. Each of them has the same row in the
+ *   tables of all of them, so their gossip can name a node by its row instead of its ID and address. A node that joins
+ *   later is not among the kin, and gets its row from `rowsWithRoom()`.
+ * - A node's **place** is its index in `NodeTable.list`. It differs between tables, and can change whenever a node is
+ *   added, removed or renamed. `NodeTable.rowAt` gives the row for a place.
  */
 import type { NodeDescription } from './node-description.js';
 import { NodeFlag } from './node-flags.js';
@@ -44,11 +44,11 @@ export class GossipedRows {
   }
 }
 
-/** Reasons why gossip about a node cannot take the fast path. */
+/** What is special about a node. Most marks keep gossip about it off the fast path. */
 export const Mark = {
   /** The node has no outbound link. */
   UNLINKED: 1,
-  /** The node's description differs from the preconfigured one. */
+  /** The node's description has changed since its entry was created. */
   CHANGED: 2,
   /** The node may have failure reports. */
   REPORTED: 4,
@@ -72,7 +72,7 @@ export function marksOf(flags: number): number {
   return ((flags & FAILING) === 0 ? 0 : Mark.FAILING) | ((flags & UNUSUAL) === 0 ? 0 : Mark.UNUSUAL);
 }
 
-/** The offsets in a node's part of `NodeRows.times`. No loop over all nodes reads these timestamps. */
+/** The offsets in a node's part of `NodeRows.times`, which holds the timestamps that gossip does not carry. */
 export const Time = {
   CREATED: 0,
   DATA_RECEIVED: 1,

@@ -22,7 +22,7 @@ export class NodeTable implements NodeWatcher {
   #lastUnlinked: ClusterNode | null = null;
   #suspects: { readonly at: number; readonly nodes: readonly ClusterNode[] } | null = null;
   #makeLink: NodeWatcher['makeLink'] | null = null;
-  /** Incremented by every change that the cron has to react to. */
+  /** Tells the cron of changes: incremented by onNodeChanged(), and when a node is added, removed or renamed. */
   changes = 0;
   /** Incremented when a node gets or loses its outbound link. */
   linkChanges = 0;
@@ -70,7 +70,7 @@ export class NodeTable implements NodeWatcher {
     return this.#rowAt;
   }
 
-  /** The nodes that are flagged PFAIL, in the order of `list`. Every ping names them. */
+  /** The nodes that are flagged PFAIL, in the order of `list`, for the gossip of pings. */
   get suspects(): readonly ClusterNode[] {
     if (this.#suspects?.at !== this.changes)
       this.#suspects = { at: this.changes, nodes: this.list.filter((node) => node.isPossiblyFailing) };
@@ -90,14 +90,14 @@ export class NodeTable implements NodeWatcher {
     this.#checkSoon(node);
   }
 
-  /** Marks all nodes as linked in both directions. `makeLink` creates each link on first use. */
+  /** Marks all other nodes as linked in both directions. `makeLink` creates each link on first use. */
   joinLazily(makeLink: NodeWatcher['makeLink']): void {
     this.#makeLink = makeLink;
     for (const node of this.list) if (!node.isMyself) node.joinLazily(this.#host.nowMs());
     this.#unlinkedCount = 0;
   }
 
-  /** Creates the lazy links that have not been used yet. */
+  /** Creates the links that joinLazily() has put off. */
   makeLazyLinks(): void {
     for (const node of this.list) node.makeLazyLinks();
   }
@@ -208,7 +208,7 @@ export class NodeTable implements NodeWatcher {
     }
   }
 
-  /** The current time without its milliseconds: the blacklist of Redis knows seconds only. */
+  /** The start of the current second: the blacklist of Redis knows seconds only. */
   #fullSecondMs(): number {
     const nowMs = this.#host.nowMs();
     return nowMs - ((nowMs - (this.#host.secondPhaseMs ?? 0)) % 1000);

@@ -26,7 +26,7 @@ export function beginToServe(state: ClusterState): void {
   updateClusterState(state);
 }
 
-/** Processes the heartbeats of all other nodes. */
+/** Processes the given heartbeats of the linked nodes. */
 export function hearIntroductions(
   state: ClusterState,
   introductions: ReadonlyMap<string, PingMessage>,

@@ -1,7 +1,7 @@
 /**
- * Reads nodes.conf as written by Redis 7.0 and 7.2 (cluster.c, clusterLoadConfig). Each node has a line `<id> <address>
- * <flags> <master> <ping sent> <pong received> <config epoch> <link> <slots> ...`, and one line is `vars currentEpoch
- * <n> lastVoteEpoch <n>`.
+ * Reads nodes.conf of Redis or Valkey (cluster.c, clusterLoadConfig). Each node has a line `<id> <address> <flags>
+ * <master> <ping sent> <pong received> <config epoch> <link> <slots> ...`, and one line is `vars currentEpoch <n>
+ * lastVoteEpoch <n>`.
  */
 import { fitsIntoField } from '../../releases/field-text.js';
 import { DEFAULT_VERSION, type RedisVersion } from '../../releases/releases.js';
@@ -311,8 +311,8 @@ function readClientField(node: ClusterNode, name: string, value: string): boolea
 }
 
 /**
- * Interns a string by using it as a property name. The views of a hundred nodes hold ten thousand ids, which then share
- * memory, compare by identity, and do not keep the file's text alive.
+ * Interns a string by using it as a property name. The node tables of a hundred nodes hold ten thousand ids, which then
+ * share memory, compare by identity, and do not keep the file's text alive.
  */
 function uniqueText(text: string): string {
   return Object.keys({ [text]: null })[0] ?? text;

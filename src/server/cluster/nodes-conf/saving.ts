@@ -1,4 +1,4 @@
-/** Writes nodes.conf through the host (cluster.c, clusterSaveConfig and clusterSaveConfigOrDie). */
+/** Saves nodes.conf and handles a failure to do so (cluster.c, clusterSaveConfig and clusterSaveConfigOrDie). */
 import { since } from '../../releases/since.js';
 import { type ClusterState, Todo } from '../cluster-state.js';
 import { nodesConfOf } from './nodes-conf.js';

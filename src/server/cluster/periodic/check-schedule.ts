@@ -1,6 +1,6 @@
 /**
- * When the cron checks each node: on every tick while a ping is pending, otherwise when the next ping is due.
- * A node is identified by its place, which is its index in `NodeTable.list`.
+ * When the cron checks each node: on every tick while it has a pending ping or no link, otherwise by the time that its
+ * next ping is due. A node is identified by its place, which is its index in `NodeTable.list`.
  */
 export class CheckSchedule {
   /** The Unix time of each node's next check, in ms. 0 means on every tick. */

@@ -20,7 +20,7 @@ export function clusterCronDeadline(state: ClusterState): number {
   const timeoutMs = host.config['cluster-node-timeout'];
   const intervalMs = pingIntervalMs(state);
   const ticksToPing = ITERATIONS_PER_RANDOM_PING - (state.cronIteration % ITERATIONS_PER_RANDOM_PING);
-  // A pong that arrives during the sleep starts a new ping interval.
+  // A pong that arrives while the cron sleeps starts a new ping interval, so it sleeps no longer than that.
   let deadlineMs = host.nowMs() + Math.min(ticksToPing * CRON_PERIOD_MS, intervalMs);
   for (const node of nodes.list)
     deadlineMs = Math.min(deadlineMs, deadlineFor(state, node, timeoutMs, intervalMs));
@@ -32,7 +32,10 @@ export function deadlineVersion({ nodes, slots, ok, todo }: ClusterState): numbe
   return ok && todo === 0 ? nodes.changes + nodes.linkChanges + slots.changes : -1;
 }
 
-/** Whether the cluster is down, or the node takes part in a failover or a migration. */
+/**
+ * Whether the cluster is down, or the node has deferred work, takes part in a failover or a migration, or is a replica
+ * without a working master.
+ */
 export function hasPendingWork(state: ClusterState): boolean {
   const { host, myself } = state;
   if (!state.ok || state.todo !== 0 || state.manualFailover.endMs !== 0) return true;

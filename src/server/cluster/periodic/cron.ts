@@ -69,7 +69,10 @@ export function runCron(state: ClusterState): void {
   while (state.refusedLinks.length > 0) freeLink(state, state.refusedLinks.pop() as DeadEndLink);
 }
 
-/** Connects to every node without a link, with no back-off. Also counts the PFAIL nodes and ends expired handshakes. */
+/**
+ * Connects to the nodes that have an address but no link, with no back-off. Also counts the PFAIL nodes and ends
+ * expired handshakes.
+ */
 function reconnect(state: ClusterState): void {
   const { host } = state;
   const nowMs = host.nowMs();
@@ -102,7 +105,7 @@ function reconnect(state: ClusterState): void {
   state.reconnectedAt = isAnyNew ? -1 : changes;
 }
 
-/** Sends MEET to a node that never connected back: it may not know this one. */
+/** Sends MEET to a node that has had no inbound link for a while: it may not know this one. */
 function meetIfUnknown(state: ClusterState, node: ClusterNode, nowMs: number, timeoutMs: number): void {
   const isSettled = !node.hasFlag(NodeFlag.HANDSHAKE | NodeFlag.MEET | NodeFlag.PFAIL | NodeFlag.FAIL);
   if (!isSettled || !node.hasLink || node.hasInboundLink) return;

@@ -19,8 +19,9 @@ const CRON_MS = 1000;
 const PONG_AGE_PER_NODE_MS = 500;
 
 /**
- * Checks that no failover is running, and that each node has either both links and no pending ping, or a GIVEN_UP flag.
- * The caller must wait for consequences that take several node timeouts: votes, replica migration and cleared failures.
+ * Checks whether this node is idle. Among other things, no failover or migration may be running, and each other node
+ * must have either both links and no pending ping, or a GIVEN_UP flag. The caller must wait for consequences that take
+ * several node timeouts: votes, replica migration and cleared failures.
  * @returns the Unix ms until which this node stays idle (possibly infinite); null if it is not idle.
  */
 export function clusterIdleUntil(state: ClusterState): number | null {
@@ -63,7 +64,7 @@ function offsetsOf(states: readonly ClusterState[]): ReadonlyMap<string, number>
   return new Map(states.map(({ myself, host }) => [myself.id, host.replication.offset()]));
 }
 
-/** Randomizes the age of every peer's last pong, so that pings are not all due at once. */
+/** Randomizes the age of each answering peer's last pong, so that pings are not all due at once. */
 function spreadHeartbeats(state: ClusterState): void {
   const { host, nodes, timing } = state;
   const nowMs = host.nowMs();
@@ -79,7 +80,8 @@ function spreadHeartbeats(state: ClusterState): void {
 }
 
 /**
- * Replaces everything that depends on past heartbeats by values that depend only on the seed and on `checkpoint`.
+ * Draws the ages of the pongs again from the seed and `checkpoint`, and completes the gossip, so that it does not
+ * matter which heartbeats ran.
  */
 export function restartHeartbeats(states: readonly ClusterState[], checkpoint: number): void {
   const offsets = offsetsOf(states);
@@ -87,7 +89,7 @@ export function restartHeartbeats(states: readonly ClusterState[], checkpoint: n
   for (const state of states) restartView(state, checkpoint, offsets);
 }
 
-/** Adds the missing reports about old failures. renewReports() sets their times. */
+/** Adds the missing reports about the failures that isOldFailure() selects. renewReports() sets their times. */
 function addMissingReports(states: readonly ClusterState[]): void {
   const byId = new Map(states.map((state) => [state.myself.id, state]));
   for (const state of states)
@@ -167,7 +169,7 @@ function isSettled(node: ClusterNode): boolean {
   return !node.inHandshake && node.hasLink && node.hasInboundLink && node.pingSentMs === 0;
 }
 
-/** Whether this replica still tries to replace its failed master. It retries until its data is too old. */
+/** Whether this replica still tries to replace a failed master that has slots. It retries until its data is too old. */
 function isElectionPending({ myself, host, election }: ClusterState): boolean {
   const master = myself.replicaOf;
   if (!myself.isReplica || master?.isFailing !== true || master.slots.count === 0) return false;

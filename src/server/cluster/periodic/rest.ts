@@ -13,7 +13,10 @@ export type RunningStates = ReadonlyMap<string, ClusterState>;
 /** The flags that a node announces about itself. */
 const ANNOUNCED = NodeFlag.MASTER | NodeFlag.REPLICA | NodeFlag.NOFAILOVER;
 
-/** Whether all nodes have a current view of each running node, and have flagged all others FAIL. */
+/**
+ * Whether all nodes have a current view of each running node, have flagged all others FAIL, and have no pending work or
+ * epoch collision.
+ */
 export function haveConverged(states: RunningStates): boolean {
   const [first] = states.values();
   if (first === undefined) return true;
@@ -38,7 +41,10 @@ export function haveConverged(states: RunningStates): boolean {
   return true;
 }
 
-/** True if a failure report is still to be gossiped. It will arrive at a random moment and cause an event. */
+/**
+ * True if a failure report is still to be gossiped, unless isOldFailure() applies. It will arrive at a random moment
+ * and cause an event.
+ */
 export function awaitsFailureReports(states: RunningStates): boolean {
   for (const state of states.values()) {
     for (const failed of state.nodes.list) {

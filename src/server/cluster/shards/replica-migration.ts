@@ -12,7 +12,7 @@ import { setMyMaster } from './roles.js';
 
 const namesShard = since({ valkey: '8.0.0' });
 
-/** The replica counts of all masters, which are cached until the node table changes. */
+/** The replica counts of the masters, which are cached until the node table changes. */
 function censusOf(state: ClusterState): ReplicaCensus {
   const { nodes, census } = state;
   if (census?.at === nodes.changes) return census.count;
@@ -56,7 +56,10 @@ function leavesEnoughReplicas(state: ClusterState): boolean {
   return working > state.host.config['cluster-migration-barrier'];
 }
 
-/** Finds an orphaned master, and the replica that should move to it. All replicas choose the same one, so only one moves. */
+/**
+ * Finds an orphaned master, and the replica that should move to it. Replicas with the same view choose the same one, so
+ * only one moves.
+ */
 function findTargetAndCandidate(
   state: ClusterState,
   maxReplicas: number,

@@ -79,7 +79,10 @@ export function setMyMaster(state: ClusterState, master: ClusterNode, how: NewMa
   state.host.emit({ kind: 'became-replica', of: master.id });
 }
 
-/** A replica whose master has become a replica follows that node's master. @returns false if there is none. */
+/**
+ * A replica whose master has become a replica follows that node's master. @returns false if there is none, or it is
+ * this node.
+ */
 export function followGrandmaster(state: ClusterState): boolean {
   const grandmaster = state.myself.replicaOf?.replicaOf ?? null;
   if (grandmaster === null || grandmaster === state.myself) return false;
@@ -108,7 +111,7 @@ function dropChannelsOutside({ host }: ClusterState, master: ClusterNode): void 
 /** Points the replication of this node at the address that `master` has now. */
 export function replicateFrom(state: ClusterState, master: ClusterNode, afresh = false): void {
   const { config, clients, replication } = state.host;
-  // Blocked clients are sent away whenever the node gets a master, even if it was a replica already.
+  // Blocked clients are dealt with whenever the node gets a master, even if it was a replica already.
   clients.disconnectBlockedClients();
   replication.replicateFrom(master.ip, config['tls-replication'] ? master.tlsPort : master.port, !afresh);
 }

@@ -33,7 +33,7 @@ export function setShardId(state: ClusterState, node: ClusterNode, shardId: stri
     return;
   }
   if (node.shardId !== shardId) moveToShard(state, node, shardId);
-  // The shard ids of this replica and its master differ only after an upgrade from a release without shard ids.
+  // The shard ids of this replica and its master can differ after an upgrade from a release without shard ids.
   if (node !== myself && myself.replicaOf === node && myself.shardId !== shardId) {
     moveToShard(state, myself, shardId);
     state.doBeforeSleep(Todo.FSYNC_CONFIG);

@@ -63,7 +63,7 @@ export class RedisMigrations implements SlotMigrationsPort {
     return this.#tasks.some((task) => !task.isFinished && hasSlot(task.what.ranges, slot));
   }
 
-  /** The status of the slot's latest migration, for the test kit. */
+  /** The status of the slot's latest migration, for tests. */
   latestOf(slot: number): LatestMigration {
     const task = this.#tasks.find(({ what }) => hasSlot(what.ranges, slot));
     if (task === undefined) return NO_MIGRATION;

@@ -103,7 +103,7 @@ export abstract class MigrationTask {
     else this.holds.onState(this, state);
   }
 
-  /** Runs the next step, unless the task has ended. If a test has paused the task, the step waits. */
+  /** Runs the next step, unless the task has ended or failed. If a test has paused the task, the step waits. */
   protected step(run: () => void): void {
     this.holds.step(this, () => {
       if (!OUTCOMES.has(this.state)) run();

@@ -240,7 +240,7 @@ export class SlotExport extends SlotMigrationJob {
 
   #onCommand(argv: Argv): void {
     const what = argv[2]?.toLowerCase();
-    // While a test holds the migration, neither end times out.
+    // Any command counts as an ACK, even while a test holds the migration, so that it does not time out.
     this.acknowledgedAtS = this.nowS;
     if (what === 'ack' || argv[0]?.toLowerCase() === 'ping') return;
     this.#step(() => {

@@ -31,7 +31,10 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
   #waiting: Argv[] = [];
   #lastInputS: number;
 
-  /** @param session the source's connection; null if the migration comes from our master's replication stream. */
+  /**
+   * @param session the source's connection; null if the migration comes from our master's replication stream or a saved
+   * file.
+   */
   constructor(
     host: MigrationHost,
     holds: Holds,

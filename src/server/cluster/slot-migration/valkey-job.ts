@@ -95,7 +95,7 @@ export abstract class SlotMigrationJob {
   /** Advances the job. The cron calls it, and beforeSleep() on request. */
   abstract proceed(): void;
   abstract onOwnershipChanged(): void;
-  /** Ends the job, and releases its connection and any write pause. */
+  /** Ends the job, and releases its connection and any write pause. A failed import may first clean up. */
   abstract finish(outcome: Outcome, message?: string): void;
 
   protected get nowS(): number {

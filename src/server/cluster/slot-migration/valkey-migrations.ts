@@ -66,7 +66,7 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     );
   }
 
-  /** The status of the slot's latest migration, for the test kit. */
+  /** The status of the slot's latest migration, for tests. */
   latestOf(slot: number): LatestMigration {
     const job = this.#jobs.find(({ ranges }) => hasSlot(ranges, slot));
     if (job === undefined) return NO_MIGRATION;

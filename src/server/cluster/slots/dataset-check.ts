@@ -7,7 +7,7 @@ import { saveConfigOrDie } from '../nodes-conf/saving.js';
 import { addSlot } from './slot-assignment.js';
 import { slotsIn } from './slot-bitmap.js';
 
-/** Keys of slots that others own are deleted. */
+/** Loaded keys in slots that other nodes own are deleted. */
 const deletesForeignKeys = since({ redis: '8.6.0', valkey: '8.0.0' });
 
 /**

@@ -37,7 +37,7 @@ export interface RoutingRequest {
   readonly crossesDatabases?: boolean;
   /** The command has the write flag, or it is EXEC and a queued command has it. */
   readonly isWrite: boolean;
-  /** The request is EXEC. With cluster-allow-reads-when-down, EXEC never counts as a write. */
+  /** The request is EXEC. If cluster-allow-reads-when-down applies, it is not refused as a write. */
   readonly isExec?: boolean;
   /** The command is being queued in MULTI. */
   readonly isQueued?: boolean;
@@ -48,7 +48,9 @@ export interface RoutingRequest {
   readonly isMigrate: boolean;
   /** A script has called the command. */
   readonly isInScript?: boolean;
-  /** The command is SSUBSCRIBE, SUNSUBSCRIBE or SPUBLISH; since Redis 7.4 and in Valkey also an EXEC of one of them. */
+  /**
+   * The command is SSUBSCRIBE, SUNSUBSCRIBE or SPUBLISH; since Redis 7.4 and Valkey 8.0 also an EXEC of one of them.
+   */
   readonly isShardedPubsub: boolean;
   /** For an EXEC with sharded Pub/Sub: how many of `keys` come before the first channel. */
   readonly keysBeforeChannel?: number;
@@ -77,7 +79,7 @@ const hasDatabases = since({ valkey: '9.0.0' });
 const checksCrossSlotFirst = since({ redis: '8.4.0', valkey: '9.0.0' });
 const checksCrossSlotFirstInScripts = since({ valkey: '9.0.0' });
 
-/** The fast path: whether this node serves any request that involves only this slot. */
+/** The fast path: true if this node serves every request that involves only this slot. */
 export function servesLocally(state: ClusterState, slot: number): boolean {
   const { slots } = state;
   return (

@@ -37,27 +37,23 @@ export function unassignSlots(state: ClusterState, slots: Iterable<number>): voi
   state.doBeforeSleep(SAVE_AND_UPDATE);
 }
 
-/** CLUSTER FLUSHSLOTS. */
 export function flushMySlots(state: ClusterState): void {
   deleteSlotsOf(state, state.myself);
   state.doBeforeSleep(SAVE_AND_UPDATE);
 }
 
-/** CLUSTER SETSLOT MIGRATING. */
 export function setSlotMigrating(state: ClusterState, slot: number, target: ClusterNode): void {
   state.slots.migratingTo.set(slot, target);
   state.host.onSlotSet?.(slot);
   state.doBeforeSleep(SAVE_AND_UPDATE);
 }
 
-/** CLUSTER SETSLOT IMPORTING. */
 export function setSlotImporting(state: ClusterState, slot: number, source: ClusterNode): void {
   state.slots.importingFrom.set(slot, source);
   state.host.onSlotSet?.(slot);
   state.doBeforeSleep(SAVE_AND_UPDATE);
 }
 
-/** CLUSTER SETSLOT STABLE. */
 export function setSlotStable(state: ClusterState, slot: number): void {
   state.slots.importingFrom.delete(slot);
   state.slots.migratingTo.delete(slot);

@@ -165,7 +165,7 @@ function claimSlots(
   { moved, dirty }: Rebinding,
 ): void {
   const { host, slots, myself } = state;
-  // An importing slot changes owner only by CLUSTER SETSLOT.
+  // Except in Valkey 8 and later, claims to an importing slot are ignored: CLUSTER SETSLOT assigns it.
   if (slots.importingFrom.has(first) && !followsOpenSlots(state.version)) return;
   const former = slots.ownerOf(first);
   if (former !== null) {

@@ -35,7 +35,6 @@ export class SlotStats {
     for (let slot = first; slot <= last; slot++) this.#slots.delete(slot);
   }
 
-  /** CONFIG RESETSTAT */
   reset(): void {
     this.#slots.clear();
   }

@@ -11,7 +11,7 @@ export class SlotTable {
   /** Index into #owners for each slot; 0 if it is unassigned. Shared with other nodes until it changes. */
   #ownerIndex = NOBODY;
   #isShared = true;
-  /** The results of endOfRun() since the last change. */
+  /** Cached results of endOfRun() since the last change. */
   #runEnds: Map<number, number> | null = null;
   /** Incremented when a slot changes owner. */
   changes = 0;

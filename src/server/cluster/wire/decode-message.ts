@@ -1,6 +1,6 @@
 /**
  * Turns the bytes of one bus packet into a message. A packet that Redis would ignore is reported as dropped, with the
- * warning that Redis would log.
+ * warning that Redis would log, if any.
  */
 import { asBuffer, type SliceableBuffer } from '../../resp/byte-string.js';
 import {
@@ -43,7 +43,8 @@ export interface DroppedPacket {
   /** The warning that Redis logs; null if none. */
   readonly warning: string | null;
   /**
-   * The header if the type is unknown, otherwise null. Redis still updates a known sender's time, epochs and offset.
+   * The header if it is a full one and the type is unknown, otherwise null. Redis still updates a known sender's time,
+   * epochs and offset.
    */
   readonly header: MessageHeader | null;
 }

@@ -29,7 +29,7 @@ export function write64(packet: Buffer, offset: number, value: number): void {
   packet.writeInt32BE(value | 0, offset + 4);
 }
 
-/** Reads text from a NUL-padded field of `length` bytes, of which the last one is always NUL. */
+/** Reads text from a NUL-padded field of `length` bytes, whose last byte is reserved for a NUL. */
 export function readText(packet: SliceableBuffer, offset: number, length: number): string {
   // A fast path, because a header's IP field is nearly always empty.
   if (packet[offset] === 0) return '';
@@ -49,7 +49,7 @@ export function writeId(packet: Buffer, offset: number, id: string): void {
   packet.write(id, offset, NODE_ID_LENGTH, 'latin1');
 }
 
-/** Reads a slot bitmap. Returns `previous` if that is equal, so that views share memory. */
+/** Reads a slot bitmap. Returns `previous` if that is equal, which saves memory. */
 export function readSlots(packet: Buffer, offset: number, previous: SlotSet): SlotSet {
   const bytes = packet.subarray(offset, offset + SLOT_BITMAP_BYTES);
   for (const known of [previous, SlotSet.EMPTY]) {

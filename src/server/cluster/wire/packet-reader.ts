@@ -84,7 +84,8 @@ export class PacketReader {
 
   /**
    * Copies the pending bytes into a buffer with room for `extra` more. It allocates up to twice the needed size, to
-   * make small chunks cheap, but not beyond the packet's declared length. That length is never allocated in advance.
+   * make small chunks cheap, but no spare room beyond the packet's declared length. So a huge declared length is not
+   * allocated in advance.
    */
   #withRoomFor(extra: number): SliceableBuffer {
     const needed = this.pendingBytes + extra;
