@@ -23,7 +23,10 @@ export interface BlockingRoute {
   readonly spend: (durationMs: number) => void;
 }
 
-/** Opens an in-process connection. It times out if a fault holds or drops the traffic, or the other node is paused. */
+/**
+ * Opens an in-process connection. It times out if a fault holds or drops the traffic. If the other node is paused, a
+ * later read or write does.
+ */
 export function connectBlocking(
   route: BlockingRoute,
   timeoutMs: number,
@@ -66,7 +69,10 @@ class WaitingEnd implements BlockingConnection {
   #closedUnseen = false;
   /** This side closed. */
   #left = false;
-  /** Bytes that did not arrive within the timeout. The kernel has taken them, so it is the next read that fails. */
+  /**
+   * Bytes that did not arrive within the timeout. As long as the kernel's buffer takes them, it is the next read that
+   * fails.
+   */
   #stuck: ByteString = '';
   /** The bytes that a node has sent to itself. It reads them after its command has failed. */
   #toItself: ByteString = '';
@@ -162,7 +168,8 @@ class WaitingEnd implements BlockingConnection {
       if (!this.#isBroken && isLost?.() !== true) this.#enter(() => this.#handlers?.onData(frame.payload));
       this.#closeFarEnd();
     });
-    // The last retransmission is due exactly at ORPHAN_LIMIT_MS.
+    // The last retransmission is due exactly at ORPHAN_LIMIT_MS, so nodes that wait for retransmissions give up 1 ms
+    // later.
     const limit = network.clock.scheduleAfter(ORPHAN_LIMIT_MS + (network.hasOwnHosts ? 1 : 0), () => {
       lane.clear();
       this.#closeFarEnd();

@@ -3,7 +3,7 @@
 import { CLIENTS, type FrameInfo, type HostId } from './frames.js';
 import { Lane, type LaneNetwork } from './lane.js';
 
-/** When Linux stops sending SYNs, with the default tcp_syn_retries of 6. */
+/** When Linux gives up connecting, with the default tcp_syn_retries of 6. */
 export const CONNECT_TIMEOUT_MS = 127_000;
 
 /** When Linux repeats a SYN, counted from the first, with the default tcp_syn_linear_timeouts of 4. */

@@ -59,24 +59,34 @@ export interface ClientHost {
   readonly network: Network;
   readonly isRunning: boolean;
   /**
-   * Whether the process is frozen, so that deliver() queues its inputs. A relay lacks this, because it keeps running.
+   * Whether the process is frozen, so that deliver() queues its inputs. The relay in front of a real server lacks this,
+   * because it keeps running.
    */
   readonly isSuspended?: boolean;
-  /** Changes when the node moves to another machine. Its open connections then lose all packets. */
+  /** Identifies the node's machine. When it changes, the node's open connections then lose all packets. */
   readonly machine?: number;
   readonly interceptor: ClientInterceptor | null;
   readonly connectionInterceptor?: ConnectionInterceptor | undefined;
   readonly node: {
     readonly config: Pick<Config, 'values'>;
-    /** The node's room for more clients. A relay lacks this, and leaves `maxclients` to its server. */
+    /**
+     * The node's room for more clients. The relay in front of a real server lacks this, and leaves `maxclients` to its
+     * server.
+     */
     readonly clients?: { readonly room: number; countRejection(): void };
   };
   /** Whether this address belongs to another node rather than a client. */
   isPeer(address: string): boolean;
-  /** For a relay: the name of the server at the other end of each replication or Sentinel link. */
+  /**
+   * For the relay in front of a real server: the name of the server at the other end of each replication or Sentinel
+   * link.
+   */
   readonly peerNames?: WeakMap<ClientSession, string>;
   acceptClient(connection: ClientConnection): ClientSession;
-  /** Loads the code that a request needs. Call it before deliver(), because the input reads the clock. */
+  /**
+   * Loads the code that a request needs. Call it before RealTimePump.input(), so that loading is over when that reads
+   * the clock.
+   */
   warmUp?(request: Uint8Array): void;
   /** Runs an input now, or when the node resumes. */
   deliver(run: () => void, source?: ClientSession | null, bytes?: number): void;
@@ -97,9 +107,7 @@ export function isBlackholed({ network, name }: Pick<ClientHost, 'network' | 'na
   return network.dropsClientPackets(CLIENTS, name) || network.dropsClientPackets(name, CLIENTS);
 }
 
-/**
- * Decides how the active faults treat a new connection. Call it once per connection, within an input of the cluster.
- */
+/** Decides how the active faults treat a new connection. Call it once per connection, inside RealTimePump.input(). */
 export function welcomeOf(process: ClientHost, address: string): Welcome {
   if (!process.isRunning) return 'reset';
   return process.isPeer(address) ? 'accept' : (process.interceptor?.onConnect(address) ?? 'accept');
@@ -113,7 +121,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
   unreadBytes = 0;
   readonly #process: ClientHost;
   readonly #transport: ClientTransport;
-  /** Null for a stalled connection, which never gets a reply. */
+  /** The client's session on the node; null for a stalled connection, which never gets a reply. */
   readonly #session: ClientSession | null;
   readonly #machine: number | undefined;
   readonly #tcp: ClientTcp;
@@ -128,7 +136,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
   #isHalfClosed = false;
 
   /**
-   * Accepts a client. Call it within an input of the cluster.
+   * Accepts a client. Call it inside RealTimePump.input().
    * @returns null if the client was refused, and its transport closed.
    */
   static accept(
@@ -169,7 +177,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
   }
 
   /**
-   * The node's unsent bytes. This includes those that faults hold back, unless they fit in the kernel's send buffer.
+   * The node's unsent bytes. These include held replies, and what a partition blocks beyond the kernel's send buffer.
    */
   get pendingBytes(): number {
     const { pendingBytes } = this.#transport;
@@ -182,7 +190,10 @@ export class ClientLink implements ClientConnection, TcpOwner {
     return this.#undeliveredBytes;
   }
 
-  /** The node has closed the connection, and a partition or a lost machine hides the close from the client. */
+  /**
+   * Whether the node has left the machine of this connection, or has closed it while a fault hides that from the
+   * client.
+   */
   get isCutOff(): boolean {
     if (this.isLost || (this.#tcp.isDisturbed && this.#tcp.node.state !== 'open')) return true;
     return this.#held?.isEmpty === false && this.#held.heldBytes === 0;

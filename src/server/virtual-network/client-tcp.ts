@@ -19,7 +19,7 @@ export interface ClientSocket {
   readonly allowsHalfOpen?: boolean;
   /** The client's largest write, from which the node's receive window is computed. */
   readonly largestWrite?: number;
-  /** When the client last read data, on the steady clock. It is set where replies take time to arrive. */
+  /** When the client last read data, on the steady clock. It is set only if replies take time to arrive. */
   readonly readAtMs?: number;
   /** Ends the socket with ETIMEDOUT. */
   timeOut(): void;
@@ -28,8 +28,8 @@ export interface ClientSocket {
 }
 
 /**
- * Finds the client's socket; undefined for a real one that no router has seen. The socket may call `tcp.update()` when
- * it changes.
+ * Finds the client's socket; undefined for a real one whose state this library cannot see. The socket may call
+ * `tcp.update()` when it changes.
  */
 export type FindSocket = (tcp: ClientTcp) => ClientSocket | undefined;
 
@@ -66,7 +66,7 @@ export class ClientTcp {
   readonly #findSocket: FindSocket | undefined;
   readonly #keepAliveOfNode: KeepAlive | null;
   /**
-   * The first lost segment of each end. It counts as a hit of the partition, and fixes the order in which ends
+   * The first lost segment of each end. It counts as a hit of the partition fault, and fixes the order in which ends
    * retransmit after the heal.
    */
   readonly #lost = new Map<TcpEnd, Lane>();
@@ -145,7 +145,7 @@ export class ClientTcp {
   };
 
   fromClient(segment: Segment): void {
-    // A relay may have learnt only since the accept that its peer is another server.
+    // The relay in front of a real server may have learnt only since the accept that its peer is another server.
     if (this.isDisturbed && this.#owner.isOurs) this.update();
     if (segment === null) this.#hasClientEnded = true;
     if (this.isDisturbed || (!this.#isOver && (segment?.length ?? 0) > this.#roomOfNode))

@@ -9,7 +9,7 @@ import { BUFFER_BYTES, sendBufferBytes } from './socket-buffers.js';
  * The events of one end of a connection. Payloads are not encoded: they are bus messages, byte strings or byte arrays.
  */
 export interface ConnectionHandlers {
-  /** This end never reconnects by itself, so connecting needs no time beyond the latency. */
+  /** Connecting takes only the latency, without MIN_CONNECT_MS. It is for ends that never reconnect by themselves. */
   readonly connectsAtOnce?: boolean;
   /** The connection carries a module's queries or an atomic slot migration, and no replication stream. */
   readonly isBetweenShards?: boolean;
@@ -31,7 +31,10 @@ export interface ConnectionEnd {
   readonly peerHost: HostId;
   /** Sends a frame, or queues it until the connection is open. Does nothing on a closed end. */
   send(payload: unknown, bytes: number): void;
-  /** Bytes sent that have not left because the connection is not open yet, is held or is lost. */
+  /**
+   * Bytes sent that have not left because the connection is not open yet, is held or is lost, or because a paused
+   * peer's buffer is full.
+   */
   readonly pendingBytes: number;
   /** The reply bytes that were sent after the peer's MIGRATE had given up. */
   readonly undeliveredBytes?: number;
@@ -67,7 +70,10 @@ interface Frame {
   readonly bytes: number;
 }
 
-/** Connecting takes time even without latency. Otherwise a node that reconnects in a loop would stop virtual time. */
+/**
+ * Connecting normally takes time even without latency. Otherwise a node that reconnects in a loop would stop virtual
+ * time.
+ */
 export const MIN_CONNECT_MS = 1;
 
 const CONNECT: Frame = { step: 'connect', payload: undefined, bytes: 0 };
@@ -295,7 +301,7 @@ class End implements ConnectionEnd {
   }
 
   /**
-   * Closes this end because its process has died. Stream data that a lag or a hold kept from leaving is lost. The
+   * Closes this end because its process has died. Stream data that a lag or hold fault kept from leaving is lost. The
    * kernel keeps retransmitting data that only a partition holds. Delayed bus messages count as packets in flight, and
    * also arrive.
    */
@@ -393,7 +399,7 @@ class End implements ConnectionEnd {
     const dueMs = this.#earliestOf(frame);
     const { clock } = this.#connection.network;
     const deliver = (): void => this.#connection.deliver(this.#isClient, frame, info);
-    // Reconnect attempts to a dead node count as heartbeats, so that idle time can be skipped.
+    // Connection attempts count as heartbeats, so that idle time can be skipped while nodes keep dialing a dead one.
     if (frame.step === 'connect') clock.scheduleHeartbeat(dueMs, deliver);
     else clock.schedule(dueMs, deliver);
   }

@@ -2,7 +2,7 @@
 import type { BusMessage } from '../cluster/bus/message.js';
 import { HELLO_CHANNEL } from '../replication/primary-side.js';
 
-/** The name of a node's process, which survives its restarts. */
+/** Identifies a host on the network, usually by the name of a node's process, which survives its restarts. */
 export type HostId = string;
 
 /** What a connection carries, so that rules can select it. 'migration' is the traffic of MIGRATE. */

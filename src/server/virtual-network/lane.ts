@@ -38,8 +38,8 @@ export interface WaitingFrame {
 }
 
 /**
- * The frames form a linked list, so that no operation on one frame costs more when many wait. The frames with a due
- * time come first.
+ * The frames form a linked list, so that adding or unlinking one costs the same however many wait. The frames with a
+ * due time come first.
  */
 export class Lane {
   readonly #network: LaneNetwork;
@@ -150,7 +150,7 @@ export class Lane {
     return this.#timer !== null && this.#waitsForHeartbeat ? (this.#last?.dueAtMs ?? 0) : 0;
   }
 
-  /** Follows a skip of idle time, which has postponed the lane's timer if that is a heartbeat. */
+  /** Moves the frames' times after a skip of idle time, if the skip has postponed their timer as a heartbeat. */
   onSkipped(durationMs: number): void {
     if (this.#timer !== null && this.#waitsForHeartbeat) this.shiftTime(durationMs);
   }
@@ -161,7 +161,10 @@ export class Lane {
     this.#arm();
   }
 
-  /** Drops the first data frame that `isUnsent` selects, and all data after it. A close frame still arrives. */
+  /**
+   * Drops the first data frame that `isUnsent` selects, and all data after it. A close frame and forced frames still
+   * arrive.
+   */
   dropData(isUnsent: (frame: FrameInfo) => boolean): void {
     const data = [...entriesFrom(this.#first)].filter(
       ({ frame, forced }) => frame.step === 'data' && !forced,

@@ -14,8 +14,8 @@ export interface Member {
 type LinkEnds = readonly [outbound: ProcessBusLink, inbound: ProcessBusLink];
 
 /**
- * Clusters of up to this many nodes keep their links. Larger ones release each link after use, because links would take
- * most of their memory.
+ * Clusters of up to this many nodes keep their links. Larger ones release a link after use unless a fault is active,
+ * because links would take most of their memory.
  */
 const FEW_NODES = 64;
 /** The timer rank that runs before all cron ticks of the same millisecond. */
@@ -52,7 +52,8 @@ function makeLink(from: Member, to: Member, subject: ClusterNode, caller: Cluste
 }
 
 /**
- * @returns a function that releases a link in the next millisecond, if everything sent on it has been handled by then.
+ * @returns a function that releases a link in the next millisecond, if everything sent on it has been handled by then,
+ * and the network is faultless and unchanged.
  */
 function releaserFor(network: Network): (ends: LinkEnds) => void {
   const made: LinkEnds[] = [];

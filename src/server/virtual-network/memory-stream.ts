@@ -1,4 +1,7 @@
-/** Byte streams between nodes of one process: a replica's link to its master, carried as the byte strings that TCP would carry. */
+/**
+ * Byte streams between nodes of one process, such as a replica's link to its master, carried as the byte strings that
+ * TCP would carry.
+ */
 
 import type { ClientSession } from '../node/clients/client-session.js';
 import type { ClientConnection } from '../node/ports.js';

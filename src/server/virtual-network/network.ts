@@ -54,7 +54,10 @@ export class Network implements ConnectionNetwork {
   isStopping = false;
   #latencyMs = 0;
   #ranks = 0;
-  /** Counts the frames that a listener or a rule matched. Rules that treat all frames alike, such as a partition, count none. */
+  /**
+   * Counts the frames that a listener or a rule matched, which keep idle time from being skipped. Rules that treat all
+   * frames alike, such as a partition, count none.
+   */
   notable = 0;
   /** For each command or reply that a fault delays in virtual time, when the delay ends (Unix ms). */
   readonly heldUntil = new Map<object, number>();
@@ -62,9 +65,11 @@ export class Network implements ConnectionNetwork {
   readonly heldInRealTime = new Set<object>();
   /** The lanes that have waiting frames. */
   readonly waitingLanes = new Set<Lane>();
-  /** For each lag or hold, a test for the frames that it applies to. Those count as not having left their sender. */
+  /**
+   * For each lag or hold fault, a test for the frames that it applies to. Those count as not having left their sender.
+   */
   readonly backlogs = new Set<(frame: FrameInfo) => boolean>();
-  /** The lane in which each marked reply waits. */
+  /** The queue in which each held reply waits, by its `FrameInfo.mark`. */
   readonly lanesOfMarks = new WeakMap<object, Lane>();
   /** Open client connections that a fault has kept from their node. */
   readonly unansweredClients = new Set<{ destroy(): void }>();
@@ -76,27 +81,33 @@ export class Network implements ConnectionNetwork {
   keepsCommonScanOrder = false;
   /** Resolves hostnames and made-up IP addresses; null if nodes know only real addresses. */
   resolver: Resolver | null = null;
-  /** The link to the setup entry or the launcher; null unless they redirect addresses to these nodes. */
+  /**
+   * The hooks of `redis-test-cluster/setup` or `redis-test-cluster run`; null unless one redirects addresses to these
+   * nodes.
+   */
   surroundings: Surroundings | null = null;
   /** Open connections to an address that drops all packets. Nothing arrives on them, not even a close. */
   readonly lost = new Set<Connection>();
   /** For each partition, a test for whether a frame crosses it. Calling one does not count as a hit of the fault. */
   readonly partitions = new Set<(frame: FrameInfo) => boolean>();
-  /** Callbacks for when packet loss between a node and its clients may have begun or ended, or a pause has ended. */
+  /** Callbacks for when packet loss may have begun or ended, or a pause or a process has ended. */
   readonly lossWatchers = new Set<() => void>();
   /** For each socket that waits to retransmit a SYN, or its data after a close, a function that does so now. */
   readonly retransmissions = new Set<() => void>();
   /**
    * Whether each node has its own machine. If so, lost SYNs and the data of closed sockets wait for a retransmission,
-   * and a restarting node refuses pending connects. Otherwise nodes connect as soon as they can, which released seeds
-   * rely on.
+   * and a restarting node refuses pending connects. Otherwise nodes connect as soon as they can, which the seeds of
+   * released versions rely on.
    */
   hasOwnHosts = false;
   /** For each connection between nodes whose SYN is lost, a function that ends the attempt. */
   readonly #handshakes = new Map<Connection, () => void>();
   /** The made-up IP addresses to which open connections were made. */
   readonly #dialed = new Map<Connection, string>();
-  /** The rules of partitions. They are checked first, because other rules do not apply to a held frame. */
+  /**
+   * The rules of partitions and of held replies. They are checked first, because other rules do not apply to a held
+   * frame.
+   */
   readonly #cuts = new Set<Rule>();
   readonly #rules = new Set<Rule>();
   readonly #frameListeners = new Set<FrameListener>();
@@ -253,12 +264,12 @@ export class Network implements ConnectionNetwork {
     );
   }
 
-  /** Registers a function that creates a host's lazy connections. */
+  /** Registers a function that creates the bus links of a host that lazy-links.ts has put off. */
   connectLazily(host: HostId, make: () => void): void {
     this.#late.set(host, make);
   }
 
-  /** Creates a host's lazy connections, so that the other ends notice when they close. */
+  /** Creates the bus links of a host that lazy-links.ts has put off, so that the other ends notice when they close. */
   makeLazyConnections(host: HostId): void {
     const make = this.#late.get(host);
     this.#late.delete(host);

@@ -117,7 +117,10 @@ export class NodeProcess implements NodeHost {
   advertisedAddresses: AdvertisedAddresses | null = null;
   /** Changes or drops bus messages before the node gets them; null if there is no filter. */
   busFilter: ((message: BusMessage) => BusMessage | null) | null = null;
-  /** The number of reschedule() calls. Client connections from before the last one lose all packets. */
+  /**
+   * How often the node has moved to another machine, as by reschedule(). Client connections from before the last move
+   * lose all packets.
+   */
   machine = 0;
   /**
    * The made-up IP address that the process connects from and, from its next start, listens at; null if it has none.
@@ -267,7 +270,7 @@ export class NodeProcess implements NodeHost {
     return this.#clockAheadMs === 0 && !this.#clock.wasSet;
   }
 
-  /** Whether the clock was set back, so that stored timestamps may lie in the future. */
+  /** Whether the clock was set back and has not caught up, so that stored timestamps may lie in the future. */
   get repeatsTime(): boolean {
     return this.#clock.isRepeating;
   }
@@ -278,7 +281,7 @@ export class NodeProcess implements NodeHost {
     return this.#node;
   }
 
-  /** Until when a blocking MIGRATE or DEBUG SLEEP freezes the process; 0 if none has. */
+  /** Until when a blocking call, as in MIGRATE or DEBUG SLEEP, freezes the process; 0 if none has. */
   get frozenUntilMs(): number {
     return this.#inputs?.frozenUntilMs ?? 0;
   }
@@ -402,7 +405,10 @@ export class NodeProcess implements NodeHost {
     if (waiters !== null) this.deliver(() => releaseClients(this.node, waiters));
   }
 
-  /** Whether this address is another node connecting to the client port. Built-in nodes use separate links. */
+  /**
+   * Whether this address is another node connecting to the client port. Always false, because built-in nodes use
+   * separate links.
+   */
   isPeer(_address: string): boolean {
     return false;
   }

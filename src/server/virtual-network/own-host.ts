@@ -3,7 +3,10 @@
 export const LOOPBACK_IP = '127.0.0.1';
 const EVERY_IPV4 = ['*', '0.0.0.0'];
 
-/** Whether a connection to this host stays on the machine that makes it. The rest of 127.0.0.0/8 holds the made-up addresses. */
+/**
+ * Whether a connection to this host stays on the machine that makes it. Beyond 127.0.x.x, 127.0.0.0/8 holds the made-up
+ * addresses of nodes.
+ */
 export function isLoopback(host: string): boolean {
   return /^(localhost\.?|(::ffff:)?127\.0\.\d+\.\d+|0\.0\.0\.0|::1?)$/i.test(host);
 }

@@ -48,7 +48,10 @@ export interface LinkOwner {
   readonly isCaughtUp: boolean;
   /** When the process started, by its own clock. */
   readonly startedAtMs: number;
-  /** The node's cluster state machine; null once the run in which the link was created has ended. */
+  /**
+   * The node's cluster state machine; null without cluster mode, and once the run in which the link was created has
+   * ended.
+   */
   readonly machine: ClusterStateMachine | null;
   /** Passes a received message through the bus filter; null if that drops it. */
   hear(message: BusMessage): BusMessage | null;

@@ -30,7 +30,7 @@ export class ProcessClock implements Clock {
     return this.#wasSet;
   }
 
-  /** The clock was set back, so stored timestamps may lie in the future. */
+  /** The clock was set back and has not caught up, so stored timestamps may lie in the future. */
   get isRepeating(): boolean {
     return this.nowMs() < this.#latestMs;
   }

@@ -1,4 +1,7 @@
-/** Hands inputs to a running node, and queues them while it is paused, frozen, loading or running a script. */
+/**
+ * Hands inputs to a running node, and queues those that must wait while it is paused, frozen, loading or running a
+ * script.
+ */
 
 import type { BusMessage } from '../cluster/bus/message.js';
 import type { ClusterStateMachine } from '../cluster/state-machine.js';

@@ -60,15 +60,15 @@ export function readConfig(options: NodeProcessOptions): Config {
   if (typeof config === 'function') return new Config(config(), version, isSentinel, modules);
   const rewritten = configFileFor(options)?.read() ?? null;
   if (rewritten === null) return new Config(config, version, isSentinel, modules);
-  // A Sentinel's file never counts as complete, because its defaults differ from the values that the file
-  // omits.
+  // A directive that is missing in a Sentinel's file does not count as reset, because a Sentinel's defaults differ from
+  // the values that the file omits.
   const isComplete = !isSentinel && isOwnRewrite(options.storage, rewritten);
   const entries = directiveEntries(version, modules);
   const given = linesOf(config).filter(({ name }) => {
     // CONFIG REWRITE wrote all users to the file, so an initial user that is missing there was deleted.
     // The same holds for the state of a Sentinel.
     if (name === 'user' || name === 'sentinel') return false;
-    // A directive that is missing in a complete file was set back to its default.
+    // A directive that is missing in a file from this node's CONFIG REWRITE was set back to its default.
     const entry = entries.get(name);
     return !isComplete || entry === undefined || assigned.includes(entry.directiveName);
   });

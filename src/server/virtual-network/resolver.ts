@@ -3,7 +3,7 @@
 /** How long a lookup waits for a DNS server that does not answer. By default glibc tries twice, for five seconds each. */
 export const LOOKUP_TIMEOUT_MS = 10_000;
 
-/** The placeholder for any port on which nothing listens. */
+/** The placeholder for the closed ports of a host, on which nothing listens. */
 export const CLOSED_PORT = -1;
 
 /**
@@ -28,7 +28,8 @@ export interface Resolver {
   /** Whether this is a client port of the node that has, or had, that made-up address. */
   isClientPort(ip: string, port: number): boolean;
   /**
-   * The real address of the node that has a made-up one; undefined for any other address.
+   * The real address of the node that has a made-up one; 'swallowed' if the address drops all packets, and undefined
+   * for any other address.
    * @param dialedPort if given, the result's `port` and `busPort` are each CLOSED_PORT unless this port leads to them.
    */
   route(

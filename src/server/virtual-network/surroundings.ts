@@ -1,4 +1,7 @@
-/** The hooks through which the setup entry or the launcher redirects the connections of nodes and observes them. */
+/**
+ * The hooks through which `redis-test-cluster/setup` or `redis-test-cluster run` redirects the connections of nodes and
+ * observes them.
+ */
 import type { KeepAlive } from './tcp-timeouts.js';
 
 /** A client's socket in another process or thread, which reports the socket's state. */
@@ -8,7 +11,10 @@ export interface NotedSocket {
   noteTimeout(): void;
 }
 
-/** What the nodes share with the setup entry or the launcher, which redirect an application's addresses to them. */
+/**
+ * What the nodes share with `redis-test-cluster/setup` or `redis-test-cluster run`, which redirect an application's
+ * addresses to them.
+ */
 export interface Surroundings {
   /** Where a node has to connect for an address that a command gives it; undefined if that address is neither redirected nor a made-up one of another deployment. */
   redirect(host: string, port: number): { readonly host: string; readonly port: number } | undefined;

@@ -225,8 +225,8 @@ export class TcpEnd {
     }
     const isUnwanted = this.queuedBytes > 0 || (this.isWaiting && peer.hasGivenUp);
     if (peer.state === 'closed' || (peer.state === 'orphan' && isUnwanted)) {
-      // Linux would discard the closed peer's unsent data even if its reset is lost. It is kept here, because released
-      // seeds rely on that.
+      // Linux would discard the closed peer's unsent data even if its reset is lost. It is kept here, because the seeds
+      // of released versions rely on that.
       if (!peer.isCut) peer.reset();
       return false;
     }
