@@ -46,7 +46,9 @@ export class Acknowledgements {
     this.#waiters.delete(waiter);
   }
 
-  /** Replies to the waiters that are satisfied, and sends one REPLCONF GETACK for all new ones. */
+  /**
+   * Replies to the waiters that are satisfied, and sends one REPLCONF GETACK for all new ones once no pause is active.
+   */
   beforeSleep(): void {
     if (this.#waiters.size > 0) {
       for (const waiter of [...this.#waiters]) this.#check(waiter);

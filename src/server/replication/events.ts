@@ -1,4 +1,7 @@
-/** What happens to a node's replication, for the timeline and for tests. The recorder adds virtual time and the node that reported it. */
+/**
+ * What happens to a node's replication, for the timeline and for tests. The timeline adds virtual time and the node
+ * that reported it.
+ */
 
 export type ReplicationEvent =
   /** A replica begins to connect to its master. */

@@ -169,7 +169,7 @@ export class FullSync {
     this.#stopWaiting();
   }
 
-  /** Stops pacing the socket and resumes serving clients. */
+  /** Stops slowing the reads for key-load-delay, and resumes serving clients. */
   #stopWaiting(): void {
     this.#pace?.stop();
     this.#host.loading?.readClients('always');

@@ -16,7 +16,10 @@ export class ReplicationHistory {
   secondOffset = NO_OFFSET;
   /** master_repl_offset: the offset of the stream's last byte. */
   offset = 0;
-  /** A replica at this offset has every write. Only PING, REPLCONF GETACK and Sentinels' hellos follow it in the stream. */
+  /**
+   * A replica at this offset has every write. What follows in the stream, such as PING or a Sentinel's hello, changes
+   * no data.
+   */
   lastWriteOffset = 0;
   backlog: ReplicationBacklog | null = null;
   /** The backlog keeps all data from this offset on. */
@@ -89,7 +92,7 @@ export class ReplicationHistory {
     this.backlog = null;
   }
 
-  /** Appends to the stream. Without a backlog there are no replicas, and the offset does not move. */
+  /** Appends to the stream. Does nothing without a backlog, because then there are no replicas. */
   append(bytes: ByteString | Uint8Array): void {
     if (this.backlog === null) return;
     this.backlog.append(bytes);

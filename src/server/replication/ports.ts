@@ -1,5 +1,6 @@
 /**
- * The interfaces through which replication uses its node. It has no socket, timer, dataset or randomness of its own.
+ * The interfaces through which replication uses its node. Replication has no socket, timer, dataset or randomness of
+ * its own.
  */
 import type { RedisVersion } from '../releases/releases.js';
 import type { ByteString } from '../resp/byte-string.js';
@@ -83,7 +84,8 @@ export interface ReplicaSession {
   /** Stream bytes that the backlog holds for this replica during its sync. They count as pending output. */
   heldBytes: number;
   /**
-   * Sends bytes. `isBuffered` is false for parts of a snapshot, which do not count against the output buffer limits.
+   * Sends bytes. `isBuffered` is false for snapshot data and keep-alive newlines, which do not count against the output
+   * buffer limits.
    */
   sendRaw(bytes: ByteString | Uint8Array, isBuffered?: boolean): void;
   /** Writes the buffered output to the connection now. */
@@ -127,11 +129,11 @@ export interface SnapshotSaver {
   /** What the running child writes: an RDB file, a snapshot to sockets, or something else. Null if none runs. */
   readonly running: SnapshotTarget | 'other' | null;
   /**
-   * Starts a child, which ends immediately unless a delay is configured.
+   * Starts a child, which ends immediately unless a delay is configured or slow replicas hold it up.
    * @param target `disk` writes the node's RDB file.
    */
   start(rdb: Uint8Array, target: SnapshotTarget, watcher: SnapshotWatcher): void;
-  /** No replica is waiting any more. Kills the child, unless it is also saving the node's RDB file. */
+  /** No replica is waiting any more. Kills the child, unless it writes the RDB file of a node with save points. */
   abandon(): void;
 }
 
@@ -213,7 +215,10 @@ export interface ReplicationHost {
   /** FAILOVER: holds back the writes of clients until endFailoverPause(). */
   pauseWritesForFailover(untilMs: number): void;
   endFailoverPause(): void;
-  /** The node becomes a replica: clients blocked in BLPOP, WAIT and the like get UNBLOCKED and are closed. */
+  /**
+   * The node becomes a replica: clients blocked in BLPOP, WAIT and the like get UNBLOCKED and are closed. Since Valkey
+   * 9, some are redirected or stay blocked instead.
+   */
   disconnectBlockedClients(master: MasterAddress): void;
   log(level: 'debug' | 'verbose' | 'notice' | 'warning', text: string): void;
   emit(event: ReplicationEvent): void;

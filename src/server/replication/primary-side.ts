@@ -10,7 +10,7 @@ import type { ReplicationHistory } from './history.js';
 import type { ReplicaSession, ReplicationHost } from './ports.js';
 import { Replica } from './replica.js';
 
-/** Without replicas the offset grows by one per command, because WAITAOF needs it to grow. */
+/** Without a backlog, each command for the AOF adds one to the offset, because WAITAOF needs it to grow. */
 const countsWithoutReplicas = since('7.2');
 
 /** No database is selected in the stream: the next command is preceded by SELECT. */
@@ -29,7 +29,7 @@ export interface SkippedPings {
 export class PrimarySide {
   readonly #host: ReplicationHost;
   readonly #history: ReplicationHistory;
-  /** Every session that sent REPLCONF or PSYNC. */
+  /** Every session that sent REPLCONF, PSYNC or SYNC. */
   readonly #known = new Map<ReplicaSession, Replica>();
   /** The replicas that have sent PSYNC or SYNC, oldest first. */
   readonly #attached: Replica[] = [];
@@ -38,7 +38,10 @@ export class PrimarySide {
   #noReplicasSinceMs: number;
   #goodReplicas = 0;
   #cronRuns = 0;
-  /** The offset after which the stream has only pings and Sentinels' hellos; null if it does not end in a hello. */
+  /**
+   * The offset after which the stream has only pings and Sentinels' hellos; null if no hello has followed the last
+   * other command.
+   */
   #hellosFrom: number | null = null;
   /** The skipped idle time that is left over after the last whole second. */
   #skippedPartMs = 0;
@@ -272,7 +275,10 @@ export class PrimarySide {
     this.#noReplicasSinceMs = this.#host.clock.nowMs();
   }
 
-  /** Runs once a second. @param isMaster false on a replica, which only forwards its master's stream. */
+  /**
+   * The master's part of the replication cron. @param isMaster false on a replica, which only forwards its master's
+   * stream.
+   */
   cron(isMaster: boolean, isFailoverPause: boolean): void {
     const { config } = this.#host;
     if (this.#cronRuns % config['repl-ping-replica-period'] === 0 && this.#attached.length > 0) {
@@ -303,7 +309,9 @@ export class PrimarySide {
     }
   }
 
-  /** Without a backlog the offset stops, so freeing it also changes the replication id. */
+  /**
+   * Without a backlog, the offset no longer counts the stream's bytes, so freeing it also changes the replication id.
+   */
   #dropIdleBacklog(): void {
     const { clock, config, log } = this.#host;
     const ttl = config['repl-backlog-ttl'];

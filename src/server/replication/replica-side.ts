@@ -93,7 +93,10 @@ export class ReplicaSide {
     return this.#state;
   }
 
-  /** The error with which the master rejected the last handshake, or null. */
+  /**
+   * The error with which this master last refused our credentials or permissions; null if there was none since the link
+   * was last up.
+   */
   get refusal(): ByteString | null {
     return this.#refusal;
   }
@@ -111,7 +114,7 @@ export class ReplicaSide {
     return this.#upSinceMs;
   }
 
-  /** Total time that the link has been down. */
+  /** The total length of the link's past outages, since the master was set. */
   get downSeconds(): number {
     return this.#downSeconds;
   }
@@ -230,7 +233,7 @@ export class ReplicaSide {
     if (this.#live?.knowsNoPsync === false) this.sendAck();
   }
 
-  /** Runs once a second: checks the timeouts, reconnects, and sends REPLCONF ACK. */
+  /** The replica's part of the replication cron: checks the timeouts, reconnects, and sends REPLCONF ACK. */
   cron(): void {
     if (this.#master === null) return;
     const nowMs = this.#host.clock.nowMs();
@@ -515,7 +518,7 @@ export class ReplicaSide {
     this.#loseMaster('keep position');
   }
 
-  /** Drops the link and reconnects immediately, before the master's backlog moves past our offset. */
+  /** Drops the link and, unless the master was unset, reconnects before the master's backlog moves past our offset. */
   #loseMaster(position: 'keep position' | 'forget position'): void {
     const live = this.#live;
     if (live === null) return;
@@ -538,7 +541,10 @@ export class ReplicaSide {
     this.#connect();
   }
 
-  /** A demoted master uses its own id and offset as the cached master, so that it can resync partially. */
+  /**
+   * A demoted master or a starting replica uses its own id and offset as the cached master, so that it can resync
+   * partially.
+   */
   #cacheOwnPosition(): void {
     this.#discardCached();
     this.#host.log(

@@ -2,7 +2,7 @@
 import type { ByteString } from '../resp/byte-string.js';
 import type { ReplicaSession } from './ports.js';
 
-/** The sync state; null before PSYNC or SYNC. */
+/** The sync state of a replica that has sent PSYNC or SYNC. */
 export type ReplicaState = 'waiting-for-snapshot' | 'snapshot-under-way' | 'online' | 'snapshot-only';
 
 export class Replica {
@@ -57,7 +57,7 @@ export class Replica {
     return ip.includes(':') ? `[${ip}]:${this.listeningPort}` : `${ip}:${this.listeningPort}`;
   }
 
-  /** Whether the replica's snapshot has yet to be sent. Meanwhile it gets newlines as keep-alives. */
+  /** Whether the sending of the replica's snapshot has yet to begin. Meanwhile it gets newlines as keep-alives. */
   get awaitsSnapshotFile(): boolean {
     if (this.state === 'snapshot-under-way') return !this.isStreamedTo;
     return this.state === 'waiting-for-snapshot';
@@ -78,7 +78,10 @@ export class Replica {
     return this.understandsPsync2 || !other.understandsPsync2;
   }
 
-  /** Sends a part of the stream, unless the backlog keeps it until the replica is ready. */
+  /**
+   * Sends a part of the stream, or counts it as held during a full sync. Does nothing before the snapshot begins, or
+   * with rdb-only.
+   */
   feed(bytes: ByteString | Uint8Array): void {
     if (this.state !== 'online' && this.state !== 'snapshot-under-way') return;
     if (this.snapshotOnly) return;
@@ -86,7 +89,7 @@ export class Replica {
     else this.session.heldBytes += bytes.length;
   }
 
-  /** The replica has loaded its snapshot. @param held the stream from `heldFrom` on. */
+  /** Starts sending the stream after a full sync. @param held the stream from `heldFrom` on. */
   startStream(held: readonly ByteString[]): void {
     this.heldFrom = null;
     this.session.heldBytes = 0;

@@ -97,7 +97,7 @@ export class Replication {
     this.#link.nameMaster(master);
   }
 
-  /** CLIENT KILL of the master link, which then reconnects with a partial resync. */
+  /** CLIENT KILL of the master link, which then reconnects and tries a partial resync. */
   disconnectMaster(): void {
     this.#link.disconnect();
   }
@@ -116,7 +116,8 @@ export class Replication {
 
   /**
    * Until when only heartbeats happen (Unix ms, possibly infinite), or null if replication is busy. Idle means that all
-   * replicas have acknowledged everything, and that a replica is up to date or cannot reach its master.
+   * replicas have acknowledged everything but Sentinels' hellos, and that a replica is up to date or cannot reach its
+   * master.
    */
   idleUntil(): number | null {
     if (this.failover.state !== 'no-failover' || (this.isReplica && !this.#link.isIdle)) return null;
@@ -212,7 +213,7 @@ export class Replication {
     return this.#primary.find(host, port);
   }
 
-  /** The number of replicas whose last acknowledgement is within min-replicas-max-lag. */
+  /** The number of replicas that had acknowledged within min-replicas-max-lag when they were last counted. */
   get goodReplicas(): number {
     return this.#primary.goodReplicas;
   }
@@ -244,7 +245,10 @@ export class Replication {
 
   // Input from the node
 
-  /** The dataset's position in the stream, for an RDB file; null if the node has neither a master nor a backlog. */
+  /**
+   * The dataset's position in the stream, for an RDB file; null for a master without a backlog, and for a replica with
+   * neither a link nor a cached master.
+   */
   get point(): ReplicationPoint | null {
     const isInStream = this.isReplica ? this.#link.processedOffset !== null : this.#history.backlog !== null;
     if (!isInStream) return null;

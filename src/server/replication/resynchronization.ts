@@ -71,7 +71,7 @@ export class Resynchronization {
     return true;
   }
 
-  /** Starts a full sync, now or after repl-diskless-sync-delay. */
+  /** Starts a full sync, now, after repl-diskless-sync-delay, or when the running child has ended. */
   startFull(replica: Replica): void {
     replica.state = 'waiting-for-snapshot';
     this.#primary.attach(replica);
@@ -111,7 +111,7 @@ export class Resynchronization {
     }
   }
 
-  /** Starts the snapshot for replicas that have waited long enough. Runs every second, and when a child ends. */
+  /** Starts the snapshot for replicas that have waited long enough. Runs in the cron, and when a child ends. */
   startWaiting(): void {
     const { config, clock, saver } = this.#host;
     if ((saver?.running ?? null) !== null) return;

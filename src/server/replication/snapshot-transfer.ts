@@ -49,7 +49,10 @@ export class SnapshotTransfer {
     }
   }
 
-  /** Adds a replica to a running disk-based transfer. @returns false if its capabilities or filters do not match. */
+  /**
+   * Adds a replica to a running disk-based transfer. @returns false if it cannot join, as when its capabilities or
+   * filters do not match.
+   */
   join(replica: Replica): boolean {
     if (this.#snapshot.mark !== null) return false;
     const other = this.#waiting.find((waiting) => !waiting.snapshotOnly || replica.snapshotOnly);
