@@ -42,14 +42,17 @@ export function readVersion(input: unknown): RedisVersion | undefined {
   });
 }
 
-/** Like `readVersion`, but the newest release of a family also serves all later ones. */
+/**
+ * Like `readVersion`, but the newest release of a family also serves later ones. A higher major number needs the
+ * family's name.
+ */
 export function servingVersion(input: unknown): RedisVersion | undefined {
   const named = readVersion(input);
   if (named !== undefined) return named;
   const { family, major = 0, minor = 0 } = parse(input) ?? {};
   const newest = readVersion(family ?? 'redis') as RedisVersion;
   const [ownMajor = 0, ownMinor = 0] = releaseOf(newest).number.split('.').map(Number);
-  // Without a name, a higher major number such as '9.1' may mean Valkey.
+  // Without `redis` or `valkey`, a higher major number such as '9.1' may mean Valkey.
   const isLater = major === ownMajor ? minor > ownMinor : major > ownMajor && family !== undefined;
   return isLater ? newest : undefined;
 }

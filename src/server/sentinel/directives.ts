@@ -13,7 +13,7 @@ const NOT_POSITIVE = 'negative or zero time parameter.';
 /** Why a line is refused, or null if it is accepted. */
 type Refusal = string | null;
 
-/** The number of arguments of the directives that begin with the name of a primary. */
+/** The number of arguments of the directives that begin with the name of a monitored primary. */
 const PRIMARY_DIRECTIVES: ReadonlyMap<string, number> = new Map([
   ...'down-after-milliseconds failover-timeout parallel-syncs notification-script client-reconfig-script auth-pass auth-user config-epoch leader-epoch master-reboot-down-after-period primary-reboot-down-after-period'
     .split(' ')
@@ -24,7 +24,10 @@ const PRIMARY_DIRECTIVES: ReadonlyMap<string, number> = new Map([
   ['rename-command', 3],
 ]);
 
-/** The order of the lines does not matter: global settings apply first, then `monitor`, then the rest. @throws ConfigError */
+/**
+ * Applies the lines. Wherever they stand, global settings apply first, then `monitor`, then the rest. @throws
+ * ConfigError
+ */
 export function loadDirectives(state: SentinelState, lines: readonly ConfigLine[]): void {
   const nameOf = ({ args }: ConfigLine): string => args[0]?.toLowerCase() ?? '';
   const rank = (line: ConfigLine): number =>

@@ -8,7 +8,10 @@ import type { SentinelState } from './state.js';
 /** The maximum random delay, which keeps Sentinels from retrying a failover at the same moment. */
 const MAX_DESYNC_MS = 1000;
 
-/** These releases forget old answers only while the primary is down, so the answers also count at the start of its next failure. */
+/**
+ * These releases forget the old answers of other Sentinels only while the primary is down, so the answers also count at
+ * the start of its next failure.
+ */
 const keepsAnswers = since({ valkey: '9.1' });
 
 export function majorityOf({ sentinels }: Primary): number {
@@ -76,7 +79,10 @@ function receiveAnswer(state: SentinelState, peer: Peer, { items }: ReplyItem): 
   peer.leaderEpoch = Number(epoch);
 }
 
-/** Votes for the first candidate of each epoch. The vote is in `primary.leader` and `primary.leaderEpoch`. */
+/**
+ * Votes for the first candidate of an epoch, unless a newer epoch is known. The vote is in `primary.leader` and
+ * `primary.leaderEpoch`.
+ */
 export function vote(state: SentinelState, primary: Primary, epoch: number, candidate: string): void {
   state.observeEpoch(epoch);
   if (primary.leaderEpoch >= epoch || state.currentEpoch > epoch) return;
@@ -92,7 +98,10 @@ export function postponeNextFailover(state: SentinelState, primary: Primary): vo
   primary.hasLoggedDelay = false;
 }
 
-/** Casts this Sentinel's vote, for the front-runner or else itself. A leader needs both the quorum and a majority. */
+/**
+ * Casts this Sentinel's vote, for the front-runner or else itself, unless it has voted already. A leader needs both the
+ * quorum and a majority.
+ */
 export function isElected(state: SentinelState, primary: Primary, epoch: number): boolean {
   const votes = new Map<string, number>();
   for (const { leader, leaderEpoch } of primary.sentinels.values())

@@ -41,7 +41,10 @@ export function startFailoverIfNeeded(state: SentinelState, primary: Primary): v
   }
 }
 
-/** The reachable replica with the lowest priority above 0, then the highest offset, then the lowest run ID. */
+/**
+ * Of the reachable replicas with recent INFO and data, the one with the lowest priority above 0, then the highest
+ * offset, then the lowest run ID.
+ */
 export function selectReplica({ nowMs, periods }: SentinelState, primary: Primary): Replica | null {
   const maxLinkDownMs = (primary.isSdown ? nowMs - primary.sdownAtMs : 0) + 10 * primary.downAfterMs;
   const maxSilenceMs = 5 * periods['ping-period'];
@@ -143,7 +146,7 @@ export function onPromoted(state: SentinelState, replica: Replica, failover: Fai
   }
   if (failover.mode === 'coordinated') for (const node of [primary, replica]) finishHandover(node);
   state.report('warning', '+failover-state-reconf-slaves', primary);
-  // The next tick sends the new configuration to all instances, in hellos.
+  // The next tick sends the new configuration to the connected instances, in hellos.
   for (const instance of primary.instances) instance.helloSentAtMs -= state.periods['publish-period'] + 1;
 }
 

@@ -1,8 +1,9 @@
 /**
- * Lets the test kit skip a Sentinel's heartbeats: PING, INFO, hellos, questions to other Sentinels, and attempts to reconnect.
+ * Lets a test's virtual time skip a Sentinel's heartbeats: PING, INFO, hellos, questions to other Sentinels, and
+ * attempts to reconnect.
  *
- * A heartbeat that was exchanged after the last change to any node, and changed nothing, will change nothing the next time either.
- * What is left are the Sentinel's timeouts, which are known in advance.
+ * A heartbeat that was exchanged after the last change to any node, and changed nothing, will change nothing the next
+ * time either. What is left are the Sentinel's timeouts, which are known in advance.
  */
 import type { Node } from '../node/node.js';
 import { HELLO_CHANNEL } from '../replication/primary-side.js';
@@ -47,10 +48,11 @@ function deadlineMs(state: SentinelState, instance: Instance, changedAtMs: numbe
   const downMs = downAtMs(state, instance);
   if (isSdown !== nowMs >= downMs || (!isSdown && link.pendingCommands > 0)) return 0;
   const untilMs = isSdown ? NEVER : downMs;
-  // A client may have killed the connection, as with CLIENT KILL. Only a new attempt shows whether the instance is still there.
+  // A client may have killed the connection, as with CLIENT KILL. Only a new attempt shows whether the instance is
+  // still there, so the Sentinel is busy until then.
   if (!isSdown && link.isDisconnected && link.reconnectedAtMs <= link.pongAtMs) return 0;
   const answers = isAnswering(instance);
-  // A hello that is refused is repeated on every tick.
+  // A hello is overdue if it was refused. The Sentinel then repeats it on every tick, and so is not idle.
   if (answers && nowMs - instance.helloSentAtMs > 2 * state.periods['publish-period']) return 0;
   if (instance.kind === 'sentinel') {
     const hasAnswer = instance.saysPrimaryIsDown || instance.leader !== null;
@@ -62,8 +64,8 @@ function deadlineMs(state: SentinelState, instance: Instance, changedAtMs: numbe
 }
 
 /**
- * INFO brings offsets and other figures that change all the time, so the last one to each node before `endMs` has to be
- * sent.
+ * INFO brings offsets and other figures that change all the time, so the last one to each node before `endMs` must not
+ * be skipped.
  * @returns when the earliest of those last INFOs is sent, or `endMs`.
  */
 export function lastInfoRoundMs(state: SentinelState, endMs: number): number {
@@ -87,7 +89,7 @@ export function skipHeartbeats(state: SentinelState, durationMs: number): void {
   for (const instance of state.instances) {
     const { link } = instance;
     if (!isAnswering(instance)) {
-      // A refusal takes a millisecond, so an attempt from the very start of the skip also counts as refused.
+      // A refused connect takes a millisecond, so an attempt from the very start of the skip also counts as refused.
       const isRefused = link.isDisconnected || link.reconnectedAtMs === nowMs - durationMs;
       if (isRefused) link.reconnectedAtMs = last(link.reconnectedAtMs, periods['ping-period']);
       continue;

@@ -1,4 +1,4 @@
-/** Sentinel mode. Only code that starts a Sentinel imports this folder, so that nobody else loads it. */
+/** Sentinel mode. It is passed to a node as an option, so that data nodes do not load it. */
 import type { SentinelMode } from '../node/node.js';
 import { sentinelCommandsOf } from './commands/table.js';
 import { Sentinel } from './sentinel.js';

@@ -45,7 +45,7 @@ abstract class Monitored {
     return true;
   }
 
-  /** Stops handling this instance's replies, and closes its link unless another entry shares it. */
+  /** Stops handling this instance's replies, and closes its link unless another instance shares it. */
   release(): void {
     this.#isReleased = true;
     if (--this.link.users === 0) this.link.close();
@@ -58,7 +58,10 @@ abstract class MonitoredDataNode extends Monitored {
   infoAtMs = 0;
   reportedRole: 'master' | 'slave' | null;
   reportedRoleAtMs: number;
-  /** Whether the node's own FAILOVER command is in progress; null if its INFO has not reported that. */
+  /**
+   * Whether the node's own FAILOVER command is in progress; null if its INFO has not reported that, and before Valkey
+   * 9.
+   */
   isInOwnFailover: boolean | null = null;
   ownFailoverChangedAtMs: number;
 
@@ -106,7 +109,7 @@ export class Primary extends MonitoredDataNode {
   /** Objectively down: a quorum agrees. */
   isOdown = false;
   odownAtMs = 0;
-  /** When a restart of the primary was noticed; 0 once it answers PONG. */
+  /** When a restart of the primary was noticed, if master-reboot-down-after-period is set; 0 once it answers PONG. */
   rebootAtMs = 0;
   /** The ID of the Sentinel that this one last voted for. */
   leader: string | null = null;
@@ -123,7 +126,10 @@ export class Primary extends MonitoredDataNode {
     this.failoverTimeoutMs = periods['default-failover-timeout'];
   }
 
-  /** The address for clients. The leader gives out the new one as soon as it has seen the promotion. */
+  /**
+   * The address for clients. The Sentinel that leads a failover gives out the new one as soon as it has seen the
+   * promotion.
+   */
   get currentAddress(): Address {
     const { failover } = this;
     const isPromoted = failover?.state === 'reconf_slaves' || failover?.state === 'update_config';
@@ -135,7 +141,7 @@ export class Primary extends MonitoredDataNode {
   }
 
   /**
-   * Adds a replica. As in Redis, one that is known under another name is listed twice.
+   * Adds a replica. As in Redis, one that is known under another name can be listed twice.
    * @returns null if it is known already.
    */
   addReplica(address: Address, nowMs: number): Replica | null {

@@ -80,13 +80,11 @@ export class Connection {
 /** The connections to one instance, and the times of its pings. A timestamp of 0 means never. */
 export class Link {
   commands: Connection | null = null;
-  /** The connection that is subscribed to the hello channel. Only data nodes have one. */
+  /** The connection that is subscribed to the hello channel. Only a link to a data node has one. */
   hellos: Connection | null = null;
-  /** The `refusal` of the last hello connection that got a reply. It outlasts that connection. */
+  /** The login error (`refusal`) of the last hello connection that got a reply. It outlasts that connection. */
   refusal: string | null = null;
-  /**
-   * How many entries share this link. The link to another Sentinel serves all primaries that both monitor.
-   */
+  /** How many instances share this link. The link to another Sentinel serves all primaries that both monitor. */
   users = 1;
   reconnectedAtMs = 0;
   helloActivityAtMs = 0;

@@ -10,7 +10,7 @@ import { Connection } from './link.js';
 import type { SentinelState } from './state.js';
 
 const MAX_PENDING_COMMANDS = 100;
-/** The INFO period for replicas whose state is about to change. */
+/** The INFO period for a replica whose link is down, or whose primary is objectively down or failing over. */
 const FAST_INFO_PERIOD_MS = 1000;
 const VALID_PING_REPLY = /^(?:PONG|LOADING|MASTERDOWN)/;
 

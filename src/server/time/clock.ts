@@ -28,7 +28,10 @@ export interface Clock {
   nowUs(): number;
   /** Monotonic milliseconds for measuring durations, unaffected by setting the clock. */
   steadyMs(): number;
-  /** Runs `run` once when the clock reaches `dueAtMs`, or is set to a later time; timers of the same due time run in the order of their scheduling. */
+  /**
+   * Runs `run` once when the clock reaches `dueAtMs`, or is set to a later time; unranked timers of the same due time
+   * run in the order of their scheduling.
+   */
   schedule(dueAtMs: number, run: () => void): Timer;
   /**
    * Like schedule(), for periodic work: the timer is postponed when idle time is skipped.

@@ -1,4 +1,7 @@
-/** Timers ordered by due time, then by the order of scheduling: a binary heap, so that a thousand nodes can share one queue. */
+/**
+ * Timers ordered by due time, then by rank or the order of scheduling: a binary heap, so that a thousand nodes can
+ * share one queue.
+ */
 import type { Timer } from './clock.js';
 
 export class QueuedTimer implements Timer {

@@ -16,7 +16,7 @@ export class VirtualClock implements Clock {
   #steadyOriginMs: number;
   readonly #queue = new TimerQueue();
   #nowMs: number;
-  /** Microseconds past #nowMs already returned by nowUs(), which must keep increasing. */
+  /** Microseconds past #nowMs already returned by nowUs(), which must not go back. */
   #microseconds = 0;
   #onEarlierTimer: (dueAtMs: number) => void = () => undefined;
 
@@ -119,7 +119,10 @@ export class VirtualClock implements Clock {
     }
   }
 
-  /** Runs every timer up to `targetMs` in order and leaves the clock there. A target in the past only runs what is due. */
+  /**
+   * Runs every timer up to `targetMs` in order and leaves the clock there. A target in the past does not set the clock
+   * back.
+   */
   advanceTo(targetMs: number): void {
     while (this.runNext(targetMs)) {
       // Each call of runNext() runs one timer.

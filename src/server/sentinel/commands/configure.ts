@@ -35,10 +35,7 @@ export function saveAndReply(state: SentinelState): Reply {
   return state.save() ? OK : error('Failed to save config file. Check server logs.');
 }
 
-/**
- * Rejects control characters in the arguments, as Valkey 9.1 does. `first` is the index of `args[0]` in the
- * command.
- */
+/** Since Valkey 9.1, rejects control characters in the arguments. `first` is the index of `args[0]` in the command. */
 function checkCharacters(
   { node }: SentinelState,
   command: string,

@@ -286,7 +286,8 @@ function failOver(state: SentinelState, [name = '', option, ...extra]: Args): Re
     return new ErrorReply('NOGOODSLAVE No suitable replica to promote');
   state.node.log(lifecycleLogLevel(version), `Executing user requested FAILOVER of '${name}'`);
   if (coordinatesFailovers(version)) {
-    // Flag the primary as down, because only then are votes requested. The next tick publishes -sdown.
+    // Flag the primary as down, because only then are votes requested. If it is healthy, the next tick publishes
+    // -sdown.
     primary.isSdown = true;
     primary.sdownAtMs = state.nowMs;
   }
