@@ -23,7 +23,7 @@ export const checksTimeouts = since('7.2');
 const roundsDown = until('7.0');
 
 const MS_PER_SECOND = 1000;
-/** Matches whole seconds, the common case, which needs no long double arithmetic. */
+/** Matches a small whole number of seconds, the common case, which needs no long double arithmetic. */
 const WHOLE_SECONDS = /^[1-9][0-9]{0,8}$/;
 
 /** Returns the deadline in Unix ms, or 0 if there is none. */
@@ -39,7 +39,7 @@ export function parseBlockTimeout(text: ByteString, { node, nowMs }: CommandCont
   }
   if (durationMs < 0n) return TIMEOUT_NEGATIVE;
   if (durationMs > INT64_MAX - BigInt(nowMs)) {
-    // Before 7.2, such a deadline is never reached.
+    // Before 7.2, a deadline beyond INT64_MAX is never reached.
     return checksTimeouts(node.version) ? TIMEOUT_OUT_OF_RANGE : 0;
   }
   return durationMs === 0n ? 0 : nowMs + Number(durationMs);

@@ -1,4 +1,4 @@
-/** What cluster mode forbids in each release, apart from cross-slot keys. Used by the commands and clusterHazards(). */
+/** The limits of cluster mode on databases and SORT patterns, by release. Used by the commands and clusterHazards(). */
 
 import { slotOfPattern } from '../keyspace/pattern-slot.js';
 import { slotOfKey } from '../keyspace/slot-of-key.js';
@@ -9,7 +9,7 @@ import { asCString } from '../resp/byte-string.js';
 
 export const hasDatabasesInCluster = since({ valkey: '9.0.0' });
 
-/** Since Redis 7.4 and Valkey 8, SORT accepts BY and GET patterns whose keys are in the slot of the sorted key. */
+/** Since Redis 7.4 and Valkey 8, SORT in a cluster accepts BY and GET patterns whose keys are in the slot of the sorted key. */
 export const sortKnowsSlots = since({ redis: '7.4.0', valkey: '8.0.0' });
 const sortGetsElements = since({ redis: '7.4.0', valkey: '8.0.2' });
 

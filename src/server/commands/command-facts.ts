@@ -2,7 +2,7 @@
 import type { Since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 
-/** Flags as COMMAND INFO prints them, plus `protected` (needs enable-debug-command or enable-module-command), which it does not print. */
+/** Command flags; COMMAND INFO prints most of them. `protected` needs enable-debug-command or enable-module-command. */
 export type CommandFlag =
   | 'write'
   | 'readonly'
@@ -100,8 +100,8 @@ export interface KeySpec {
     | { readonly keyword: string; readonly startFrom: number }
     | 'unknown';
   /**
-   * `lastKey` is relative to the first key, or to the end if negative. A `limit` of n searches only 1/n of the remaining
-   * arguments.
+   * `lastKey` is relative to the first key, or to the end if negative. A non-zero `limit` of n searches only 1/n of the
+   * remaining arguments.
    */
   readonly findKeys:
     | { readonly lastKey: number; readonly step: number; readonly limit: number }
@@ -143,7 +143,10 @@ export interface CommandFacts {
   readonly deprecated?: { readonly since: Since; readonly replacedBy: string } | undefined;
   /** The history for COMMAND DOCS: pairs of release and change, in our own words. */
   readonly history?: readonly (readonly [Since, string])[];
-  /** Finds the key positions if key specs cannot describe them (SORT ... STORE, MIGRATE ... KEYS). */
+  /**
+   * Finds the keys for routing instead of the key specs, as when those cannot describe them (SORT ... STORE, MIGRATE ...
+   * KEYS).
+   */
   readonly keyPositions?: (argv: readonly ByteString[]) => readonly number[];
   /** Positions of shard channels, which are routed like keys (SSUBSCRIBE, SPUBLISH). */
   readonly channelPositions?: (argv: readonly ByteString[]) => readonly number[];

@@ -43,14 +43,14 @@ export interface Command extends CommandFacts {
   readonly run?: CommandHandler;
 }
 
-/** The commands of one group, which is one folder of commands/. */
+/** The commands of one group, usually a folder of commands/. */
 export type CommandGroupTable = readonly Command[];
 
 /** A command group that is loaded on first use. */
 export interface LazyCommands {
   /** The command names, in lower case, separated by spaces. */
   readonly names: string;
-  /** Older releases never load the group. */
+  /** The first release that has the group. Older ones do not load it. */
   readonly since?: Since;
   readonly load: () => CommandGroupTable;
 }

@@ -1,6 +1,6 @@
 /**
- * Every command group, with the names that it has in any release. A group is loaded on the first use of one of its commands.
- * A new group is a folder beside this file and one entry here.
+ * The built-in command groups, each with its command names in any release. Most are loaded on demand. A new group is a folder
+ * beside this file and one entry here.
  */
 
 import { loadArrayCommands } from './array/index.js';

@@ -1,6 +1,6 @@
 /**
- * Finds the keys of a command. Routing and client tracking do it as Redis did before it had key specs (getKeysFromCommand in
- * db.c); ACL rules and COMMAND GETKEYS look at the key specs first, see key-references.ts.
+ * Finds the keys of a command. Routing and client tracking mostly do it as Redis did before it had key specs
+ * (getKeysFromCommand in db.c); ACL rules and COMMAND GETKEYS look at the key specs first, see key-references.ts.
  */
 
 import type { ByteString } from '../resp/byte-string.js';

@@ -16,14 +16,14 @@ const READ: readonly KeySpecFlag[] = ['RO', 'access'];
 const OVERWRITE: readonly KeySpecFlag[] = ['OW', 'update'];
 const CHANGE: readonly KeySpecFlag[] = ['RW', 'access', 'update'];
 const TAKE_AWAY: readonly KeySpecFlag[] = ['RW', 'access', 'delete'];
-/** The flags of a key found without a key spec: its access is unknown. */
+/** The flags of a key whose kind of access is unknown. */
 const UNKNOWN: readonly KeySpecFlag[] = [];
 
 export function hasKeys({ declaration, keySpecs }: KnownCommand): boolean {
   return declaration.keyPositions !== undefined || keySpecs.some(isOfKeys);
 }
 
-/** The command's keys with their flags; empty if the arguments are malformed. */
+/** The command's keys with their flags. Malformed arguments may give none. */
 export function keyReferencesOf(command: KnownCommand, argv: readonly ByteString[]): readonly KeyReference[] {
   const specs = command.keySpecs.filter(isOfKeys);
   if (specs.some((spec) => spec.flags.includes('variable_flags'))) {
@@ -38,7 +38,7 @@ export function keyReferencesOf(command: KnownCommand, argv: readonly ByteString
   return referencesOfSpecs(specs, argv) ?? referencesWithoutSpecs(command, specs, argv);
 }
 
-/** Returns null if a spec does not fit the arguments or is `incomplete`. */
+/** Returns null if a spec does not fit the arguments, or is `incomplete` and finds keys. */
 function referencesOfSpecs(specs: readonly KeySpec[], argv: readonly ByteString[]): KeyReference[] | null {
   const references: KeyReference[] = [];
   for (const spec of specs) {

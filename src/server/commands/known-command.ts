@@ -5,7 +5,7 @@ import type { ByteString } from '../resp/byte-string.js';
 import type { AclCategory, CommandFacts, CommandFlag, KeySpec } from './command-facts.js';
 import type { KnownModule } from './known-module.js';
 
-/** The flags that a node checks before it runs a command. For a script, the script's own flags decide. */
+/** The flags that a node checks before it runs a command. A script's own flags can override them. */
 export interface CommandTraits {
   readonly isWrite: boolean;
   readonly isReadonly: boolean;
@@ -16,7 +16,7 @@ export interface CommandTraits {
 export interface KnownCommand extends CommandTraits {
   readonly declaration: CommandFacts;
   readonly version: RedisVersion;
-  /** The first release with this command, in the node's family (Redis or Valkey). */
+  /** The `since` that COMMAND DOCS reports, for the node's family (Redis or Valkey). */
   readonly since: string;
   /** Such as `get` or `cluster|meet`. */
   readonly fullName: string;
@@ -54,6 +54,9 @@ export interface KnownCommands {
   readonly commands: ReadonlyMap<string, KnownCommand>;
   /** Looks up a command, ignoring case. Does not resolve subcommands. */
   get(name: ByteString): KnownCommand | undefined;
-  /** The command or subcommand that argv calls; undefined if it is unknown. */
+  /**
+   * The command or subcommand that argv calls; undefined if it is unknown. Before 7.0, a wrong subcommand gives its
+   * container.
+   */
   resolve(argv: readonly ByteString[]): KnownCommand | undefined;
 }

@@ -7,7 +7,7 @@ export type Definition = readonly ByteString[];
 
 /** State of a module on one node. */
 export interface ModulePart {
-  /** The definitions to save with the dataset, ahead of its keys. */
+  /** The commands that recreate this state, such as FT.CREATE. They are saved with the dataset, ahead of its keys. */
   definitions?(): readonly Definition[];
   stop?(): void;
 }

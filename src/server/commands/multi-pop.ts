@@ -12,7 +12,7 @@ import type { CommandContext } from './context.js';
 /** How to pop from either end of a list (left, right) or sorted set (min, max). */
 export interface MultiPopType<End extends string> {
   readonly type: 'list' | 'zset';
-  /** Returns null if the word names no end. */
+  /** Parses LEFT or RIGHT for a list, MIN or MAX for a sorted set; null for any other word. */
   parseEnd(word: ByteString): End | null;
   /** Pops 1 to `count` elements and replicates the pop. Returns the reply, or null if the key is missing. */
   take(context: CommandContext, key: ByteString, end: End, count: number): Reply;

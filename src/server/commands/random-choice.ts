@@ -6,7 +6,7 @@ import type { ErrorReply } from '../resp/reply.js';
 import { INT64_MAX, type Int64 } from '../structures/int64.js';
 import type { Random } from '../time/random.js';
 
-/** If fewer than one element in this many is wanted, random draws beat a full pass. */
+/** If at most one element in this many is wanted, random draws beat a full pass. */
 const DRAW_WHEN_FEWER_THAN_ONE_IN = 3;
 
 /** Parses `count [WITHVALUES | WITHSCORES]` at argv[2]. @param word that keyword, in lower case. */

@@ -10,16 +10,19 @@ import type { InfoSection } from './server/info/section.js';
 /** The summary of a module command that is declared only to return an error. */
 export const REFUSED_SUMMARY = 'Not supported: it needs a real server.';
 
-/** Restores the definitions that `ModulePart.definitions` has saved. */
+/** Restores what a module keeps outside of keys, such as a search index, from saved commands such as FT.CREATE. */
 export interface ModuleDefinitions {
-  /** The command that takes a definition as its arguments, calls `restore`, and is replicated. */
+  /** The name of a replicated command that passes its arguments, such as a whole FT.CREATE, to `restore`. */
   readonly restoreCommand: string;
   problemWith(node: NodeContext, definition: Definition): string | null;
-  /** Applies the definition to this node only, unless the node has it. Keys are loaded afterwards. */
+  /**
+   * Applies a saved command, such as FT.CREATE, to this node only, unless it has taken effect already. Keys are loaded
+   * afterwards.
+   */
   restore(node: NodeContext, definition: Definition): void;
 }
 
-/** The module's code, which is loaded on the first use of one of its commands or values. */
+/** The module's code, which is loaded on demand. */
 export interface ModuleCode {
   /** Module commands have `group: 'module'`, the flag `module`, and no implicit ACL categories. */
   readonly commands: CommandGroupTable;

@@ -16,7 +16,7 @@ export interface RunningDescription {
 export interface ScriptingPort<Context> {
   /** EVAL, EVALSHA and their read-only forms. @param bySha argv[1] is a SHA1. */
   evaluate(context: Context, argv: readonly ByteString[], bySha: boolean): Reply;
-  /** The command's traits according to the script's flags; null if it declares none. */
+  /** The command's traits according to the script's flags; null if it declares none, or is unknown or invalid. */
   traitsOf(command: KnownCommand, argv: readonly ByteString[], bySha: boolean): CommandTraits | null;
   /** SCRIPT LOAD. @returns the SHA1. */
   load(script: ByteString): ByteString | ErrorReply;

@@ -26,7 +26,7 @@ export interface Transaction {
 }
 
 export interface Session {
-  /** The client has closed its end of the connection, or has sent QUIT. */
+  /** The client has closed its end or sent QUIT, or the connection broke. */
   isClosedByClient: boolean;
   readonly id: number;
   /** The client's `ip:port`, and the node's. */
@@ -48,7 +48,7 @@ export interface Session {
   authenticated: boolean;
   /** READONLY was sent: a replica may serve reads of its master's slots. */
   readonlyMode: boolean;
-  /** ASKING was sent; it applies to the next command. */
+  /** ASKING was sent; it applies to the next command or transaction. */
   asking: boolean;
   transaction: Transaction | null;
   /** A watched key changed (or expired): EXEC answers null. */
@@ -58,7 +58,7 @@ export interface Session {
   replyMode: 'on' | 'off' | 'skip' | 'skip-next';
   noEvict: boolean;
   noTouch: boolean;
-  /** CLIENT CAPA redirect: outside cluster mode, a replica redirects this client to its master. */
+  /** CLIENT CAPA redirect: outside cluster mode, a replica may redirect this client to its master. */
   followsRedirects?: boolean;
   /** CLIENT IMPORT-SOURCE: the client sees expired keys. */
   isImportSource?: boolean;
@@ -73,7 +73,7 @@ export interface Session {
   readonly requests?: number;
   /** The CLIENT TRACKING options; null or absent if off. Only `TrackingPort` sets this. */
   tracking?: ClientTracking | null;
-  /** Bytes of output that the client has not read yet, including those in the socket. */
+  /** Bytes of unread output that count towards the output buffer limits, including those in the socket. */
   readonly pendingBytes: number;
   /** The unprocessed bytes in the query buffer, and its capacity. */
   readonly queryBytes: number;
@@ -114,7 +114,10 @@ export interface Session {
   heldBytes: number;
   /** Queues raw bytes (replication stream). @param isBuffered false exempts them from the output buffer limits. */
   sendRaw(bytes: ByteString | Uint8Array, isBuffered?: boolean): void;
-  /** Reserves the session's turn among the socket writes, although its reply is queued only when the command returns. */
+  /**
+   * Reserves an external client's place in the order of socket writes, although its reply is queued only when the command
+   * returns.
+   */
   beginReply(): void;
   /** Closes the connection now. */
   close(reason: string): void;
@@ -145,7 +148,7 @@ export interface ClientTracking {
   optIn: boolean;
   optOut: boolean;
   noLoop: boolean;
-  /** CLIENT CACHING was sent; it applies to the next command. */
+  /** CLIENT CACHING was sent; it applies to the next transaction or command other than CLIENT. */
   caching: boolean;
   /** The BCAST prefixes, sorted; '' matches every key. */
   prefixes: readonly ByteString[];
@@ -162,7 +165,7 @@ export interface BlockedState {
   readonly kind: 'wait' | 'keys' | 'pause' | 'script' | 'shutdown' | 'module';
   /** The deadline in Unix ms on the node's clock; 0 if there is none. */
   readonly timeoutAtMs: number;
-  /** The awaited key. The client is redirected if the node stops serving its slot. */
+  /** The first awaited key. The client may be redirected if the node stops serving its slot. */
   readonly keyed?: { readonly key: ByteString; readonly isWrite: boolean };
   /** Returns the reply for when the wait times out. */
   onTimeout(): Reply;

@@ -1,6 +1,6 @@
 /**
- * The iteration order of hash tables. In Redis it depends on a random seed. Ours keep insertion order, so `strict` scrambles what
- * is read.
+ * The iteration order of hash tables. In Redis it depends on a random seed. Ours keep insertion order, so the option `strict`
+ * scrambles what is read.
  */
 
 import type { KeyOrder } from '../keyspace/slot-index.js';
@@ -32,17 +32,23 @@ export function inOrderOf(
   return value.encoding === 'hashtable' ? inTableOrder(context, names) : names;
 }
 
-/** Redis ends a page of SCAN only at the end of a bucket, so with `strict: 'latest'` half of the pages exceed COUNT by one or two. */
+/**
+ * Redis ends a page of SCAN only at the end of a bucket, so with `strict: 'latest'` about half of the pages exceed COUNT by
+ * one or two.
+ */
 export function pageSize({ node }: CommandContext, cursor: number, count: number): number {
   const { samplingSeed = null } = node.keyspace.host;
   return samplingSeed === null ? count : count + Math.max(0, (scanHash(`${samplingSeed} ${cursor}`) % 4) - 1);
 }
 
-/** Valkey keeps up to seven entries in one bucket, and a page never ends within a bucket. */
+/** Valkey 8.1 and later keep up to seven entries in one bucket, and a page never ends within a bucket. */
 const bucketSize = perRelease(1, [since({ valkey: '8.1' }), 7]);
 const hasTablePerSlot = since({ redis: '7.4.0', valkey: '8.0.0' });
 
-/** The order of HSCAN, SSCAN and ZSCAN. It comes from the run id, because Redis seeds its hash function at each start. */
+/**
+ * The order of HSCAN, SSCAN and ZSCAN. With `hasOwnScanOrder` it comes from the run id, because Redis seeds its hash function
+ * at each start.
+ */
 export function scanOrder({ node }: CommandContext, seedText = node.runId): ScanOrder {
   if (!node.hasOwnScanOrder) return COMMON_ORDER;
   return { seed: scanHash(seedText), bucketSize: bucketSize(node.version) };

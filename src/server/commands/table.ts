@@ -1,4 +1,4 @@
-/** Builds the command table from the groups. All nodes of a version share one table. */
+/** Builds the command table from the groups. A table is for one version and set of modules, and nodes can share it. */
 
 import type { RedisVersion } from '../releases/releases.js';
 import { firstNumberFor, isSince } from '../releases/since.js';
@@ -16,7 +16,7 @@ import { subcommandName } from './word-at.js';
 export class ResolvedCommand implements KnownCommand {
   readonly declaration: Command;
   readonly version: RedisVersion;
-  /** The first release with this command, in the node's family (Redis or Valkey). */
+  /** The `since` that COMMAND DOCS reports, for the node's family (Redis or Valkey). */
   readonly since: string;
   /** Such as `get` or `cluster|meet`. */
   readonly fullName: string;
@@ -104,7 +104,7 @@ export class CommandTable implements KnownCommands {
   /** The commands resolved so far, by original name. A cluster's start needs only a few. */
   readonly #resolved: Map<string, ResolvedCommand>;
   #all: ReadonlyMap<string, ResolvedCommand> | null = null;
-  /** The spellings seen so far, so that a lookup needs no case conversion. */
+  /** Caches commands by the spelling that was sent, so that a repeated lookup needs no case conversion. */
   readonly #spellings = new Map<string, ResolvedCommand>();
   /** Caches the last lookup, because requests often repeat a command. */
   #lastName: ByteString = '';
@@ -154,7 +154,7 @@ export class CommandTable implements KnownCommands {
     }
   }
 
-  /** Every command that this version has. */
+  /** Loads all groups, and returns the table's declarations by name. */
   #declarations(): ReadonlyMap<string, Command> {
     for (const known of [...new Set(this.#declared.values())]) if ('names' in known) this.#load(known);
     return this.#declared as ReadonlyMap<string, Command>;
@@ -220,7 +220,10 @@ export class CommandTable implements KnownCommands {
     return command;
   }
 
-  /** The command or subcommand that argv calls; undefined if it is unknown. */
+  /**
+   * The command or subcommand that argv calls; undefined if it is unknown. Before 7.0, a wrong subcommand gives its
+   * container.
+   */
   resolve(argv: readonly ByteString[]): ResolvedCommand | undefined {
     const command = this.get(argv[0] ?? '');
     if (command === undefined || command.subcommands.size === 0 || argv.length < 2) return command;

@@ -14,7 +14,10 @@ import { hasSpaces, type RuleContext } from './selector-rules.js';
 import { DEFAULT_USER, User } from './user.js';
 import { applyUserRule, mergeSelectors } from './user-rules.js';
 
-/** Since Redis 7.4 and Valkey 8, ACL LOAD disconnects only deleted users. Before, it disconnects all but the default user. */
+/**
+ * Since Redis 7.4 and Valkey 8, ACL LOAD disconnects only deleted users and subscribers that lose a channel. Before, it
+ * disconnects all but the default user.
+ */
 const keepsClientsAtLoad = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 const sanitizesByDefault = allOf(since('7.2'), until({ valkey: '9.1.0' }));
@@ -90,7 +93,7 @@ export class AccessControl {
     else if (!this.#expected.has(name)) this.#expected.set(name, password);
   }
 
-  /** Creates a user announced by expectLogin(). Call it before a login is checked. */
+  /** Creates a user announced by expectLogin(), if the password matches. Call it before a login is checked. */
   addIfExpected(name: ByteString, password: ByteString): void {
     if (this.#expected.get(name) !== password || this.#users.has(name) || this.providedUsers.has(name))
       return;

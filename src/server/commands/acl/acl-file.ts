@@ -7,11 +7,11 @@ import { applyUserRule, mergeSelectors } from './user-rules.js';
 
 export interface LoadedUsers {
   readonly users: ReadonlyMap<ByteString, User>;
-  /** The file's errors, each followed by a space; '' if it has none. */
+  /** The file's errors as one text; '' if it has none. */
   readonly errors: ByteString;
 }
 
-/** @param newUser creates a user without permissions. */
+/** @param newUser creates a user with no rules applied. */
 export function parseAclFile(
   context: RuleContext,
   path: ByteString,

@@ -25,7 +25,7 @@ const ON_ALL: ReadonlySet<string> = new Set([
 /**
  * @param current the selected database.
  * @param count how many databases the node has.
- * @returns the argv position of the first denied database, 0 for the selected one, or null if none is denied.
+ * @returns the argv position of the first denied database, 0 if no argument names it, or null if none is denied.
  */
 export function deniedDatabase(
   { databases }: Selector,

@@ -1,4 +1,7 @@
-/** The subcommands of ACL that are not about one user: CAT, GENPASS, LOG, DRYRUN. https://redis.io/docs/latest/commands/acl-cat/ https://redis.io/docs/latest/commands/acl-dryrun/ */
+/**
+ * ACL CAT, GENPASS, LOG and DRYRUN. https://redis.io/docs/latest/commands/acl-cat/
+ * https://redis.io/docs/latest/commands/acl-dryrun/
+ */
 import { since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import {

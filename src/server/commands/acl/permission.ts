@@ -17,7 +17,7 @@ export type DeniedReason = keyof typeof WEIGHTS;
 /** Why a command is refused. */
 export interface Denial {
   readonly reason: DeniedReason;
-  /** The argv position of the denied key, channel or database; 0 for a command or the selected database. */
+  /** The argv position of the denied key, channel or database; 0 for a command, or a database that no argument names. */
   readonly position: number;
 }
 

@@ -63,8 +63,8 @@ export function argumentsOf({ fullName, version, module }: KnownCommand): readon
 }
 
 /**
- * An entry `name 7.0` applies up to that version. `name 8.6` or `name valkey-8.1` applies from that version on, in its family.
- * They are for differences that `@since` cannot express.
+ * An entry `name 7.0` applies up to that version. `name 8.6` or `name valkey-8.1` applies from that version on, in its
+ * family, until a newer entry. Such entries are for differences that `@since` cannot express.
  */
 function notationFor(fullName: string, version: RedisVersion): string {
   if (version === '6.2') return notationFor(fullName, '7.0');

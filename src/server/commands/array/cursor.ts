@@ -45,9 +45,7 @@ function runArring(context: CommandContext, argv: readonly ByteString[]): Reply 
   return indexReply(array.cursor - 1n);
 }
 
-/**
- * Resizes an ARRING buffer: keeps the newest elements, back to the first gap, and moves them to the start.
- */
+/** Resizes an ARRING buffer: keeps up to `size` of the newest elements, back to the first gap, and moves them to the start. */
 function resizeRing(array: ArrayValue, size: number): void {
   const kept: ByteString[] = [];
   array.cursor %= array.end;

@@ -1,4 +1,4 @@
-/** BITFIELD and BITFIELD_RO: integers of any width within a string. https://redis.io/docs/latest/commands/bitfield/ */
+/** BITFIELD and BITFIELD_RO: integers of up to 64 bits within a string. https://redis.io/docs/latest/commands/bitfield/ */
 import type { RawString } from '../../keyspace/values/raw-string.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { BITFIELD_RO_ONLY_GETS } from '../../resp/errors/index.js';

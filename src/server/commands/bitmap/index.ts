@@ -15,7 +15,7 @@ export const bitmapCommands: CommandGroupTable = [
   setbit,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadBitmapCommands(): CommandGroupTable {
   return bitmapCommands;
 }

@@ -23,7 +23,7 @@ function failover(cluster: ClusterStateMachine, argv: readonly ByteString[], con
   if (argv.length > 3 && !takesBothWords(node.version)) return tooManyArguments(argv);
   const words = argv.slice(2).map(keywordOf);
   const isOfMaster = session.kind === 'master-link';
-  // A master that shuts down sends the command to all replicas, and names the one that should act.
+  // A Valkey master that fails over at shutdown sends the command to all replicas, and names the one that should act.
   if (isOfMaster && words.at(-2) === 'replicaid' && words.splice(-2)[1] !== cluster.state.myself.id)
     return OK;
   if (words.some((word) => word !== 'force' && word !== 'takeover')) return SYNTAX_ERROR;
@@ -33,8 +33,8 @@ function failover(cluster: ClusterStateMachine, argv: readonly ByteString[], con
   if (myself.isMaster) return FAILOVER_ON_MASTER;
   if (master === null) return FAILOVER_MASTER_UNKNOWN;
   if (mode === 'default' && (master.isFailing || !master.hasLink)) return FAILOVER_MASTER_DOWN;
-  // Never replicate this command, even if a takeover deletes the keys of an unfinished slot import. The old master would run it
-  // and take over again.
+  // Never replicate this command, even if a takeover deletes the keys of an unfinished slot import. Otherwise the old master
+  // would run it and take over again.
   context.preventPropagation();
   cluster.requestFailover(mode, {
     who: isOfMaster ? 'primary' : 'user',

@@ -94,7 +94,7 @@ const ENTRIES: readonly HelpEntry[] = [
   },
 ];
 
-/** Since Redis 7.4 and Valkey 8, CLUSTER HELP lists the read-only subcommands first. */
+/** Since Redis 7.4 and Valkey 8, CLUSTER HELP lists most read-only subcommands first: those in `READS`. */
 const beginsWithReads = since({ redis: '7.4.0', valkey: '8.0.0' });
 const READS =
   /^(COUNTKEYSINSLOT|GETKEYSINSLOT|INFO|KEYSLOT|MYID|MYSHARDID|NODES|REPLICAS|SLOTS|SLOT-STATS|SHARDS)\b/;

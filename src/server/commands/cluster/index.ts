@@ -53,7 +53,7 @@ export const clusterCommands: CommandGroupTable = [
   clusterScanCommand,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadClusterCommands(): CommandGroupTable {
   return clusterCommands;
 }

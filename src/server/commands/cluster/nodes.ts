@@ -24,7 +24,7 @@ import { failAssertion } from '../panic.js';
 import { wordAt } from '../word-at.js';
 import { audienceOf, inClusterMode, isError, nodeOrError, tooManyArguments } from './subcommand.js';
 
-/** Since 7.2, FORGET is gossiped, so the node may already be forgotten. */
+/** Since 7.2, FORGET is gossiped, so naming a recently forgotten node is not an error. */
 const spreadsForgotten = since('7.2');
 
 function meet(cluster: ClusterStateMachine, argv: readonly ByteString[], { node }: CommandContext): Reply {

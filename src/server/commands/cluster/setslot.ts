@@ -74,7 +74,10 @@ function applied(apply: Apply): Reply {
   return OK;
 }
 
-/** Valkey replicates SETSLOT before applying it, so that the change survives a crash of this master. */
+/**
+ * Valkey 8 and later replicate SETSLOT before applying it, so that the change survives a crash of this master. It is applied
+ * at once if no replica can take it, or the client may not block.
+ */
 function applyAfterReplicas(context: CommandContext, apply: () => Reply, timeoutAtMs: number): Reply {
   const { session, node } = context;
   const { replication } = node;

@@ -105,7 +105,7 @@ const OPTIONS: Readonly<Record<string, FilterOption>> = {
 /**
  * @param at the position of the first filter.
  * @param skipsMe the default for SKIPME.
- * @returns a filter that requires all of them. Of a repeated filter, the last one counts.
+ * @returns a filter that requires all the given ones. Of a repeated filter the last one counts, but ids may accumulate.
  */
 export function parseClientFilter(
   context: CommandContext,

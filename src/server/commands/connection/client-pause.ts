@@ -74,7 +74,7 @@ function pause({ node, nowMs }: CommandContext, argv: readonly ByteString[]): Re
   if (timeoutMs < 0) return TIMEOUT_NEGATIVE;
   const overflows = BigInt(timeoutMs) > MAX_INT64 - BigInt(nowMs);
   if (overflows && checksTimeouts(node.version)) return TIMEOUT_OUT_OF_RANGE;
-  // A timeout of 0, or one that overflows, gives a deadline in the past, so nothing is paused.
+  // A timeout of 0, or one that overflows, gives a deadline in the past, so it starts no pause.
   if (node.slotMigrations?.family === 'redis') node.slotMigrations.onPause('client pause requested');
   node.pause.pause('client-command', mode, timeoutMs === 0 || overflows ? 0 : nowMs + Number(timeoutMs));
   return OK;

@@ -107,7 +107,7 @@ function setTracking(context: CommandContext, argv: readonly ByteString[]): Repl
   if (options.broadcast) {
     const collision = prefixCollision(options.prefixes, kept);
     if (collision !== null) {
-      // Redis stops only if the first prefix collides. For a later one it sends the error and continues.
+      // If two new prefixes overlap and neither is the first, Redis sends the error and continues. Valkey 9.1 stops.
       if (collision.stops || stopsAtAnyCollision(context.node.version)) return collision.error;
       session.send(collision.error);
     }

@@ -24,7 +24,7 @@ const reportsLibrary = since('7.2');
 const reportsMore = since({ redis: '7.4', valkey: '8.0' });
 const reportsCapabilities = since({ valkey: '8.1' });
 const reportsThread = since({ redis: '8.0' });
-/** Valkey 8.1 keeps the transaction state after MULTI or WATCH, so `multi` shows 0, not -1. */
+/** Valkey 8.1 and later keep the transaction state after MULTI or WATCH, so `multi` shows 0, not -1. */
 const keepsState = since({ valkey: '8.1' });
 /** Since Redis 8.6, `multi-mem` counts only the argument lengths of queued commands. */
 const countsLengths = since({ redis: '8.6' });

@@ -39,7 +39,7 @@ export const auth = {
     if (argv.length === 2 && defaultUser.noPassword && !optionalPasswords.has(argv[1]!))
       return AUTH_WITHOUT_PASSWORD;
     const [userName, password] = argv.length === 2 ? [DEFAULT_USER, argv[1]!] : [argv[1]!, argv[2]!];
-    // The internal user is only for links inside this process, which are the only ones that are not intercepted.
+    // Only this library's own connections may log in as the internal user. `isIntercepted` is true for external clients.
     if (userName === INTERNAL_USER && context.session.isIntercepted === false) {
       Object.assign(context.session, { user: null, authenticated: true });
       return OK;

@@ -30,7 +30,7 @@ const client = {
 
 export const connectionCommands: CommandGroupTable = [auth, client, hello];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadConnectionCommands(): CommandGroupTable {
   return connectionCommands;
 }

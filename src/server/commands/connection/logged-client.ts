@@ -1,4 +1,4 @@
-/** How the log describes a client. Valkey redacts its name and user unless hide-user-data-from-log is off. */
+/** How the log describes a client. Valkey 8 and later redact its name and user unless hide-user-data-from-log is off. */
 import type { Config } from '../../config/config.js';
 import { inValkey } from '../../releases/since.js';
 import type { Session } from '../session.js';

@@ -99,7 +99,7 @@ function parseDatabaseIndex(context: CommandContext, text: ByteString): number |
   if (index === null) return NOT_AN_INTEGER;
   if (index < INT_MIN || index > INT_MAX) return outOfRangeBetween(INT_MIN, INT_MAX);
   const { cluster, config, keyspace, version } = context.node;
-  // As in Redis 7.0, a cluster node that has only database 0 still checks against the `databases` directive.
+  // As in Redis 7.0, a cluster node that has only database 0 still checks the index against the `databases` directive.
   const count =
     cluster === null || hasDatabasesInCluster(version) ? keyspace.databases.length : config.values.databases;
   return index < 0 || index >= count ? DB_INDEX_OUT_OF_RANGE : Number(index);

@@ -43,7 +43,7 @@ export const genericCommands: CommandGroupTable = [
   unlink,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadGenericCommands(): CommandGroupTable {
   return genericCommands;
 }

@@ -9,7 +9,7 @@ export function hasPassed(context: CommandContext, atMs: Int64): boolean {
   return atMs <= context.nowMs && !context.node.keyspace.host.isReplica();
 }
 
-/** Deletes an existing key. Redis publishes `del`, Valkey `expired`. */
+/** Deletes an existing key. Redis publishes `del`, Valkey 8 and later `expired`. */
 export function deletePastKey(context: CommandContext, key: ByteString): void {
   const { db, node } = context;
   db.delete(key);

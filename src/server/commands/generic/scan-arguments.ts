@@ -45,7 +45,7 @@ const NEGATIVE = /^-[1-9]/;
 /** Since Redis 7.4 and Valkey 8, a cursor may have leading spaces, but must not be empty or negative. */
 const readsNumbers = since({ redis: '7.4.0', valkey: '8.0.0' });
 
-/** Parses a cursor like strtoul. A cursor beyond those that SCAN returns just ends the scan. */
+/** Parses a cursor like strtoul. A 64-bit cursor beyond those that SCAN returns just ends the scan. */
 export function parseCursor(text: ByteString, version: RedisVersion): number | ErrorReply {
   let cursor = asCString(text);
   if (readsNumbers(version)) {

@@ -12,7 +12,7 @@ import { matchesPattern, parseCursor, parseScanOptions, type ScanOptions } from 
 
 const howToLook = perRelease<'inspect' | 'inspect-quietly'>('inspect-quietly', [until('7.2'), 'inspect']);
 
-/** KEYS skips expired keys without deleting them. */
+/** KEYS does not delete the expired keys that it skips. */
 function runKeys(context: CommandContext, argv: readonly ByteString[]): Reply {
   const pattern = argv[1]!;
   const found: ByteString[] = [];
@@ -38,7 +38,7 @@ function runScan(context: CommandContext, argv: readonly ByteString[]): Reply {
   return [String(step.cursor), keysThatMatch(context, step.keys, options)];
 }
 
-/** The keys that pass MATCH and TYPE. */
+/** The unexpired keys that pass MATCH and TYPE. */
 export function keysThatMatch(
   context: CommandContext,
   candidates: readonly ByteString[],
@@ -51,7 +51,7 @@ export function keysThatMatch(
 }
 
 function isOfType(context: CommandContext, key: ByteString, type: ByteString): boolean {
-  // Valkey compares the type before the TTL, so an expired key of another type stays. It counts no hit or miss.
+  // Valkey 8 and later compare the type before the TTL, so an expired key of another type stays. They count no hit or miss.
   if (inValkey(context.node.version)) {
     const stored = context.db.peekStored(key);
     return stored !== undefined && typeNameOf(stored) === type && !context.db.expireIfNeeded(key);

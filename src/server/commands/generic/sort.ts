@@ -127,7 +127,7 @@ function answersOf(
   return elements.flatMap((element) => gets.map((pattern) => lookUpByPattern(context, pattern, element)));
 }
 
-/** Before Redis 7.4 and Valkey 8, SORT STORE ignores list-max-listpack-size. */
+/** Before Redis 7.4 and Valkey 8, SORT STORE ignores list-max-listpack-size when it fills the quicklist. */
 const ignoresListpackSize = until({ redis: '7.4.0', valkey: '8.0.0' });
 const DEFAULT_LISTPACK_SIZE = -2;
 

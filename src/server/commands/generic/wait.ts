@@ -41,7 +41,10 @@ function runWaitAof(context: CommandContext, argv: readonly ByteString[]): Reply
   return waitFor(context, { kind: 'aof', replicas: Number(replicas), local: isLocal, timeoutAtMs });
 }
 
-/** Replies at once if enough replicas have the client's last write, or if the client may not block. Otherwise blocks it. */
+/**
+ * Replies at once if the client's last write has the requested acknowledgements, or if the client may not block. Otherwise
+ * blocks it.
+ */
 function waitFor(context: CommandContext, request: WaitRequest): Reply {
   const { session } = context;
   const { acknowledgements } = context.node.replication;

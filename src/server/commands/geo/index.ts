@@ -146,7 +146,7 @@ export const geoCommands: CommandGroupTable = [
   geosearchstore,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadGeoCommands(): CommandGroupTable {
   return geoCommands;
 }

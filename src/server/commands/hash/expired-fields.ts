@@ -1,13 +1,13 @@
 /**
- * Handles expired hash fields. They stay in their hash until the expiry cycle runs, and HLEN counts them, but reads
- * skip them. Redis also deletes an expired field that a command reads; Valkey only replaces one that a command sets.
+ * Handles expired hash fields. They stay in their hash until the expiry cycle runs, and HLEN counts them, but reads skip
+ * them. A Redis master also deletes one that a read such as HGET names; Valkey only replaces one that a command sets.
  */
 import type { HashValue } from '../../keyspace/values/hash-value.js';
 import { inRedis, inValkey, since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import type { CommandContext } from '../context.js';
 
-/** Since Redis 8.8, a read that expires the last field publishes only `del`. */
+/** Since Redis 8.8, a read such as HGET that expires the last field publishes only `del`. */
 const publishesOnlyDel = since({ redis: '8.8.0' });
 
 /** Whether any field has expired. Always false for commands from a master, which ignore expiry. */

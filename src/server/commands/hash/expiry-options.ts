@@ -1,4 +1,4 @@
-/** Parses the options of HSETEX and HGETEX. Redis 8.4 accepts them in any order. */
+/** Parses the options of HSETEX and HGETEX. Redis 8.4 and later accept them in any order. */
 import type { ByteString } from '../../resp/byte-string.js';
 import * as errors from '../../resp/errors/index.js';
 import { ErrorReply } from '../../resp/reply.js';

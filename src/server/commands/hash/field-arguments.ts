@@ -18,7 +18,7 @@ export const takesAnyOrder = since({ redis: '8.4.0' });
 const checksKeyword = since({ valkey: '9.1.0' });
 
 export const INT_MAX = 0x7fffffff;
-/** Redis stores a field's expiry in 46 bits; Valkey uses 64. */
+/** Redis limits a field's expiry to 46 bits; Valkey uses 64. */
 const LAST_TIME_OF_REDIS = 2 ** 46 - 1;
 
 /** The fields are at argv[start..end). */

@@ -41,7 +41,7 @@ export const hashCommands: CommandGroupTable = [
   hvals,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadHashCommands(): CommandGroupTable {
   return hashCommands;
 }

@@ -5,7 +5,7 @@ import { pfdebug, pfselftest } from './debug.js';
 
 export const hyperLogLogCommands: CommandGroupTable = [pfadd, pfcount, pfdebug, pfmerge, pfselftest];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadHyperLogLogCommands(): CommandGroupTable {
   return hyperLogLogCommands;
 }

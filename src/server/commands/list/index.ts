@@ -33,7 +33,7 @@ export const listCommands: CommandGroupTable = [
   rpushx,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadListCommands(): CommandGroupTable {
   return listCommands;
 }

@@ -6,7 +6,7 @@ import { subscribeCommands } from './subscribe.js';
 
 export const pubSubCommands: CommandGroupTable = [...subscribeCommands, ...publishCommands, pubsub];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadPubSubCommands(): CommandGroupTable {
   return pubSubCommands;
 }

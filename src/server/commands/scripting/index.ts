@@ -12,7 +12,7 @@ export const scriptingCommands: CommandGroupTable = [
   functionCommand,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadScriptingCommands(): CommandGroupTable {
   return scriptingCommands;
 }

@@ -8,7 +8,7 @@ import type { KnownCommand } from '../known-command.js';
 import { hasFlatTable } from '../table-before-70.js';
 import { flagsBefore70 } from './listed-before-70.js';
 
-/** The flags that Redis prints, in its order. The others are internal. */
+/** The flags that Redis prints since 7.0, in its order. The others are internal. */
 const PRINTED_FLAGS: readonly CommandFlag[] = [
   'write',
   'readonly',

@@ -39,7 +39,7 @@ interface NamedSection {
   readonly name: string;
   readonly title: string;
   readonly text: SectionText;
-  /** The section is shown by name or by INFO ALL, but not by default. */
+  /** Plain INFO and INFO DEFAULT leave the section out. */
   readonly onDemand?: true;
   /** The section exists since the given release, and is shown only when asked for by name. */
   readonly byNameOnly?: Since;

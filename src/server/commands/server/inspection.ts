@@ -26,7 +26,7 @@ export const inspectionCommands: CommandGroupTable = [
   trimslots,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadInspectionCommands(): CommandGroupTable {
   return inspectionCommands;
 }

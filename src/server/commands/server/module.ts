@@ -1,4 +1,7 @@
-/** MODULE: no module can be loaded here, as on a server whose modules all fail to load. https://redis.io/docs/latest/commands/module-list/ */
+/**
+ * MODULE: lists the node's built-in modules. LOAD, LOADEX and UNLOAD always fail here.
+ * https://redis.io/docs/latest/commands/module-list/
+ */
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { MODULE_NOT_LOADED, NO_SUCH_MODULE } from '../../resp/errors/index.js';
 import type { ErrorReply } from '../../resp/reply.js';
@@ -85,7 +88,7 @@ export const module = {
   subcommands,
 } as const satisfies Command;
 
-/** Parses repeated CONFIG name value, then ARGS. Errors go only to the log. */
+/** Parses repeated CONFIG name value, then ARGS. It always fails, and only the log gives the reason. */
 function loadExtended({ node }: CommandContext, argv: readonly ByteString[]): ErrorReply {
   for (let position = 3; position < argv.length; position++) {
     const word = toLowerAscii(asCString(argv[position]!));

@@ -1,4 +1,4 @@
-/** MONITOR: the connection is shown every command that the node runs. https://redis.io/docs/latest/commands/monitor/ */
+/** MONITOR: the connection is shown the commands that the node runs. https://redis.io/docs/latest/commands/monitor/ */
 import { MONITOR_MAY_NOT_BLOCK } from '../../resp/errors/index.js';
 import { NO_REPLY, OK } from '../../resp/reply.js';
 import type { Command } from '../command.js';

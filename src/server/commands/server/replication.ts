@@ -28,7 +28,8 @@ function runReplicaof(context: CommandContext, argv: readonly ByteString[]): Rep
     node.log('notice', `MASTER MODE enabled (user request from '${user}')`);
     return OK;
   }
-  // A replica must not send REPLICAOF, because that would disconnect all replicas, including the sender.
+  // A connected replica must not give this node a new master, because that would disconnect all replicas, including the
+  // sender.
   if (session.isReplica) return errors.REPLICAOF_BY_REPLICA;
   const port = parseIntegerInRange(argv[2]!, 0, 65535);
   if (port === null) return errors.INVALID_MASTER_PORT;

@@ -27,7 +27,7 @@ export class SlowLog {
     return this.#entries.length;
   }
 
-  /** @param maxLength slowlog-max-len. */
+  /** @param maxLength the most entries to keep, such as slowlog-max-len. */
   add(entry: Omit<SlowLogEntry, 'id'>, maxLength: number, maxArguments = 32, maxBytes = 128): void {
     this.#entries.unshift({
       ...entry,

@@ -1,4 +1,4 @@
-/** SLOWLOG: the commands that took longest. https://redis.io/docs/latest/commands/slowlog-get/ */
+/** SLOWLOG: the most recent slow commands. https://redis.io/docs/latest/commands/slowlog-get/ */
 
 import type { ByteString } from '../../resp/byte-string.js';
 import { BAD_SLOWLOG_COUNT, unknownSubcommandOrArity } from '../../resp/errors/index.js';

@@ -27,7 +27,7 @@ export const setCommands: CommandGroupTable = [
   sunionstore,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadSetCommands(): CommandGroupTable {
   return setCommands;
 }

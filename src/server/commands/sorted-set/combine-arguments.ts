@@ -39,7 +39,7 @@ export interface CombineRequest {
   limit: number;
 }
 
-/** Also looks up the keys, because WRONGTYPE takes precedence over a syntax error. */
+/** Also looks up the keys, because WRONGTYPE takes precedence over an error in the options. */
 export function parseCombine(
   context: CommandContext,
   argv: readonly ByteString[],

@@ -56,7 +56,7 @@ export const sortedSetCommands: CommandGroupTable = [
   zunionstore,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadSortedSetCommands(): CommandGroupTable {
   return sortedSetCommands;
 }

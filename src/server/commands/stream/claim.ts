@@ -66,7 +66,7 @@ export function runXclaim(context: CommandContext, argv: readonly ByteString[]):
 }
 
 export function runXautoclaim(context: CommandContext, argv: readonly ByteString[]): Reply {
-  // The key is looked up first, so a keymiss event is always sent, but errors in the options take precedence.
+  // The key is looked up first, so a missing key sends its keymiss event even if an error in the options is the reply.
   const found = groupForRead(context, argv[1]!, argv[2]!);
   const options = parseAutoclaimArguments(argv);
   if (options instanceof ErrorReply) return options;
@@ -100,7 +100,7 @@ export function runXautoclaim(context: CommandContext, argv: readonly ByteString
   return [formatStreamId(next), replies, ...(dropsDeleted(context.node.version) ? [deletedIds] : [])];
 }
 
-/** The claiming consumer. It is created immediately or, in 7.0, with its first claimed entry. */
+/** The claiming consumer. It is created immediately or, before 7.2, with its first claimed entry. */
 class Claimant {
   readonly #context: CommandContext;
   readonly #place: GroupPlace;

@@ -51,7 +51,7 @@ function parseSetting(text: ByteString, max: number, outOfRange: ErrorReply): nu
   return value < 1 || value > max ? outOfRange : Number(value);
 }
 
-/** An AOF contains one XIDMPRECORD for each remembered idempotent ID. */
+/** XIDMPRECORD restores the idempotent ID of one entry, as in an AOF that was rewritten as commands. */
 function runXidmprecord(context: CommandContext, argv: readonly ByteString[]): Reply {
   const [, key = '', producer = '', name = '', idText = ''] = argv;
   const id = parseStreamId(idText);

@@ -33,7 +33,7 @@ export const streamCommands: CommandGroupTable = [
   xtrim,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadStreamCommands(): CommandGroupTable {
   return streamCommands;
 }

@@ -25,7 +25,7 @@ import { parseStreamId } from './id-arguments.js';
 import { keyPositionsOfRead, parseReadArguments, type ReadArguments, streamKeys } from './read-arguments.js';
 import { countChange, entriesReply, streamForRead } from './stream-lookup.js';
 
-/** Valkey before 9.0 refuses the ID `+` for a stream that never had an entry. */
+/** Valkey 8 refuses the ID `+` for a stream that never had an entry. */
 const refusesUnusedStream = allOf(inValkey, until({ valkey: '9.0.0' }));
 
 /** Before 7.2, XREADGROUP with `>` creates its consumer only when there is a new entry. */
@@ -89,7 +89,7 @@ function positionAfter(sentId: ByteString, entries: readonly Reply[] | null): St
 /** Before Redis 8.8, a new consumer that got no entry was replicated only with NOACK. */
 const replicatesEveryConsumer = since({ redis: '8.8.0' });
 
-/** Replicates the creation of a consumer, unless the XCLAIMs replicated for its entries create it anyway. */
+/** Since Redis 8.8, replicates the creation of a consumer, unless the XCLAIMs replicated for its entries create it anyway. */
 function propagateConsumer(
   context: CommandContext,
   { key }: StreamRead,
@@ -136,7 +136,7 @@ function parseAfter(
   if (id === '+' && hasLastEntry(version)) {
     if (isGroupRead) return PLUS_IN_XREADGROUP;
     if (stream?.lastId === MIN_STREAM_ID && refusesUnusedStream(version)) return LAST_ID_IS_ZERO;
-    // Valkey starts just before the last generated ID, even if that entry was deleted.
+    // Unless the stream is empty, Valkey starts just before the last generated ID, even if that entry was deleted.
     const lastId = inValkey(version) && stream !== null && stream.length > 0 ? stream.lastId : stream?.topId;
     return lastId === undefined || lastId === MIN_STREAM_ID ? MIN_STREAM_ID : lastId - 1n;
   }
@@ -173,7 +173,7 @@ function readOne(
     noAck && !replicatesEveryConsumer(context.node.version),
   );
   if (!isPendingRead && !hasNew && claimable.length === 0) return null;
-  // A group read counts as a change even if nothing is replicated.
+  // Count a change, even if the delivery below replicates nothing.
   countChange(context);
   if (isPendingRead) return deliverPending(context, stream, consumer, after + 1n, count);
   if (minIdleMs === null) return deliverNew(context, place, consumer, group.lastId, count, noAck);

@@ -3,7 +3,7 @@ import { type ByteString, byteStringToBytes, bytesToByteString } from '../../res
 import { sha256 } from '../../structures/sha256.js';
 import type { ProducedEntry } from './trim-arguments.js';
 
-/** IDMPAUTO ids have Redis's length, but use another hash. They appear only in RDB files. */
+/** IDMPAUTO ids have Redis's length, but use another hash. They show only in serialized data, such as RDB files. */
 const NAME_BYTES = 16;
 
 /** @param pairs alternating fields and values. The order of the pairs does not matter. */

@@ -55,7 +55,7 @@ const generatesSequences = since('7.0');
 export const hasReferencePolicies = since({ redis: '8.2.0' });
 export const knowsProducers = since({ redis: '8.6.0' });
 
-/** The default LIMIT with `~` is this many times stream-node-max-entries. */
+/** The default LIMIT with `~` is this many times stream-node-max-entries, up to GREATEST_LIMIT. */
 const NODES_AT_ONCE = 100;
 const LIMIT_WITHOUT_NODE_LIMIT = 10_000;
 const GREATEST_LIMIT = 1_000_000;
@@ -113,7 +113,7 @@ export function parseAddOrTrim(
   if (trim === null) {
     if (limit !== null && limit !== 0) return LIMIT_WITHOUT_STRATEGY;
     if (!isAdd) return XTRIM_WITHOUT_STRATEGY;
-    // LIMIT 0 means no limit, but is still refused without `~`.
+    // LIMIT 0 means no limit, but a client's is still refused without `~`.
     if (limit !== null && !isObeyed(context.session)) return LIMIT_WITHOUT_TILDE;
     return { trim: null, produced, noMakeStream, id, idPosition: position };
   }

@@ -12,7 +12,7 @@ import type { CommandContext } from '../context.js';
 import { oneKey } from '../key-specs.js';
 import { isObeyed } from '../session.js';
 
-/** False when a string of that many bytes is longer than proto-max-bulk-len. */
+/** Whether that length fits proto-max-bulk-len. The master, the AOF and slot imports have no limit. */
 export function isAllowedLength(context: CommandContext, bytes: number): boolean {
   return isObeyed(context.session) || bytes <= context.node.config.values['proto-max-bulk-len'];
 }

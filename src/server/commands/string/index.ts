@@ -39,7 +39,7 @@ export const stringCommands: CommandGroupTable = [
   substr,
 ];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadStringCommands(): CommandGroupTable {
   return stringCommands;
 }

@@ -5,7 +5,7 @@ import { unwatch, watch } from './watch.js';
 
 export const transactionCommands: CommandGroupTable = [multi, exec, discard, watch, unwatch];
 
-/** Called by the command table on the first use of one of these commands. */
+/** The command table calls this to load the group on demand. */
 export function loadTransactionCommands(): CommandGroupTable {
   return transactionCommands;
 }

@@ -1,4 +1,4 @@
-/** DEBUG DIGEST and DIGEST-VALUE: a hash that is equal for equal data on any server (xorObjectDigest in debug.c). */
+/** DEBUG DIGEST and DIGEST-VALUE: a hash for comparing the data of servers (xorObjectDigest in debug.c). */
 
 import type { Database } from '../../../keyspace/database.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
@@ -120,7 +120,8 @@ const VALUE_DIGESTS: Readonly<Record<ValueType, ValueDigest>> = {
     typeNumber: 7,
     add(digest, value) {
       if (typeof value === 'string' || value.type !== 'array') return;
-      // Redis hashes every empty position, which takes forever for a very sparse array. Then we hash the indexes instead.
+      // Redis hashes every empty position, which takes forever for a very sparse array. For such an array we hash the indexes
+      // instead.
       const hashesGaps = Number(value.end) - value.size <= MAX_HASHED_GAPS;
       let next = 0n;
       for (const [index, element] of value.entries()) {

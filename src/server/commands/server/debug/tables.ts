@@ -102,7 +102,7 @@ function describeTable(
   return `${title}${lines.join('\n')}\n`;
 }
 
-/** Valkey's buckets have seven entries. Here none overflows into a child bucket. */
+/** Since Valkey 8.1, buckets have seven entries. Here none overflows into a child bucket. */
 function describeBuckets(version: RedisVersion, size: number, isFull: boolean): string[] {
   const buckets = 2 ** Math.ceil(Math.log2(Math.max(1, size / ENTRIES_OF_BUCKET)));
   const lines = [` table size: ${buckets * ENTRIES_OF_BUCKET}`, ` number of entries: ${size}`];

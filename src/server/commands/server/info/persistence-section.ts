@@ -70,8 +70,8 @@ function loadingLines({ lastLoad, loadDurationMs, loadElapsedMs: elapsedMs }: Pe
   const part = loadDurationMs === 0 ? 1 : Math.min(1, elapsedMs / loadDurationMs);
   const loaded = Math.floor(lastLoad.bytes * part);
   const elapsedS = seconds(lastLoad.startedAtMs + elapsedMs) - seconds(lastLoad.startedAtMs);
-  // A simulated loading delay has no bytes, so the ETA comes from the time. Clients such as ioredis wait for
-  // the ETA.
+  // If the size is 0, as in a simulated loading delay without a file, the ETA comes from the time. Clients such as ioredis
+  // wait for the ETA.
   const left =
     lastLoad.bytes === 0 && part > 0 ? (1 - part) / part : (lastLoad.bytes - loaded) / (loaded + 1);
   const etaS = elapsedS === 0 ? 1 : Math.floor(elapsedS * left);

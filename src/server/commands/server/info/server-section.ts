@@ -119,7 +119,7 @@ const AWAITED_KEYS: readonly Field[] = [
   ['total_blocking_keys_on_nokey', ({ node }) => node.blockedOnKeys.awaitedDeletions],
 ];
 
-/** A node in this process has no processor time of its own. */
+/** A node in this process has no processor time of its own, so these fields are 0. */
 export function cpuFields(): InfoLines {
   return [
     'used_cpu_sys',
