@@ -21,7 +21,7 @@ export class AofFiles {
     return `${this.#host.config.appenddirname}/${name}`;
   }
 
-  /** @throws StartError when the manifest is malformed. */
+  /** @throws StartError when the manifest is malformed or unreadable. */
   loadManifest(): void {
     this.#manifest = AofManifest.EMPTY;
     const { storage, config, log } = this.#host;

@@ -149,7 +149,7 @@ export class AofLoader {
     return true;
   }
 
-  /** Truncates a corrupt tail, if it is within aof-load-corrupt-tail-max-size. */
+  /** Truncates a corrupt tail, if it is smaller than aof-load-corrupt-tail-max-size. */
   #cutCorruptTail(name: ByteString, validUpTo: number, size: number): AofLoadResult {
     const { config, log, version } = this.#host;
     const path = this.#files.pathOf(name);
@@ -182,7 +182,7 @@ export class AofLoader {
     }
   }
 
-  /** Handles a file that ends in the middle of a command, as after a crash. */
+  /** Handles a file that ends in the middle of a command or transaction, as after a crash. */
   #truncate(name: ByteString, validUpTo: number): AofLoadResult {
     const { config, log } = this.#host;
     if (config['aof-load-truncated']) {

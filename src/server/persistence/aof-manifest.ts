@@ -3,7 +3,7 @@ import { quoteArgument } from '../config/quote-argument.js';
 import { type ByteString, toLowerAscii } from '../resp/byte-string.js';
 import { splitArguments } from '../resp/split-arguments.js';
 
-/** Base, history (to be deleted), or increment. */
+/** A base file, a history file (to be deleted), or an incremental file. */
 export type AofFileType = 'b' | 'h' | 'i';
 
 export interface AofFile {
@@ -116,7 +116,7 @@ export class AofManifest {
     return new AofManifest(this.base, [...this.increments, file], this.history, this.#baseSequence, sequence);
   }
 
-  /** Moves the increments to history, after a rewrite. @param keepLast the last one is still being written. */
+  /** Moves the incremental files to history, after a rewrite. @param keepLast the last one is still being written. */
   withIncrementsAsHistory(keepLast: boolean): AofManifest {
     const kept = keepLast ? this.increments.slice(-1) : [];
     const rewritten = this.increments.slice(0, this.increments.length - kept.length);

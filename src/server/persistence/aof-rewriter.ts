@@ -1,5 +1,5 @@
 /**
- * BGREWRITEAOF: writes the dataset as a new base, while new commands go to a new increment (aof.c).
+ * BGREWRITEAOF: writes the dataset as a new base file, while new commands go to a new incremental file (aof.c).
  * https://redis.io/docs/latest/commands/bgrewriteaof/
  */
 import type { ByteString } from '../resp/byte-string.js';
@@ -108,12 +108,12 @@ export class AofRewriter {
     this.#child.killNow();
   }
 
-  /** Starts a scheduled rewrite. Runs ten times a second. */
+  /** Starts a scheduled rewrite, unless a child is running or rewrites are backing off. Runs ten times a second. */
   startScheduled(): void {
     if (this.isScheduled && this.#child.running === null && !this.#isLimited()) this.start();
   }
 
-  /** Starts a rewrite if the AOF has grown by auto-aof-rewrite-percentage. */
+  /** Starts an automatic rewrite when auto-aof-rewrite-percentage and auto-aof-rewrite-min-size call for one, and it may run. */
   checkGrowth(): void {
     const { config } = this.#host;
     const percentage = config['auto-aof-rewrite-percentage'];
@@ -138,8 +138,8 @@ export class AofRewriter {
   }
 
   /**
-   * Opens a new increment for later writes. If the AOF was just switched on, it has a temporary name until the
-   * rewrite ends.
+   * Opens a new incremental file for later writes, unless the AOF is off. If the AOF was just switched on, it has a temporary
+   * name until the rewrite ends.
    */
   #openIncrement(): boolean {
     const { config, log } = this.#host;
@@ -244,7 +244,7 @@ export class AofRewriter {
     this.consecutiveFailures++;
   }
 
-  /** Backs off after repeated failures, each of which leaves a small increment behind. */
+  /** Whether to back off after repeated failures, each of which can leave a small incremental file behind. */
   #isLimited(): boolean {
     if (this.consecutiveFailures < FAILURES_BEFORE_LIMIT) {
       this.#limitMinutes = 0;

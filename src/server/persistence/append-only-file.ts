@@ -29,14 +29,14 @@ export class AppendOnlyFile {
   writeFailure: string | null = null;
   /** The error of the last background fsync; null if it succeeded. */
   syncFailure: string | null = null;
-  /** The size of the whole AOF, and that of the increment being written. */
+  /** The size of the whole AOF, and that of the incremental file being written. */
   currentSize = 0;
   incrementSize = 0;
-  /** currentSize after the last rewrite. */
+  /** currentSize after the last rewrite, or the size of the base file after a load. */
   baseSize = 0;
   /** The INFO field aof_delayed_fsync. */
   delayedSyncs = 0;
-  /** The name of the increment being written, within the AOF directory. */
+  /** The name of the incremental file being written, within the AOF directory. */
   #file: string | null = null;
   #buffer: ByteString[] = [];
   #selectedDb = NOTHING_SELECTED;
@@ -113,12 +113,12 @@ export class AppendOnlyFile {
     if (this.writeFailure !== null) this.flush();
   }
 
-  /** Reports the fsynced offset. Call it after flush(). */
+  /** Advances `fsyncedOffset` to the last fsync, if the AOF is on. Call it after flush(). */
   publishOffset(): void {
     if (this.state === 'on' && this.#announcedOffset !== -1) this.#announcedOffset = this.#syncedOffset;
   }
 
-  /** Opens the increment to append to, when the server starts. */
+  /** Opens the incremental file to append to, when the server starts. */
   open(file: string): void {
     this.state = 'on';
     this.#file = file;
@@ -135,19 +135,19 @@ export class AppendOnlyFile {
     this.#syncedSize = 0;
   }
 
-  /** Records that the open increment was renamed. */
+  /** Records that the open file was renamed. */
   renamed(file: string): void {
     this.#file = file;
   }
 
-  /** The next command begins with SELECT. */
+  /** Makes feed() write a SELECT before the next command that needs a database. */
   forgetSelectedDb(): void {
     this.#selectedDb = NOTHING_SELECTED;
   }
 
   /**
-   * Called when the first rewrite starts, after the AOF was switched on. The fsynced offset is reported only
-   * when it has finished.
+   * Called when the first rewrite starts, after the AOF was switched on. `fsyncedOffset` stays 0 until that rewrite has
+   * finished.
    */
   beginWaiting(): void {
     this.#syncedOffset = this.#host.streamOffset;
@@ -206,7 +206,10 @@ export class AppendOnlyFile {
     return wholeSeconds(clock.nowMs(), clock.secondPhaseMs);
   }
 
-  /** Lets the next fsync run at once. Call it when the clock's whole seconds begin at a new phase. */
+  /**
+   * Lets the next fsync run at once. Call it when the node's timestamps are shifted or restarted, which can move the start of
+   * a second.
+   */
   allowSync(): void {
     this.#lastSyncS = this.#nowS - 1;
   }

@@ -28,10 +28,10 @@ export interface Child {
 }
 
 interface RunningChild extends Child {
-  /** A real process that stands in for the child; null unless the child takes time and the host can spawn one. */
+  /** A real process that stands in for the child; null unless the child takes time and `spawnChild` provides one. */
   process: ChildProcess | null;
   readonly failed: boolean;
-  /** When the child started, on the steady clock. */
+  /** When the child started, on the node's monotonic clock. */
   readonly begunMs: number;
   readonly durationMs: number;
   /** The dataset's change counter at the fork. */

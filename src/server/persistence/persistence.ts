@@ -17,7 +17,7 @@ import { StartError } from './start-error.js';
 /** The statistics of the last load, for INFO. */
 export interface LastLoad {
   readonly startedAtMs: number;
-  /** When the load began, on the steady clock, which a clock skew does not move. */
+  /** When the load began, on the node's monotonic clock, which a clock skew does not move. */
   readonly sinceMs: number;
   readonly bytes: number;
   readonly keys: number;
@@ -72,13 +72,14 @@ export class Persistence {
         log('notice', 'DB loaded from disk: 0.000 seconds');
         this.#host.adoptReplicationPoint(loaded);
       }
-      // Only an RDB load clears the changes. Commands replayed from an AOF are in no RDB file, so they still count.
+      // Data from the RDB file is not an unsaved change. At start-up, commands replayed from an AOF do count, as they are in
+      // no RDB file.
       keyspace.dirty = 0;
       this.rdb.forgetChanges();
     }
   }
 
-  /** Virtual time that loading takes: key-load-delay for each key. */
+  /** Virtual time that loading takes: key-load-delay for each key, or longer after prolongLoad(). */
   get loadDurationMs(): number {
     const keysMs = this.#host.keyspace.totalKeys * keyDelayMs(this.#host.config['key-load-delay']);
     return Math.max(keysMs, this.lastLoad.atLeastMs ?? 0);
@@ -167,7 +168,7 @@ export class Persistence {
     if (isFullSecond) this.aof.retry();
   }
 
-  /** The last part of the cron, after that of replication. */
+  /** Starts a scheduled BGSAVE if possible. Call it after the cron of replication. */
   lateCron(): void {
     this.rdb.startScheduled();
   }
@@ -217,7 +218,10 @@ export class Persistence {
     this.lastLoad = { ...this.lastLoad, bytes, keys: info.keys };
   }
 
-  /** Keeps the received RDB file unless persistence is off and `rdb-del-sync-files` is set. */
+  /**
+   * Stores the received RDB file, unless repl-diskless-load or rdb-del-sync-files prevents it. Then restarts the AOF, if
+   * enabled.
+   */
   afterSync(rdb: Uint8Array): void {
     const { config, storage, log } = this.#host;
     if (this.#keepsSyncFiles && config['repl-diskless-load'] === 'disabled') {
@@ -260,7 +264,7 @@ export class Persistence {
     this.child.kill(SIGUSR1);
   }
 
-  /** Where the running child writes its snapshot. */
+  /** Where the running child writes its snapshot: 'other' for an AOF rewrite, null without a child. */
   get runningSnapshot(): 'disk' | 'sockets' | 'other' | null {
     const { running } = this.child;
     if (running === null) return null;

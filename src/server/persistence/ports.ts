@@ -1,4 +1,4 @@
-/** The interfaces through which persistence uses its node. It has no file, timer or dataset of its own. */
+/** The interfaces through which persistence uses its node. Persistence has no file, timer or dataset of its own. */
 
 import type { SavePoint } from '../config/list-directives.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
@@ -85,11 +85,17 @@ export interface PersistenceHost {
   functions(): Iterable<ByteString>;
   /** Commands that recreate what modules keep outside of keys. */
   moduleCommands(): Iterable<readonly ByteString[]>;
-  /** Runs a command of the AOF, without checks, replies, statistics or propagation. @returns false when there is no such command. */
+  /**
+   * Runs a command of the AOF, without checks, replies, statistics or propagation. @returns false if it is unknown, has the
+   * wrong arity, or has an argument that is too long.
+   */
   replay(argv: readonly ByteString[]): boolean;
   /** Adopts the snapshot's replication id and offset, for a partial resync. */
   adoptReplicationPoint(info: LoadedRdb): void;
-  /** For the `server` command: starts a child that others can see and kill. Null if there is none. */
+  /**
+   * For the `server` command: starts a real process that stands in for a forked child, so that it can be seen and killed.
+   * Null if none is started.
+   */
   spawnChild?(onKilled: (signal: number) => void): ChildProcess | null;
   /** Exits the process after a fatal persistence error. */
   exit(code: number): void;

@@ -1,4 +1,7 @@
-/** Loads the RDB file at start, with Redis's log messages (rdbLoad in rdb.c, loadDataFromDisk in server.c). */
+/**
+ * Loads the RDB file at start or for DEBUG RELOAD, with Redis's log messages (rdbLoad in rdb.c, loadDataFromDisk in
+ * server.c).
+ */
 import { DuplicateKeyError, RdbFormatError } from '../rdb/rdb-format-error.js';
 import { parseSafeInteger } from '../resp/integer.js';
 import type { LoadedRdb, LoadRdbOptions, PersistenceHost } from './ports.js';

@@ -48,7 +48,10 @@ export class RdbSaver {
     this.#savedDirty = this.#host.keyspace.dirty;
   }
 
-  /** Writes are refused after a failed save (stop-writes-on-bgsave-error). */
+  /**
+   * Whether stop-writes-on-bgsave-error refuses writes: save points are set, and a background save has failed since the last
+   * successful save.
+   */
   get refusesWrites(): boolean {
     const { config } = this.#host;
     return config['stop-writes-on-bgsave-error'] && config.save.length > 0 && !this.lastStatusOk;
@@ -113,7 +116,7 @@ export class RdbSaver {
     if (this.#host.config.save.length > 0) this.saveNow();
   }
 
-  /** Starts a background save if a save point is reached. Runs ten times a second while no child does. */
+  /** Starts a background save if a save point is reached. Runs ten times a second while no child is running. */
   checkSavePoints(): void {
     const { config, clock } = this.#host;
     if (config.save.length === 0) return;
@@ -126,7 +129,7 @@ export class RdbSaver {
     }
   }
 
-  /** Starts a scheduled BGSAVE. Runs ten times a second. */
+  /** Starts a scheduled BGSAVE, unless a child is running or one has just failed. Runs ten times a second. */
   startScheduled(): void {
     if (!this.isScheduled || this.#child.running !== null || !this.#mayTry) return;
     this.isScheduled = false;

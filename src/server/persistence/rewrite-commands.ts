@@ -1,6 +1,6 @@
 /**
- * Generates the commands that recreate a dataset, for the base of an AOF with `aof-use-rdb-preamble no`
- * (rewriteAppendOnlyFileRio of aof.c).
+ * Generates the commands that recreate a dataset, for slot migrations and for the base of an AOF with `aof-use-rdb-preamble
+ * no` (rewriteAppendOnlyFileRio of aof.c).
  */
 
 import { storedBytes } from '../keyspace/memory-size.js';
@@ -36,7 +36,10 @@ export function* rewriteCommands(
   yield* keyCommands(databases, doubles, () => false);
 }
 
-/** What an atomic slot migration of Redis sends: one RESTORE for a small collection, commands for the rest. */
+/**
+ * What an atomic slot migration of Redis sends: one RESTORE for a small collection or a module's value, commands for the
+ * rest.
+ */
 export function migrationCommands(
   databases: Iterable<WritableDatabase>,
   version: RedisVersion,
