@@ -99,7 +99,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   readonly shutdown = new Shutdown(this);
   readonly cluster: ClusterStateMachine | null;
   readonly slotMigrations: SlotMigrations | null;
-  /** Null on a data node. */
+  /** The Sentinel that runs in this node; null on a data node. */
   readonly sentinel: SentinelPart<Node> | null;
   readonly stats: ServerStats;
   readonly pause: PauseState;
@@ -122,7 +122,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   readonly slowLog = new SlowLog();
   readonly commandLogs = { 'large-request': new SlowLog(), 'large-reply': new SlowLog() };
   hotKeys: HotKeys | null = null;
-  /** Tells the test kit of each key that is created. */
+  /** Tells the test kit when a command creates a key. */
   onKeyAdded: ((dbIndex: number, key: ByteString) => void) | null = null;
   readonly scripting: Scripts | null;
   readonly functions: Functions | null;
@@ -136,7 +136,10 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   asyncLoading = false;
   /** Whether a command from the AOF is running. No key counts as expired then. */
   replaying = false;
-  /** The node is in DEBUG SLEEP or shutting down: it handles no input and sends no output. */
+  /**
+   * The node handles no input and sends no output: it is in DEBUG SLEEP, a waiting MIGRATE or a script that
+   * is not BUSY yet, or it is exiting.
+   */
   halted = false;
   /** Whether directives, users or scripts were restored without a command. See lifecycle/saved-settings.ts. */
   hasRestoredSettings = false;

@@ -77,14 +77,14 @@ export interface NodeHost {
   /** The seed for expiry sampling and SCAN page sizes; see `KeyspaceHost`. */
   readonly samplingSeed?: number | null;
   /**
-   * A separate generator for heartbeats and elections, so they and commands such as SPOP do not affect each other. Default:
-   * `random`.
+   * A separate random generator for heartbeats and elections, so they and commands such as SPOP do not affect
+   * each other. Default: `random`.
    */
   readonly timing?: Random;
   /** The IP address of a node that has a machine of its own. */
   readonly ownIp?: string | null;
   readonly storage: NodeStorage;
-  /** Sees client commands and injects faults. Optional. */
+  /** Sees client commands and injects faults. */
   readonly interceptor?: CommandInterceptor | null;
   /** The addresses announced to clients, if they differ from the nodes' own. */
   readonly advertisedAddresses?: AdvertisedAddresses | null;
@@ -97,13 +97,14 @@ export interface NodeHost {
   /** Opens a bus link, whose callbacks go to the node's bus methods. Returns null if it fails at once. */
   connectBus(ip: string, busPort: number): BusLink | null;
   /**
-   * The IP address of a name in the deployment's table: null if it does not resolve, undefined if it is not listed.
+   * The IP address of a hostname that the deployment simulates: null if it does not resolve, undefined if it
+   * is not listed.
    * @param blocks whether a hanging lookup delays the node's next input, as getaddrinfo() does.
    */
   lookUp?(name: string, blocks: boolean): string | null | undefined;
   /** Whether two ports of a made-up IP address reach the same node, as 6379 and the node's own port do. */
   isSamePort?(ip: string, one: number, other: number): boolean;
-  /** Opens a byte stream to a master's client port. */
+  /** Opens a byte stream to the client port of another server, such as the master. */
   connectStream(host: string, port: number, handlers: ByteStreamHandlers): ByteStream | null;
   /** Opens a blocking connection, for MIGRATE. @param spend called with the virtual time for which the node was blocked. */
   connectBlocking(
@@ -114,7 +115,10 @@ export interface NodeHost {
   ): BlockingConnection | ConnectFailure;
   /** Called when a client pause ends. Another node's MIGRATE may be waiting for that. */
   onUnpaused?(): void;
-  /** Freezes the node while the target of a MIGRATE is silent, and then calls `onEnd` as an input. @returns false if there is nothing to wait for. */
+  /**
+   * Freezes the node while the target of a MIGRATE does not respond, and then calls `onEnd` as an input.
+   * @returns false if there is nothing to wait for.
+   */
   awaitTarget?(target: MigrationTarget, onEnd: (wait: TargetWait) => void): boolean;
   log(level: LogLevel, text: string): void;
   emit(event: NodeEvent): void;
@@ -147,7 +151,6 @@ export interface ClientConnection {
   readonly remoteAddress: string;
   /** `ip:port` the client connected to. */
   readonly localAddress: string;
-  /** The client came over TLS. */
   readonly tls?: boolean;
   /** The names in the certificate field that tls-auth-clients-user selects. */
   readonly certificateNames?: readonly ByteString[] | undefined;
@@ -155,9 +158,12 @@ export interface ClientConnection {
   readonly pendingBytes?: number;
   /** Bytes written that faults have held or lost. Default: none. */
   readonly undeliveredBytes?: number;
-  /** Whether the client is a replica of the same cluster or the test kit. Those are never intercepted. */
+  /**
+   * Whether the client is another node of the deployment, or the test kit. The CommandInterceptor does not
+   * see its commands.
+   */
   readonly isOurs?: boolean;
-  /** Writes bytes; called at most once for each input the node handles, and for each reply with a mark. */
+  /** Writes bytes. @param mark tags a reply, so that a fault rule can match it. */
   write(bytes: ByteString | Uint8Array, mark?: object): void;
   /** Closes after flushing. */
   end(): void;

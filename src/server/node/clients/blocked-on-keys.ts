@@ -1,9 +1,10 @@
 /**
  * Sessions blocked on lists, sorted sets and streams (blocked.c). A handler that finds no data returns
- * `context.blockOnKeys(...)`, or the timeout reply if `context.mayBlock` is false. A key becomes ready when it is created
- * with the awaited type, or through `signalReady`. After the current command, transaction or script, the waiting sessions
- * are served in the order in which they blocked: their command runs again with all checks (7.2), or for the ready key only
- * (7.0). A session that still finds nothing blocks again at the end of the queue.
+ * `context.blockOnKeys(...)`, or the timeout reply if `context.mayBlock` is false. A key becomes ready when
+ * it is created with the awaited type, or through `signalReady`. After the current command, transaction or
+ * script, the waiting sessions are served in the order in which they blocked: their command runs again with
+ * all checks (7.2), or for the ready key only (before 7.2). A command that still finds nothing blocks again
+ * at the end of the queue.
  */
 import type { AwaitedType, KeyWait, KeyWaiters } from '../../commands/context.js';
 import type { KnownCommand } from '../../commands/known-command.js';
@@ -20,7 +21,6 @@ export interface Waiter {
   readonly wait: KeyWait;
 }
 
-/** What BlockedOnKeys needs from the node. */
 export interface BlockedOnKeysHost {
   readonly keyspace: Keyspace;
   /** Ends the block and runs the command of the waiter for a key that is ready. */

@@ -9,7 +9,7 @@ import type { RedisVersion } from '../../releases/releases.js';
 const IDLE_S = 2;
 /** The query buffer shrinks only if more bytes than this are unused. */
 const WORTH_SHRINKING = 4096;
-/** A query buffer larger than this shrinks to its recent peak. */
+/** A query buffer larger than this shrinks to its recent peak, if that is under half its size. */
 const RESIZE_THRESHOLD = 32 * 1024;
 
 export interface BufferPolicy {
@@ -26,7 +26,7 @@ export class ClientBuffers {
   replyRoom: number;
   replyPeak: number;
   queryRoom = 0;
-  /** Set by the cron when the buffers cannot shrink further. Any input or output clears it. */
+  /** The cron sets this when the buffers cannot shrink further. Any input or output clears it. */
   areSettled = false;
   #queryPeak = 0;
   /** Starts at 0, so that the first cron run resets the peak. */

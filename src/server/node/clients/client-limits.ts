@@ -207,7 +207,7 @@ export class ClientLimits {
     if (hard === 0 && soft === 0) return false;
     const { bytes } = output ?? outputBytesOf(session);
     if (bytes === 0 && type !== 'replica') return false;
-    // A replica's limit is at least the backlog size, since a partial resync could send it that much.
+    // A replica's hard limit is at least the backlog size, since a partial resync could send it that much.
     const hardest = type === 'replica' ? Math.max(hard, config.values['repl-backlog-size']) : hard;
     const isOverSoft = soft !== 0 && bytes >= soft && this.#isOverSoftLimitFor(session, softSeconds);
     if (soft === 0 || bytes < soft) session.overSoftLimitSinceMs = null;

@@ -35,12 +35,12 @@ export interface SessionOwner {
   /** Whether the client must still authenticate. */
   authRequired(session: ClientSession): boolean;
   schedule(dueAtMs: number, run: () => void): Timer;
-  /** The node is in DEBUG SLEEP or shutting down, so input waits. */
+  /** The node is blocked, as by DEBUG SLEEP, or is exiting, so input waits. */
   readonly halted: boolean;
   readonly unread?: UnreadClients<ClientSession>;
   /** Runs one command; the session's reply() is called with the answer. */
   dispatch(session: ClientSession, argv: readonly ByteString[]): void;
-  /** The redirect for a blocked session whose slot has moved; null if it may keep waiting. */
+  /** The error for a blocked session whose slot has moved or is down; null if it may keep waiting. */
   redirectOfBlocked(session: ClientSession): ErrorReply | null;
   /** Called when a blocked command gets its reply without running again. */
   onUnblocked(session: ClientSession, reply: Reply, by?: 'client-unblock'): void;
@@ -50,14 +50,16 @@ export interface SessionOwner {
   onOutput(session: ClientSession): void;
   /** The client sent an empty line, as a loading replica does to keep its link alive. */
   onEmptyLine(session: ClientSession): void;
-  /** An incomplete request exceeds client-query-buffer-limit. */
+  /** The client's unprocessed input exceeds client-query-buffer-limit. */
   onQueryBufferLimit(session: ClientSession): void;
   /** The session ended; called once. */
   onClosed(session: ClientSession): void;
   onErrorReply(session: ClientSession, error: ErrorReply): void;
-  /** Takes over reporting the error and closing, for an owner that still has earlier replies to send. */
+  /**
+   * If present, this sends the error and closes the session, after any replies that are still outstanding.
+   */
   onProtocolError?(session: ClientSession, error: ErrorReply): void;
-  /** Called with the reply to a command that the interceptor saw. */
+  /** Called with the reply to a command that the test kit's CommandInterceptor has seen. */
   onReply?(argv: readonly ByteString[], reply: Reply): void;
   countInput(bytes: number): void;
   /** The pending output exceeds the static reply buffer. */
@@ -120,17 +122,19 @@ export class ClientSession implements Session {
   waitsWith: QueuedCommand | null = null;
   bytesIn = 0;
   bytesOut = 0;
-  /** A command that a pause holds back; it runs again when the pause ends. */
+  /**
+   * A command that is held back, as by CLIENT PAUSE or an injected fault. It runs when the session resumes.
+   */
   postponed: readonly ByteString[] | null = null;
-  /** Whether a fault holds or delays the next command. If the client closes, that is handled afterwards. */
+  /** Whether an injected fault delays the next command. A disconnect is then handled after that command. */
   isHeld = false;
   /** For a script's session: whether its caller uses TLS, which decides the ports in replies. */
   callerTls = false;
-  /** The command that the interceptor has already seen. */
+  /** The last command shown to the CommandInterceptor, which must not see it twice. */
   admitted: readonly ByteString[] | null = null;
   /** Called when the client stops sending. Returns true to keep the connection open for outstanding replies. */
   onHalfClose: (() => boolean) | null = null;
-  /** Null until an ioredis client sends a script. */
+  /** The scripts that an ioredis client has sent, which reset() needs; null until the first one. */
   sentScripts: SentScripts | null = null;
   readonly decoder: RequestDecoder;
   readonly buffers: ClientBuffers;
@@ -146,14 +150,14 @@ export class ClientSession implements Session {
   /** The original deadline of a blocked command that is being retried; 0 means none. */
   #retriedUntilMs: number | null = null;
   readonly #output = new OutputQueue();
-  /** Output up to this position does not count against the limits. */
+  /** Output up to this position, such as a replica's RDB data, does not count against the buffer limits. */
   #uncountedUntil = 0;
   #isDoomed = false;
   #linkAddress = '127.0.0.1:0';
   #closed = false;
-  /** The client closed while its command was held. */
+  /** The client disconnected while an injected fault was delaying its command. */
   #hasLeft = false;
-  /** The interceptor's action for the reply to the current or blocked command. */
+  /** What an injected fault does to the reply of the current or blocked command. */
   #fate: ReplyAction | null = null;
   /** How the connection ends after the queued output. */
   #ending: Ending | null = null;
@@ -208,7 +212,7 @@ export class ClientSession implements Session {
     return this.#closed;
   }
 
-  /** Whether this is an external client, whose commands the interceptor sees. */
+  /** Whether this is an external client, whose commands the test kit records and applies faults to. */
   get isIntercepted(): boolean {
     return this.#connection !== null && this.#connection.isOurs !== true;
   }
@@ -267,7 +271,7 @@ export class ClientSession implements Session {
     this.buffers.onInput(this.decoder.expectedBytes);
     if (this.sharesInput && this.decoder.queryBufferBytes > 0) this.sharesInput = false;
     if (this.decoder.emptyLines !== emptyLines) this.#owner.onEmptyLine(this);
-    // All complete requests have run, so what remains is an incomplete request or the input of a blocked client.
+    // What remains is an incomplete request, or the input of a client that has to wait.
     if (this.decoder.exceedsQueryBufferLimit) this.#owner.onQueryBufferLimit(this);
     else this.#owner.onBuffersChanged(this);
   }
@@ -412,13 +416,13 @@ export class ClientSession implements Session {
     }
   }
 
-  /** Runs a command and applies an interceptor's action to its reply, which may come much later. */
+  /** Runs a command and applies an injected fault to its reply, which may come much later. */
   runUnder(fate: ReplyAction, run: () => void): void {
     this.#fate = fate;
     this.#replyingWithAction(run);
   }
 
-  /** Stops reading and replying. Queued replies are still sent. */
+  /** Stops running requests, and ends or stalls the connection after the queued replies. */
   endWith(how: Ending): void {
     if (how === 'close') this.closeAfterReply = true;
     else this.#ending = how;
@@ -443,7 +447,8 @@ export class ClientSession implements Session {
       for (const piece of this.#withheld.splice(0)) this.sendRaw(piece);
       this.resume();
     } else if (this.#blocked?.kind === 'pause' && this.postponed === null && !this.closeAfterReply) {
-      // A relay to a real server has stopped reading for a fault, and would end the connection when the server replies.
+      // Our proxy to a real server has stopped reading, as for a fault or after QUIT, and awaits a last
+      // reply.
       this.close('a fault is pending');
     }
   }
@@ -528,12 +533,12 @@ export class ClientSession implements Session {
     else if (this.replyMode === 'skip-next') this.replyMode = 'skip';
   }
 
-  /** CLIENT CACHING applies to the next command that is not a CLIENT subcommand. */
+  /** CLIENT CACHING applies to the next transaction, or command other than CLIENT. */
   #endCaching(tracking: ClientTracking): void {
     if (this.transaction === null && !this.lastCommand.startsWith('client|')) tracking.caching = false;
   }
 
-  /** Applies the pending action to the output of `run`. A command that blocks has no output yet. */
+  /** Applies the pending fault, if any, to the output of `run`. A command that blocks has no output yet. */
   #replyingWithAction(run: () => void): void {
     const fate = this.#fate;
     if (fate === null) {

@@ -12,7 +12,6 @@ import { ErrorReply, type Reply } from '../../resp/reply.js';
 /** `close` is an orderly close, `reset` a TCP reset, and `stall` leaves the connection open and silent. */
 export type Ending = 'close' | 'reset' | 'stall';
 
-/** What to do with a reply. */
 export type ReplyAction =
   /** Send the reply with a mark that fault rules can match. */
   | { readonly kind: 'mark'; readonly mark: object }
@@ -21,7 +20,6 @@ export type ReplyAction =
   /** Send the reply, then end the connection. */
   | { readonly kind: 'last'; readonly ending: Ending };
 
-/** What to do with a command. */
 export type CommandAction =
   /** Send this reply instead of running the command. */
   | { readonly kind: 'answer'; readonly reply: Reply }
@@ -68,7 +66,7 @@ export interface CommandInterceptor {
   onCommand(session: Session, argv: readonly ByteString[]): CommandAction | null;
   /** Called with the reply to a command that onCommand() saw. A RawReply may hold only the reply's start. */
   onReply(argv: readonly ByteString[], reply: Reply): void;
-  /** Called for every error reply to a client. */
+  /** Called for an error reply to a client, unless it was already counted inside a script. */
   onErrorReply(session: Session, error: ErrorReply): void;
   /** A client's connection ended. */
   onClosed(session: Session): void;
@@ -77,7 +75,6 @@ export interface CommandInterceptor {
   onDataset?(change: DatasetChange): void;
 }
 
-/** What carryOut() needs from the node. */
 export interface ActionHost {
   run(session: InterceptedSession, argv: readonly ByteString[]): void;
   refuse(session: InterceptedSession, argv: readonly ByteString[], error: ErrorReply): void;
@@ -85,7 +82,7 @@ export interface ActionHost {
 
 export interface InterceptedSession extends Session {
   postponed: readonly ByteString[] | null;
-  /** The command that the interceptor has already seen. It may be dispatched again after blocking. */
+  /** The last command shown to the interceptor, which does not see it again if it is dispatched again. */
   admitted: readonly ByteString[] | null;
   isHeld: boolean;
   reply(reply: Reply): void;

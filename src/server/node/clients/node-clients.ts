@@ -149,7 +149,8 @@ export class NodeClients implements SessionOwner {
     } catch (error) {
       this.#onDispatchError(session, argv, error);
     }
-    // After DEBUG SLEEP in a transaction, serving waits: the key may have expired when the node wakes.
+    // A halted node, as after DEBUG SLEEP in a transaction, serves blocked clients only when it wakes,
+    // because the key may expire until then.
     if (this.#node.blockedOnKeys.hasReadyKeys && !this.#node.isInScript && !this.#node.halted)
       this.#node.blockedOnKeys.serve();
   }
@@ -245,7 +246,8 @@ export class NodeClients implements SessionOwner {
   }
 
   /**
-   * Asks the interceptor what to do with a command, but only once, even if the command is dispatched again.
+   * Asks the test kit's interceptor what to do with a command, but only once, even if the command is
+   * dispatched again.
    */
   #actionOf(session: ClientSession, argv: readonly ByteString[]): CommandAction | null {
     const { interceptor } = this.#host;

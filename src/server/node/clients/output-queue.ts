@@ -88,7 +88,7 @@ export class OutputQueue {
   }
 }
 
-/** Encodes a reply; null if it is too long for one string. */
+/** Encodes a reply as one string; null if it is too long for that, or a bulk of LONG_VALUE bytes or more. */
 function inOnePiece(reply: Reply, protocol: Protocol, version: RedisVersion): ByteString | null {
   if (typeof reply === 'string' && reply.length >= LONG_VALUE) return null;
   try {

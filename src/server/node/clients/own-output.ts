@@ -25,7 +25,7 @@ export interface RunningCommand {
 }
 
 export class OwnOutput {
-  /** True if there is output besides the reply. Other commands check only this flag. */
+  /** Whether pushes or MONITOR lines are held, to be sent with the reply. */
   isPending = false;
   readonly #version: RedisVersion;
   readonly #running: () => RunningCommand;

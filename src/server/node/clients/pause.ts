@@ -25,7 +25,7 @@ export class PauseState implements PauseControl {
   readonly #pauses = new Map<Purpose, Pause>();
   #timer: Timer | null = null;
 
-  /** @param onEnd called when a pause ends, unless an equally strict one remains. */
+  /** @param onEnd called when a pause ends, unless one that is at least as strict remains. */
   constructor(clock: Clock, onEnd: () => void) {
     this.#clock = clock;
     this.#onEnd = onEnd;

@@ -5,7 +5,7 @@
 import type { ClientReading } from '../../replication/ports.js';
 
 export class UnreadClients<Client> {
-  /** While true, no client is read. Cleared by releaseClients() in lifecycle/client-handover.ts. */
+  /** While true, no client's input is read. See holdClients() in lifecycle/client-handover.ts. */
   areHeld = false;
   readonly #goOn: (client: Client) => void;
   readonly #unread = new Set<Client>();

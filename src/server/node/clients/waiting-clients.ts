@@ -19,8 +19,7 @@ import type { Waiter } from './blocked-on-keys.js';
 import type { ClientSession } from './client-session.js';
 
 /**
- * Whether the blocked client's use of TLS decides the port in its redirect. Later releases check the current client, and there is
- * none then.
+ * Whether the blocked client's use of TLS decides the port in its redirect. Later releases go by tls-cluster.
  */
 const checksBlockedClient = until('7.2');
 
@@ -37,7 +36,10 @@ interface WaitingOwner {
 
 const runsAgain = since('7.2');
 
-/** In a cluster, clients blocked on keys are redirected to the new master. Other blocked clients keep waiting. */
+/**
+ * In these releases, a node that gets a master redirects some blocked clients and lets others wait, instead
+ * of closing them all.
+ */
 const sendsBlockedOn = since({ valkey: '9.0.0' });
 
 export class WaitingClients {
@@ -97,8 +99,8 @@ export class WaitingClients {
   }
 
   /**
-   * The error for a client blocked on a slot that this node no longer serves; null if it may keep waiting
-   * (clusterRedirectBlockedClientIfNeeded in cluster.c).
+   * The error for a client blocked on a slot that has moved, or while the cluster is down; null if it may
+   * keep waiting (clusterRedirectBlockedClientIfNeeded in cluster.c).
    */
   redirectOf(session: ClientSession): ErrorReply | null {
     const { cluster, config, version } = this.#node;
@@ -112,7 +114,10 @@ export class WaitingClients {
     );
   }
 
-  /** Unblocks clients with an error, because the node became a replica or lost a slot. */
+  /**
+   * Called when the node gets a master. Closes blocked clients with an error, except those in a pause or
+   * script. Since Valkey 9, some are redirected or keep waiting instead.
+   */
   disconnectBlocked(master?: MasterAddress): void {
     const { cluster, version } = this.#node;
     const areSentOn = cluster !== null && sendsBlockedOn(version);
@@ -141,7 +146,7 @@ export class WaitingClients {
     this.#unblocked.add(session);
   }
 
-  /** Unblocked sessions resume here, never in the middle of another client's command. @returns the sessions to resume. */
+  /** Takes the sessions whose wait has ended. The event loop resumes them between commands. */
   takeUnblocked(): readonly ClientSession[] {
     if (this.#unblocked.size === 0) return NONE;
     const sessions = [...this.#unblocked];

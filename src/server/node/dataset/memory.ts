@@ -17,7 +17,6 @@ export interface MemoryHost {
   readonly pause: PauseState;
   readonly loading: boolean;
   readonly isReplica: boolean;
-  /** Length of the replication backlog. */
   backlogBytes(): number;
   /** The pending output of the slowest replica. */
   slowestReplicaBytes(): number;
@@ -100,7 +99,11 @@ export class Memory implements MemoryPort {
     if (this.#exceededSinceUs !== null) this.#exceededSinceUs = this.#host.nowUs();
   }
 
-  /** Evicts keys while over maxmemory (performEvictions). @returns false if it is still over and nothing can be evicted. */
+  /**
+   * Evicts keys while over maxmemory (performEvictions), except during loading, a pause, or under
+   * replica-ignore-maxmemory.
+   * @returns false if eviction could not free enough.
+   */
   makeRoom(): boolean {
     const { loading, isReplica, config, pause } = this.#host;
     if (loading || (isReplica && config.values['replica-ignore-maxmemory'])) return true;
@@ -118,7 +121,7 @@ export class Memory implements MemoryPort {
     return hasRoom;
   }
 
-  /** maxmemory was set at run time. @returns true when there is something to evict. */
+  /** maxmemory was set at run time. @returns whether there is a limit to enforce. */
   onLimitChanged(): boolean {
     const { maxmemory } = this.#host.config.values;
     const used = this.usedBytes - this.uncountedBytes;

@@ -38,7 +38,7 @@ export class KeptMigrationLinks implements MigrationLinks {
   readonly #host: MigrationLinksHost;
   /** The connections by `host:port`, as given to MIGRATE. */
   readonly #links = new Map<string, KeptLink>();
-  /** The finished wait for the target of the MIGRATE that runs next. */
+  /** How long the next MIGRATE has already waited for its target to answer, and whether it timed out. */
   #wait: TargetWait | null = null;
   /** How much of the running MIGRATE's timeouts has already passed while waiting for its target. */
   #creditMs = 0;
@@ -53,7 +53,7 @@ export class KeptMigrationLinks implements MigrationLinks {
   }
 
   /**
-   * Runs a MIGRATE, first waiting if its target is silent.
+   * Runs a MIGRATE, first waiting if its target does not respond.
    * @param postpone holds the command back, and returns a function that retries it.
    */
   whenAnswering(target: MigrationTarget | null, run: () => void, postpone: () => () => void): void {

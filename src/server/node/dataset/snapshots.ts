@@ -41,7 +41,10 @@ export class Snapshots {
     return this.#write({ ...request, replication: request, isAofBase: false, openSlots });
   }
 
-  /** Creates a file for the disk. An RDB file records the replication offset; the base of an AOF does not. */
+  /**
+   * Creates a file for the disk. An RDB file records the replication offset, if there is one; the base of an
+   * AOF does not.
+   */
   createFile({ isAofBase }: RdbToWrite): Uint8Array {
     const replication = isAofBase ? undefined : (this.#context.replication.point ?? undefined);
     return this.#write({ replication, excludeData: false, excludeFunctions: false, isAofBase });

@@ -49,7 +49,6 @@ export interface DispatchHost {
   readonly limits: ClientLimits;
   readonly migrationLinks: KeptMigrationLinks;
   halted: boolean;
-  /** The dataset is being loaded. */
   readonly loading: boolean;
   onUnknownCommand(argv: readonly ByteString[]): void;
   readonly asyncLoading: boolean;
@@ -170,8 +169,8 @@ export class Dispatcher {
   }
 
   /**
-   * Runs MIGRATE, postponing it while its target is silent. In a transaction or script that is impossible, so MIGRATE does not
-   * notice if the target recovers.
+   * Runs MIGRATE, postponing it while its target does not respond. In a transaction or script it cannot be
+   * postponed, and so does not notice if the target recovers.
    */
   #runMigrate(session: ClientSession, command: KnownCommand, argv: readonly ByteString[]): void {
     const host = this.#host;
@@ -228,7 +227,7 @@ export class Dispatcher {
   ): void {
     const { transaction } = session;
     if (transaction !== null && !NOT_QUEUED.has(command.fullName)) {
-      // A transaction that is bound to fail queues nothing, so that EXEC is not redirected because of it.
+      // A transaction that is bound to fail queues no more commands, so that they cannot get EXEC redirected.
       if (!transaction.aborted && !session.watchedKeyChanged) {
         transaction.queue.push({ command, argv, traits });
         if (command.fullName === 'select') transaction.dbIndex = Number(parseInteger(argv[1]!) ?? 0);
@@ -446,7 +445,10 @@ export class Dispatcher {
     return null;
   }
 
-  /** Enforces maxmemory, evicting first. In MULTI nothing is queued when out of memory, because the queue needs memory too. */
+  /**
+   * Enforces maxmemory, evicting first. Before Redis 7.4 and Valkey 8, MULTI queues nothing when out of
+   * memory, because the queue needs memory too.
+   */
   #lacksMemory(
     session: ClientSession,
     command: KnownCommand,
@@ -463,8 +465,8 @@ export class Dispatcher {
   }
 
   /**
-   * Whether a pause holds back this command from our master. Only replica clients are never paused (processCommand in
-   * server.c).
+   * Whether a pause holds back this command from our master, which is paused like a normal client
+   * (processCommand in server.c).
    */
   holdsBackOfMaster(session: ClientSession, argv: readonly ByteString[]): boolean {
     if (this.#host.pause.active === null) return false;

@@ -1,6 +1,6 @@
 /**
- * Collects the changes of one execution and propagates them when it ends, as a transaction if there are several
- * (propagatePendingCommands in server.c).
+ * Collects the changes of one command, transaction or script, and propagates them when it ends, usually in
+ * MULTI if there are several (propagatePendingCommands in server.c).
  */
 import type { ByteString } from '../../resp/byte-string.js';
 
@@ -40,7 +40,7 @@ export class Propagation {
     this.#sink = sink;
   }
 
-  /** The nesting depth of executions, as with a command inside EXEC. */
+  /** How many commands are running inside each other: 2 for a command inside EXEC. */
   get depth(): number {
     return this.#depth;
   }
@@ -58,7 +58,7 @@ export class Propagation {
     this.isOfExecution = false;
   }
 
-  /** Queues a command. Outside any execution, as in active expiry, it is propagated at once. */
+  /** Queues a command. If no command is running, as in active expiry, it is propagated at once. */
   add(dbIndex: number, argv: readonly ByteString[], target: PropagationTarget = 'all'): void {
     if (this.#depth === 0) {
       this.#sink(dbIndex, argv, target);

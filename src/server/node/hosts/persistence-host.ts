@@ -85,7 +85,8 @@ export function createPersistenceHost(
       // A database that does not exist is not selected (selectDb of db.c).
       const selected = streamDbIndex < node.keyspace.databases.length ? streamDbIndex : 0;
       node.adoptReplicationPoint({ streamDbIndex: selected, replicationId, replicationOffset });
-      // Replicas that resync partially still have the keys that expired while loading.
+      // Replicas that resync partially still have the keys that this load dropped as expired, so their
+      // deletion is propagated.
       const deletion = node.config.values['lazyfree-lazy-expire'] ? 'UNLINK' : 'DEL';
       for (const { dbIndex, key, field } of [...(loaded.expiredFields ?? []), ...expired])
         node.replication.propagate(dbIndex, field === undefined ? [deletion, key] : ['HDEL', key, field]);

@@ -8,7 +8,9 @@ import type { Node } from '../node.js';
 import { NodeRates } from '../statistics/rates.js';
 import { renewSession } from './client-handover.js';
 
-/** Commands of these groups change only keys and their own connection, unless they are for administrators. */
+/**
+ * Commands of these groups change only keys and their own connection, with the exceptions in isDataCommand().
+ */
 const DATA_GROUPS = new Set(
   'generic string list set sorted-set hash stream geo bitmap hyperloglog transactions pubsub connection'.split(
     ' ',
@@ -92,7 +94,7 @@ const IS_CLEAN: Readonly<Record<Exclude<Part, Unaffected | Rewound>, (node: Node
   stats: (node) => [...node.stats.commands.keys()].every((name) => isDataCommand(node, name)),
   acl: ({ stats }) => Object.values(stats.aclDenied).every((count) => count === 0),
   modules: ({ modules }) => !modules.hasState,
-  // A client blocked in XREAD with `$` must resolve that ID again.
+  // A client blocked in XREAD with `$` must resolve that ID again, which only replacing the node does.
   blockedOnKeys: ({ blockedOnKeys }) =>
     blockedOnKeys.waiters.every(({ wait }) => wait.sentArgv === undefined),
   slowLog: ({ slowLog }) => slowLog.length === 0,

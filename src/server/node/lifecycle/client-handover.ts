@@ -1,4 +1,7 @@
-/** Moves connected clients from a node to the new node that replaces it at reset(), without their noticing. */
+/**
+ * Moves connected clients from a node to the new node that replaces it at reset(), keeping their connections
+ * open.
+ */
 import type { WatchedKey } from '../../commands/session.js';
 import { NULL_ARRAY } from '../../resp/reply.js';
 import type { Waiter } from '../clients/blocked-on-keys.js';
@@ -12,7 +15,10 @@ export interface DetachedClients {
   readonly providedUsers: Node['acl']['providedUsers'];
 }
 
-/** Takes the clients out of a node that is about to stop. To them, it looks like CLIENT UNPAUSE and FLUSHALL. */
+/**
+ * Takes the external clients out of a node that is about to stop. To them, it looks like CLIENT UNPAUSE and
+ * FLUSHALL.
+ */
 export function detachClients(node: Node): DetachedClients {
   endWaits(node);
   node.handle(() => node.keyspace.flush(null));
@@ -68,7 +74,10 @@ export function releaseClients(node: Node, waiters: readonly Waiter[]): void {
   for (const waiter of waiters) if (waiter.session.blocked !== null) node.waiting.blockAgain(waiter);
 }
 
-/** Resets a client's idle time and buffers, so the last test's do not count towards `timeout` and `maxmemory`. */
+/**
+ * Resets a client's idle time and buffers, so that its use in the last test does not count towards `timeout`
+ * and `maxmemory`.
+ */
 export function renewSession(node: Node, session: ClientSession): void {
   session.lastInteractionMs = node.clock.nowMs();
   session.buffers.restart(session.queryBytes);

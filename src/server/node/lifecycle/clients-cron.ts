@@ -104,7 +104,7 @@ export class ClientsCron {
     return deadlineMs;
   }
 
-  /** Each client is visited about once a second, or on every tick if there are at most five. */
+  /** A tick visits a tenth of the clients, but at least five, or all if there are fewer. */
   get #visitsPerTick(): number {
     const { size } = this.#node.sessions;
     return Math.min(size, Math.max(MIN_VISITS_PER_TICK, Math.floor((size * CRON_PERIOD_MS) / 1000)));

@@ -27,7 +27,7 @@ interface StartingNode {
 
 export class NodeStart {
   readonly #node: StartingNode;
-  /** Called when the node is loaded and its cron is running. */
+  /** Called when the node is loaded, to start its cron. */
   readonly #onBegun: () => void;
   /** Virtual time that loading takes. */
   #loadingMs = 0;
@@ -72,7 +72,9 @@ export class NodeStart {
     this.#node.replication.adoptSavedPoint(point, this.#node.isReplica);
   }
 
-  /** Logs what a real server logs for a module that it cannot load. */
+  /**
+   * Fails the start if there is a `loadmodule` line, as a real server does for a module that it cannot load.
+   */
   #refuseModules(): void {
     const path = this.#node.config.fileOnly.modules[0]?.args[0];
     if (path === undefined) return;

@@ -47,7 +47,7 @@ export class ServerCron {
   #ticksToSleep = 0;
   /** Whether the current input is a cron tick. */
   #hasTicked = false;
-  /** The cluster's deadlineVersion when the cron fell asleep. */
+  /** The cluster's `deadlineVersion` when the cron fell asleep. If that changes, the cron wakes. */
   #version = 0;
   #expiryTimer: Timer | null = null;
   /** The expiry time that #expiryTimer was last set for. */
@@ -106,7 +106,10 @@ export class ServerCron {
     );
   }
 
-  /** When the expiry cycle next has a key or hash field to delete. A replica only deletes keys that its own clients wrote. */
+  /**
+   * When the expiry cycle next has a key or hash field to delete. A replica only deletes keys whose TTL its
+   * own clients set.
+   */
   get nextExpiryMs(): number {
     const { keyspace, isReplica, debugSwitches } = this.#node;
     const expires = debugSwitches.activeExpire && (!isReplica || keyspace.ownExpiries.size > 0);

@@ -96,7 +96,6 @@ export class Shutdown implements ShutdownPort {
     this.#requested = shutdownMode(options);
   }
 
-  /** Handles SHUTDOWN ABORT. */
   abort(): Reply {
     if (this.#initiated === null && this.#requested === null) return errors.NO_SHUTDOWN_IN_PROGRESS;
     this.#cancel();
@@ -104,7 +103,7 @@ export class Shutdown implements ShutdownPort {
     return OK;
   }
 
-  /** Continues a pending shutdown. Called ten times a second. */
+  /** Continues a pending shutdown. The cron calls this. */
   cron(): void {
     if (this.#initiated !== null) {
       if (this.#node.nowMs() >= this.#initiated.deadlineMs || this.#areReplicasInSync)
@@ -186,7 +185,7 @@ export class Shutdown implements ShutdownPort {
     );
   }
 
-  /** With SAFE, a master that has slots refuses to shut down. */
+  /** With SAFE and without FORCE, a master that has slots refuses to shut down. */
   #isDispensable({ safe, force }: ShutdownMode): boolean {
     const node = this.#node;
     const myself = node.cluster?.state.myself;
@@ -196,7 +195,9 @@ export class Shutdown implements ShutdownPort {
     return force;
   }
 
-  /** @returns false if saving failed, and the node must keep running to avoid losing data. */
+  /**
+   * @returns false if the node must keep running to avoid losing data, as when saving fails without FORCE.
+   */
   #save({ save, nosave, force }: ShutdownMode): boolean {
     const node = this.#node;
     const { child, aof, rewriter, rdb } = node.persistence;

@@ -38,12 +38,17 @@ export class NodeModules implements ModulesPort<NodeContext> {
     return [...this.#parts.values()].flatMap((part) => part.definitions?.() ?? []);
   }
 
-  /** Commands that apply the definitions to one node, for an AOF, a replica or the target of a slot migration. */
+  /**
+   * Commands that recreate the modules' state outside of keys, such as the search indexes of FT.CREATE, for
+   * an AOF, a replica or the target of a slot migration.
+   */
   restoreCommands(definitions: readonly Definition[] = this.definitions): Definition[] {
     return definitions.map((definition) => [this.#readerOf(definition)?.restoreCommand ?? '', ...definition]);
   }
 
-  /** Why this node cannot apply the definition; null if it can. */
+  /**
+   * Why this node cannot apply a module's definition, such as a search index of FT.CREATE; null if it can.
+   */
   problemWith(definition: Definition): string | null {
     const reader = this.#readerOf(definition);
     return reader === undefined
@@ -51,7 +56,7 @@ export class NodeModules implements ModulesPort<NodeContext> {
       : reader.problemWith(this.#node, definition);
   }
 
-  /** Applies a definition. Check it with `problemWith` first. */
+  /** Recreates what a module keeps outside of keys, such as a search index. Call `problemWith` first. */
   restore(definition: Definition): void {
     this.#readerOf(definition)?.restore(this.#node, definition);
   }

@@ -38,7 +38,7 @@ export class Monitors implements MonitorPort {
     if (this.#sessions.delete(session)) session.isMonitor = false;
   }
 
-  /** Shows a command that has run, except administrative ones. */
+  /** Shows a command that has run, unless it has the flag `admin` or `skip_monitor`. */
   feed(session: Session, command: KnownCommand, argv: readonly ByteString[]): void {
     if (command.flags.has('skip_monitor') || command.flags.has('admin')) return;
     this.show(session, withoutSecrets(command, argv));

@@ -29,7 +29,7 @@ const EVICTION_EFFORT = 100;
 export class Tracking implements TrackingPort {
   readonly #host: TrackingHost;
   readonly #clients = new Set<Session>();
-  /** The ids of the sessions that read each key. Closed sessions stay until the key changes. */
+  /** The ids of the sessions that read each key. Closed sessions stay until the key is invalidated. */
   readonly #readers = new Map<ByteString, Set<number>>();
   readonly #prefixes = new PrefixTable();
   /** Invalidations for the current client, sent after its reply. Null invalidates all keys. */
@@ -76,7 +76,7 @@ export class Tracking implements TrackingPort {
     for (const prefix of tracking.prefixes) this.#prefixes.remove(prefix, session);
   }
 
-  /** Remembers the keys that a tracking client has read. */
+  /** Remembers the keys that a tracking client has read, unless BCAST, OPTIN or OPTOUT excludes them. */
   remember(
     session: Session,
     tracking: ClientTracking,

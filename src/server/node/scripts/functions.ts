@@ -35,7 +35,10 @@ import type { ScriptingHost } from '../ports.js';
 import { traitsWith } from './script-cache.js';
 import type { ScriptRunner, ScriptRunnerHost } from './script-runner.js';
 
-/** A library that takes longer than this to load is refused. */
+/**
+ * FUNCTION LOAD from a client refuses a library that takes longer than this. Replicas and the AOF have no
+ * limit.
+ */
 const LOAD_TIMEOUT_MS = 500;
 /** The bytes of a Lua state without libraries, and the overhead that Redis adds per library and function. */
 const EMPTY_STATE_BYTES = 32_768;

@@ -39,7 +39,7 @@ import type { ScriptingHost } from '../ports.js';
 
 const reportsReasons = allOf(since({ redis: '7.4.0', valkey: '8.0.0' }), until({ valkey: '9.1.0' }));
 
-/** The real time after which a script yields. */
+/** The real time after which a script yields to the event loop, if it may. */
 const TURN_MS = 20;
 /** A script that cannot yield blocks the whole process, so it is aborted after this much real time. */
 const STUCK_MS = 10_000;
@@ -304,7 +304,10 @@ export class RunningScript implements ScriptRun {
     return refusalInScript(context.version, user, command, denial);
   }
 
-  /** Refuses a command if memory was short at the script's start, unless the script has already written. */
+  /**
+   * Refuses a `denyoom` command if memory was short at the script's start, unless the script has allow-oom,
+   * has already written, or comes from the master, the AOF or a slot migration.
+   */
   #memoryRefusalOf(command: KnownCommand): ByteString | null {
     const { memory, config } = this.#host.context;
     const isRefused =

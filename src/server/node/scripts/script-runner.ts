@@ -55,7 +55,7 @@ export interface ScriptProgram {
   readonly reference: number;
   /** The script's SHA1, or the function's name. */
   readonly name: string;
-  /** Null for a script without a shebang. */
+  /** The flags of the function or of the script's shebang; null for a script without one. */
   readonly flags: ReadonlySet<ScriptFlag> | null;
   /** Whether the calling command is read-only, such as EVAL_RO. */
   readonly readOnly: boolean;

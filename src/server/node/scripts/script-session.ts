@@ -8,7 +8,7 @@ import { ClientSession, type SessionOwner } from '../clients/client-session.js';
 /** WAIT in a script counts the replicas that have what its caller wrote. */
 const waitsAsCaller = since({ valkey: '8.0.0' });
 
-/** The script's own client has no connection, so replies have each node's primary port, whether or not the caller uses TLS. */
+/** Before 7.2, tls-cluster decides which ports a script sees in replies, not whether its caller uses TLS. */
 const ignoresCallerTls = until('7.2');
 
 export function createScriptSession(owner: SessionOwner): ClientSession {

@@ -9,7 +9,7 @@ const FILE = '/redis.conf';
 /** The text that CONFIG REWRITE last wrote to each storage. */
 const written = new WeakMap<NodeStorage, string>();
 
-/** Whether CONFIG REWRITE wrote this text. A file from the user need not have all directives. */
+/** Whether this text is from CONFIG REWRITE, not from the user, whose file may lack directives. */
 export function isOwnRewrite(storage: NodeStorage, text: string): boolean {
   return written.get(storage) === text;
 }

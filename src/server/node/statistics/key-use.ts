@@ -10,7 +10,9 @@ import type { ByteString } from '../../resp/byte-string.js';
 import type { ClientSession } from '../clients/client-session.js';
 import { slotOfCommand, slotOfQueue } from '../execution/slot-of-command.js';
 
-/** Commands take no virtual time, so each counts as this much. Otherwise keys could not be ranked. */
+/**
+ * Most commands take no virtual time, so HOTKEYS counts at least this much. Otherwise it could not rank keys.
+ */
 const LEAST_US = 1;
 /** MULTI has no slot: its bytes count with those of EXEC. */
 const MULTI_BYTES = requestLength(['multi']);
@@ -22,7 +24,7 @@ export interface CommandUse {
   readonly transaction: Transaction | null;
 }
 
-/** Counts a command that has run. A blocked one counts when it runs again. */
+/** Counts a command that has run. For SLOT-STATS, a blocked one counts when it runs again. */
 export function countKeyUse(
   node: NodeContext,
   session: ClientSession,

@@ -19,7 +19,6 @@ type Sample = Readonly<Record<Counter | 'atMs' | 'ticks', number>>;
 export class NodeRates implements Rates {
   readonly #samples: Sample[] = [];
 
-  /** Records the counters. The cron calls this. */
   sample(stats: ServerStats, atMs: number, ticks = 1): void {
     if (this.#samples.length > SAMPLES) this.#samples.shift();
     this.#samples.push({
@@ -70,8 +69,7 @@ export class NodeRates implements Rates {
   }
 
   /**
-   * The mean rate of a counter. Within one sample's ticks the node had no input, so counters grow only between
-   * samples.
+   * The mean rate of a counter. Within one sample's ticks the node had no input, so only `cycles` grew then.
    */
   #mean(counter: Counter, base: 'atMs' | 'cycles' = 'atMs', factor = 1000): number {
     const samples = this.#samples;
@@ -81,7 +79,7 @@ export class NodeRates implements Rates {
     for (let index = samples.length - 1; index >= 0 && left > 0; index--) {
       const sample = samples[index] as Sample;
       const within = Math.min(left, sample.ticks - 1);
-      // During those ticks, only the count of event loop cycles grows.
+      // Each tick within a sample is one cycle of the event loop.
       if (counter === 'cycles') sum += within * Math.floor(factor / baseStep);
       left -= within;
       const before = samples[index - 1];

@@ -7,7 +7,6 @@ import type { ByteString } from '../../resp/byte-string.js';
 
 const hidesUserNames = since({ redis: '7.4.0', valkey: '8.0.0' });
 
-/** The text that replaces a secret. */
 export const REDACTED = '(redacted)';
 
 /** The arguments as MONITOR and SLOWLOG may show them. */
@@ -41,7 +40,6 @@ export function withoutSecrets(
 
 interface Option {
   readonly option: string;
-  /** How many arguments follow the option. */
   readonly following: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Adds commands that exceed slowlog-log-slower-than to SLOWLOG, with secrets redacted (slowlogPushCurrentCommand and
- * redactClientCommandArgument).
+ * Adds commands that reach slowlog-log-slower-than to SLOWLOG, with secrets redacted
+ * (slowlogPushCurrentCommand and redactClientCommandArgument).
  */
 import { requestLength } from '../../commands/connection/describe-client.js';
 import type { NodeContext } from '../../commands/context.js';
@@ -82,7 +82,7 @@ export function logLargeCommand(
   add('large-reply', replyBytes, largestReply, values['commandlog-large-reply-max-len']);
 }
 
-/** Redacts the same arguments as MONITOR, and sensitive values in CONFIG SET. */
+/** Redacts credentials with withoutSecrets(), or in CONFIG SET the values of sensitive directives. */
 function loggedArguments(
   { config }: NodeContext,
   command: KnownCommand,
