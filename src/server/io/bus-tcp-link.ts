@@ -21,7 +21,7 @@ export interface LinkClosure {
   readonly text: string;
 }
 
-/** The events of a link. None is reported after its owner has closed it. */
+/** The events of a link. None is reported after the node itself has closed the link. */
 export interface BusTcpHandlers {
   /** The connection is up: an outgoing one was established, an incoming one accepted. */
   onConnected(link: BusTcpLink): void;
@@ -173,7 +173,7 @@ export function connectBusLink(
     );
     return new BusTcpLink(socket, options, ip, localIp);
   } catch {
-    // connect() throws synchronously only for a port out of range.
+    // connect() throws synchronously for bad options, such as a port out of range.
     return null;
   }
 }

@@ -4,7 +4,7 @@ import { type ByteString, toByteString } from '../resp/byte-string.js';
 
 const URI = 'URI:';
 
-/** @param field the directive's value. @returns no names for an unverified certificate. */
+/** @param field the value of tls-auth-clients-user. @returns no names for an unverified certificate. */
 export function certificateNamesOf(socket: TLSSocket, field: string): ByteString[] {
   if (field === 'off' || !socket.authorized) return [];
   const { subject, subjectaltname = '' } = socket.getPeerCertificate();

@@ -34,7 +34,7 @@ const TLS_HANDSHAKE_RECORD = 0x16;
 /** The fatal alert `decode_error`, with which OpenSSL 3 answers a client that ends before its handshake is complete. */
 const UNEXPECTED_END_ALERT = Uint8Array.of(0x15, 3, 3, 0, 2, 2, 50);
 
-/** The extra hooks of an in-memory socket. */
+/** What a connection in memory provides besides its socket. */
 export interface InMemory {
   readonly findSocket: FindSocket;
   /** Runs the function that wraps the socket in TLS. */
@@ -52,7 +52,9 @@ export class ClientListener {
   readonly #refusalOf: (socket: Socket) => string | null;
   /** The path of the Unix socket; '' for TCP. */
   #path: ByteString = '';
-  /** The open sockets, each with the process's `machine` at the time it was accepted. */
+  /**
+   * The open sockets, each with the node's `machine` (its count of reschedule() calls) when it was accepted.
+   */
   readonly #sockets = new Map<Socket, number | undefined>();
   /** The links by the socket that carries RESP. With TLS, that is not the socket in #sockets. */
   readonly #links = new Map<Socket, ClientInput>();
@@ -63,7 +65,7 @@ export class ClientListener {
    * theirs.
    */
   readonly #leaving = new Set<string>();
-  /** The in-memory hooks by peer address, which a TLS socket shares with its underlying socket. */
+  /** The connections in memory by peer address, which a TLS socket shares with its underlying socket. */
   readonly #inMemory = new Map<string, InMemory>();
   /**
    * Sockets whose TLS handshake or rejection waits for a frozen or unreachable node. The function tells whether the client is cut
@@ -116,7 +118,7 @@ export class ClientListener {
     this.#server = server.on('connection', this.#acceptPlain);
   }
 
-  /** Serves a connection that another port has accepted. Resets it if this listener is closed. */
+  /** Serves a connection from another port or in memory. Resets it if this listener is closed. */
   adopt(socket: Socket, inMemory?: InMemory): void {
     if (inMemory !== undefined) {
       const peer = peerOf(socket);
@@ -271,7 +273,8 @@ export class ClientListener {
 
   /** Waits for the client's first message of the handshake, because a fault may begin before that arrives. */
   #whenGreeted(socket: Socket, shakeHands: () => void): void {
-    // Only Node.js is known to give TLS the bytes that a socket has already read.
+    // Only Node.js is known to give TLS the bytes that a socket has already read, so elsewhere the handshake
+    // starts at once.
     if (wireStateOf(socket) === null && !this.#inMemory.has(peerOf(socket))) {
       shakeHands();
       return;
@@ -297,8 +300,8 @@ export class ClientListener {
     const machine = this.#sockets.get(socket) ?? process?.machine;
     const isCutOff = (): boolean =>
       process !== null && (process.machine !== machine || isBlackholed(process));
-    // A relay to a real server has no `isSuspended`. It never waits here, since it cannot tell a client from another server
-    // before the handshake.
+    // Our proxy to a real server has no `isSuspended`. It never waits here, since it cannot tell a client
+    // from another server before the handshake.
     if (process?.isSuspended === undefined || !(process.isSuspended || isCutOff())) {
       shakeHands();
       return;
@@ -339,7 +342,7 @@ export class ClientListener {
     });
   }
 
-  /** @param welcome how the faults treat this connection, if that is already decided. */
+  /** @param welcome how injected faults treat this connection, if that is already decided. */
   #accept(socket: Socket, tls: boolean, welcome?: Welcome): void {
     const { process } = this;
     if (process === null || !process.isRunning) {
@@ -347,7 +350,8 @@ export class ClientListener {
       return;
     }
     const order = socketOrderOf(this.#pump);
-    // A suspended client could send nothing on a new connection, so the directive `timeout` would close it.
+    // advance() with `suspend` holds back the clients' data, so the directive `timeout` would close a new
+    // connection. It is therefore accepted afterwards.
     if (order.isSuspended) {
       socket.on('error', () => undefined);
       order.onData(socket, () => socket.readable && this.#accept(socket, tls, welcome));
@@ -385,7 +389,9 @@ export class ClientListener {
     else this.#read(socket, process, link, output);
   }
 
-  /** Holds the rest of a large reply while the node is frozen or unreachable, and forever once it has changed machines. */
+  /**
+   * Holds the rest of a large reply while the node is frozen or unreachable, and forever after reschedule().
+   */
   #outputGateOf(socket: Socket, process: ClientHost): (goOn: () => void) => void {
     const { network, machine } = process;
     const isHeldUp = (): boolean =>
@@ -434,7 +440,8 @@ export class ClientListener {
     });
     socket.allowHalfOpen = true;
     const isTimely = !('encrypted' in socket) && this.#inMemory.has(peerOf(socket));
-    // The session ends at the first of 'end', 'error' and 'close', because 'close' comes several turns later.
+    // The session ends at the first of 'end', 'error' and 'close', because 'close' comes several turns of the
+    // event loop later.
     socket.on('end', () =>
       order[isTimely ? 'onTimelyEnd' : 'onEnd'](socket, () => {
         if (link.onHalfClose()) {

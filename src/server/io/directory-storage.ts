@@ -1,4 +1,7 @@
-/** The storage of the `server` command: real files, written so that a crash leaves either the old or the new content. */
+/**
+ * The storage of the `server` command: real files. After a crash, write() leaves either the old or the new
+ * content.
+ */
 import {
   closeSync,
   constants,

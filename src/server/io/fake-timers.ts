@@ -126,7 +126,7 @@ export class TimersInStep {
 
 /** Whether the fake timers of sinon, Jest or vitest are on. A fake Date alone does not count. */
 export function areTimeoutsFaked(): boolean {
-  // Fake timers can delete a global that has had a spy, and its bare name would then throw.
+  // Fake timers can delete a global that has had a spy, and its bare name would then throw a ReferenceError.
   const { setTimeout, setInterval } = globalThis;
   return Object(setTimeout).clock !== undefined || Object(setInterval).clock !== undefined;
 }
@@ -138,8 +138,8 @@ export function areTimeoutsMocked(): boolean {
 }
 
 /**
- * Whether the fake timers of sinon, Jest or vitest move to their next timer in each turn of the event loop. That loop never rests, and
- * its turns are so slow that counting them would move the clock at a small fraction of real speed.
+ * Whether the fake timers of sinon, Jest or vitest move to their next timer in each turn of the event loop.
+ * The loop is then never idle, so virtual time cannot jump, and runs at real speed instead.
  */
 export function areTimersSelfAdvancing(): boolean {
   const { setTimeout, setInterval, setImmediate, performance } = globalThis;

@@ -1,4 +1,7 @@
-/** Explains a timeout under fake timers. It is a separate file because fake-timers.ts is always loaded. */
+/**
+ * Explains a timeout under fake timers. It is separate so that it need not load with fake-timers.ts, which is
+ * always loaded.
+ */
 import { EXCLUDE_NEXT_TICK, type FakeClock, timersOf } from './fake-timers.js';
 
 /**

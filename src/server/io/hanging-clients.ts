@@ -16,7 +16,7 @@ interface Client {
   bytesRead: number;
 }
 
-/** Real time between checks. A client that has made no progress between two is hanging. */
+/** Real time between checks. A client can count as hanging if it has sent nothing between two checks. */
 const POLL_MS = 250;
 const SENDS_BY_IMMEDIATE = 'node-redis';
 

@@ -16,14 +16,13 @@ export function tooLargeToSend(method: string, what: 'the request' | 'the result
   );
 }
 
-/** One end of a connection. */
 export class JsonLines {
   readonly #socket: Socket;
   #onMessage: (message: unknown) => void = () => undefined;
   #rest: string[] = [];
   #restLength = 0;
   readonly #decoder = new StringDecoder('utf8');
-  /** The maximum line length, in characters. A longer line closes the connection. */
+  /** The connection is closed if an unfinished line has more characters than this. */
   longestLine = LONGEST_LINE;
   /** Parses a line. If it throws, the connection is closed. */
   parse: (line: string) => unknown = JSON.parse;

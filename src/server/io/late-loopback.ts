@@ -1,8 +1,11 @@
-/** Decides whether waits need a LoopbackMarker. Where they do not, as on Linux, its code is never loaded. */
+/**
+ * Decides whether the loopback interface may deliver packets late, as on macOS. Only then is
+ * loopback-marker.ts needed, which waits for their arrival. The build loads it on first use.
+ */
 import { readSwitch } from '../../base/environment.js';
 import { LoopbackMarker } from './loopback-marker.js';
 
-/** Returns the shared marker, which the caller has to release, or null if the loopback delivers at once. */
+/** Returns the shared LoopbackMarker, which the caller has to release; null if packets arrive at once. */
 export function acquireMarkerIfLate(): LoopbackMarker | null {
   const setting = process.env['REDIS_TEST_CLUSTER_LATE_LOOPBACK']?.trim() ?? '';
   return (readSwitch(setting) ?? process.platform !== 'linux') ? LoopbackMarker.acquire() : null;

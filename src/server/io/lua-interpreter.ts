@@ -1,4 +1,7 @@
-/** Finds the Lua interpreter, a WebAssembly file of the package wasmoon-lua5.1, and starts it once for the process, at the first script. */
+/**
+ * Finds the Lua interpreter, a WebAssembly file of the package wasmoon-lua5.1, and starts it on first use.
+ * All nodes share it.
+ */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { nextLoopTurn, realNowMs } from '../../runtime/natives.js';
@@ -22,13 +25,12 @@ const unstubbed = unstubbedFs(createRequire('/')('node:fs'));
 
 let engine: LuaEngine | null = null;
 
-/** The process's interpreter. */
+/** The shared interpreter, replaced if it has crashed. */
 export function luaEngine(): LuaEngine {
   if (engine === null || engine.isBroken) engine = new LuaEngine(readInterpreter(), realNowMs);
   return engine;
 }
 
-/** Reads the interpreter's WebAssembly file. */
 export function readInterpreter(): Uint8Array {
   return unstubbed(() => readFile(interpreterPath()));
 }

@@ -1,6 +1,7 @@
 /**
- * Connects a node in memory, as a client, to a node of another deployment of the same file or run. Each step is a timer on the
- * receiver's clock, so a jump of virtual time cannot overtake it as it would a socket.
+ * Connects a node in memory, as a client, to a node of another deployment of the same test file or `run`
+ * command. Each step of the connection is a timer on the receiver's clock, so a jump of virtual time cannot
+ * overtake it as it would a socket.
  */
 import { shakeHands } from '../virtual-network/client-handshake.js';
 import { type ClientInput, ClientLink } from '../virtual-network/client-link.js';

@@ -81,7 +81,8 @@ export class NodePorts {
   }
 
   /**
-   * Binds a free client port and its bus port: port + 10000 where that is free, else any other.
+   * Binds a client port and its bus port, port + 10000. If that is unavailable for a fixed client port, any
+   * other is used.
    * @param bus null for no bus port.
    * @param wanted a fixed client port, or null for any that is free.
    * @param tls null for plain TCP.
@@ -110,7 +111,6 @@ export class NodePorts {
     });
   }
 
-  /** Whether the ports use TLS. */
   get isSecure(): boolean {
     return this.#tls !== null;
   }

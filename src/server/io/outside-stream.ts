@@ -44,8 +44,8 @@ export function openOutsideStream(
     },
   });
   /**
-   * Whether the node has lost this connection by changing machines. As within a deployment, only a node with its own IP address
-   * does.
+   * Whether the node has lost this connection because reschedule() moved it to another machine. As within a
+   * deployment, only a node with its own IP address does.
    */
   const isLost = (): boolean => process.ownIp !== null && process.machine !== machine;
   const stream: ByteStream = {

@@ -17,11 +17,17 @@ import { onListening } from './listening.js';
 const FIRST_PORT = 10_000;
 const PART_SIZE = 200;
 const PARTS = 40;
-/** How many ports of a part are held at most. The rest stays free, so that no port is reused at once. */
+/**
+ * How many ports a thread holds at most in one part of the port range. The rest stays free, so that no port
+ * is reused at once.
+ */
 const PORTS_PER_PART = 150;
-/** When all parts are reserved, threads share the ports between the last part and the first bus port. */
+/**
+ * When all parts of the port range are reserved, threads share the ports between the last part and the first
+ * bus port.
+ */
 const UNRESERVED = { first: FIRST_PORT + PARTS * PART_SIZE, size: 2000 };
-/** After this many ports were found in use, another part is tried. */
+/** After this many ports were found in use, another part of the port range is tried. */
 const ROUNDS_PER_PART = 25;
 const MAX_ROUNDS = 50;
 /** How many ports get-port may try for one node. It skips those that it returned in the last 15 seconds. */
@@ -108,7 +114,10 @@ async function isInUse(host: string, port: number): Promise<boolean> {
   }
 }
 
-/** Releases a port, and its part if no other port of it is held. Does nothing for a port that was not chosen here. */
+/**
+ * Releases a port, and its part of the port range if no other port of it is held. Does nothing for a port
+ * that was not chosen here.
+ */
 export async function giveBackPort(port: number): Promise<void> {
   const part = held.get(port);
   held.delete(port);
@@ -152,7 +161,7 @@ async function reserveRange(): Promise<Range> {
       await onListening(guard, { host: HOST, port });
       return { first: port + 1, size: PART_SIZE - 1, guard, next: choice.below(PART_SIZE) };
     } catch {
-      // This part is already reserved, so try the next.
+      // This part of the port range is already reserved, so try the next.
     }
   }
   return { ...UNRESERVED, guard: null, next: choice.below(UNRESERVED.size) };

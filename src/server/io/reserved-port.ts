@@ -15,7 +15,8 @@ export interface ReservedPort {
 /** @throws RedisTestClusterError PORT_IN_USE, START_FAILED. */
 export function reservePort(host: string): Promise<ReservedPort> {
   const bind = async (port: number): Promise<ReservedPort> => {
-    // The listener stays, because it cannot be removed once zone.js has replaced the methods of EventEmitter.
+    // This 'connection' handler is never removed, because that fails once zone.js has replaced the methods of
+    // EventEmitter.
     const server: Server = createServer({ noDelay: true }, (socket) => {
       if (server.listenerCount('connection') === 1) socket.destroy();
     }).unref();

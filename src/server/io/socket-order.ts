@@ -16,9 +16,14 @@ interface Input {
   end: (() => void) | null;
 }
 
-/** How many turns other sockets wait after data: the rest of that turn, and the next, which reads the socket's end. */
+/**
+ * How many turns of the event loop other sockets wait after one socket's data: the rest of that turn, and the
+ * next, which reads that socket's end.
+ */
 const TURNS_AFTER_DATA = 2;
-/** A new socket is first read in the turn after it was accepted, and after all older sockets. */
+/**
+ * A new socket is first read one turn of the event loop after it was accepted, and after all older sockets.
+ */
 const TURNS_AFTER_ACCEPT = 3;
 
 const orders = new WeakMap<RealTimePump, SocketOrder>();
@@ -36,9 +41,9 @@ class SocketOrder {
   readonly #lastWaiting = new Map<object, Input>();
   /** The last input that ran, while its socket may still turn out to be closed. */
   #unconfirmed: Input | null = null;
-  /** The turn in which each new socket was accepted, oldest first. */
+  /** The event loop turn in which each new socket was accepted, oldest first. */
   readonly #accepted = new Map<object, number>();
-  /** With only one open socket, there is nothing to order, and turns are not counted. */
+  /** With only one open socket there is nothing to order, so counting the turns of the event loop stops. */
   #openSockets = 0;
   #turn = 0;
   #isCounting = false;
@@ -52,7 +57,7 @@ class SocketOrder {
     return this.#suspensions > 0;
   }
 
-  /** Holds back the clients' data until `work` has ended. Meanwhile it does not count as traffic. */
+  /** Holds back the clients' data until `work` has ended. advance() does not wait for that data. */
   async suspendDuring(work: () => Promise<void>): Promise<void> {
     this.#suspensions++;
     try {

@@ -10,7 +10,10 @@ import type { FindSocket } from '../virtual-network/client-tcp.js';
 import type { PiecedOutput } from './pieced-output.js';
 import type { RealTimePump } from './real-time-pump.js';
 
-/** TLS takes a turn of the event loop for a write. A reset waits that long for earlier replies, but not for a client that does not read. */
+/**
+ * TLS takes a turn of the event loop for each write. A reset waits up to this many turns for earlier replies,
+ * so a client that does not read cannot hold it up.
+ */
 const TURNS_TO_ENCRYPT = 8;
 
 interface SocketFacts {

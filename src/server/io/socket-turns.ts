@@ -8,12 +8,15 @@ interface Pump {
   traffic: number;
 }
 
-/** The turns of one deployment. A wait that counts turns in order to let sockets settle takes them from here. */
+/** Lets a deployment wait for turns of the event loop in which its sockets have received what was sent. */
 export class SocketTurns {
   /** The number of clients that are connected to the nodes through the operating system, and not in memory. */
   realClients = 0;
   readonly #pump: Pump;
-  /** Undefined until the first use, and null if plain turns are enough. */
+  /**
+   * Detects when the loopback interface has delivered. Undefined until the first use; null if it is not
+   * needed.
+   */
   #marker: LoopbackMarker | null | undefined;
   #pendingTurns = 0;
 
@@ -21,7 +24,7 @@ export class SocketTurns {
     this.#pump = pump;
   }
 
-  /** Whether a turn is waiting for the loopback. */
+  /** Whether a call is waiting for the loopback interface to deliver. */
   get isWaiting(): boolean {
     return this.#pendingTurns > 0;
   }
@@ -29,10 +32,13 @@ export class SocketTurns {
   /** Resolves when the sockets of this thread have read what was sent to them before, if they are reading. */
   readonly next = (): Promise<void> => this.#turn(this.#neededMarker());
 
-  /** Runs `close`, which stops the nodes, and then gives their clients `turns` turns to notice it. */
+  /**
+   * Runs `close`, which stops the nodes, and then gives their clients `turns` turns of the event loop to
+   * notice.
+   */
   async deliverClose(close: () => Promise<unknown>, turns: number): Promise<void> {
     const marker = this.#neededMarker();
-    // The pump calls disable() when it stops, which must not release the marker yet.
+    // `close` stops the RealTimePump, which calls disable(). That must not release the marker yet.
     const acquired = this.#marker;
     this.#marker = null;
     try {
@@ -43,7 +49,7 @@ export class SocketTurns {
     }
   }
 
-  /** Makes all further turns plain ones, for nodes that have stopped or have no sockets. */
+  /** Stops waiting for the loopback interface, for nodes that have stopped or have no sockets. */
   disable(): void {
     this.#marker?.release();
     this.#marker = null;

@@ -99,7 +99,7 @@ export function usableTlsSettingsOf(
   }
 }
 
-/** Calls `load` for each CONFIG SET tls-*, and refuses that command if it returns false. */
+/** Calls `load` when CONFIG SET changes a tls-* directive, and refuses that command if it returns false. */
 export function followTlsDirectives(config: Config, load: () => boolean): void {
   config.onChange((names) => {
     const name = [...names].find((each) => each.startsWith('tls-'));
@@ -108,7 +108,10 @@ export function followTlsDirectives(config: Config, load: () => boolean): void {
   });
 }
 
-/** Node.js has one list for all versions of TLS, and turns the older ones off if it has only suites of TLS 1.3. */
+/**
+ * Node.js has one cipher list for all versions of TLS, and turns the older ones off if it has only suites of
+ * TLS 1.3.
+ */
 function ciphersOf({ 'tls-ciphersuites': suites, 'tls-ciphers': older }: Config['values']): string {
   if (suites === '') return older;
   const isSuite = (name: string): boolean => name.startsWith('TLS_');

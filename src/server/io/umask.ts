@@ -1,5 +1,5 @@
 /**
- * Creates files under a given umask, for a server that imitates its own process.
+ * Creates files under a given umask, for a server that shares this process but has a umask of its own.
  * @param mask undefined keeps the current umask.
  */
 export function withUmask<Result>(mask: number | undefined, create: () => Result): Result {

@@ -18,7 +18,7 @@ import { luaEngine } from './lua-interpreter.js';
 import type { RealTimePump } from './real-time-pump.js';
 import { commandNamesIn } from './request-names.js';
 
-/** Commands that use a lazy part. They run once in a process, on a scratch node. */
+/** Commands that make lazily loaded code load. They run once in a process, on a scratch node. */
 type Rehearsal = readonly (readonly string[])[];
 
 const words = (lines: string): Rehearsal => lines.split('; ').map((line) => line.split(' '));
@@ -100,7 +100,7 @@ function attempt(load: () => void): void {
   try {
     load();
   } catch {
-    // The command that needs the part fails in the same way, and its node reports that.
+    // If loading fails, the command that needs the code fails in the same way, and its node reports that.
   }
 }
 
