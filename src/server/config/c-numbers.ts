@@ -45,7 +45,10 @@ export function parseOctal(text: ByteString): bigint | null {
 
 const refusesOverflow = since({ valkey: '9.1.0' });
 
-/** Parses a size such as `100`, `64kb` or `1G`; null if invalid. It wraps at 2^64 as in C, and "" is 0. */
+/**
+ * Parses a size such as `100`, `64kb` or `1G`; null if invalid. Applying the unit wraps at 2^64 as in C, and
+ * "" is 0.
+ */
 export function parseMemory(text: ByteString, version: RedisVersion = DEFAULT_VERSION): bigint | null {
   const match = SIZE.exec(asCString(text));
   if (match === null) return null;
@@ -57,7 +60,10 @@ export function parseMemory(text: ByteString, version: RedisVersion = DEFAULT_VE
   return BigInt.asUintN(64, clamped * UNITS[(match[2] ?? 'b').toLowerCase()]!);
 }
 
-/** The shortest exact spelling of a size in a file: `1gb`, `64mb`, `3kb`, `100`. */
+/**
+ * A size for a configuration file, in the largest of gb, mb and kb that is exact: `1gb`, `64mb`, `3kb`,
+ * `100`.
+ */
 export function formatMemory(bytes: bigint): string {
   for (const [unit, size] of [
     ['gb', 1024n ** 3n],

@@ -13,7 +13,7 @@ export class ConfigError extends Error {
   readonly reason: string;
   /** The line number, from 1; null if no single line is at fault or there is no file. */
   readonly line: number | null;
-  /** The faulty line, cut before its first secret. */
+  /** The faulty line, with secrets redacted. */
   readonly lineText: string | null;
   /** A line for the end of a failed start's message, with the options that would load the configuration. */
   remedy = '';

@@ -8,7 +8,6 @@ import { directiveEntries } from './directives.js';
 import { quoteArgument } from './quote-argument.js';
 import { SIGNATURE } from './rewrite.js';
 
-/** One directive with its arguments. */
 export interface ConfigLine {
   /** The directive's name, in lower case. */
   readonly name: ByteString;
@@ -68,7 +67,8 @@ export function parseCommandLine(argv: readonly string[]): CommandLine {
   const last = argv.length - 1;
   let readsStdin = false;
   let options = '';
-  // An option name directly after another is the first one's argument, as in --requirepass --x.
+  // An option name directly after another is the first one's argument, as in --requirepass --x. The
+  // exceptions are --save and --sentinel.
   let optionMayStart = true;
   for (let index = first; index <= last; index++) {
     const arg = toByteString(argv[index]!);

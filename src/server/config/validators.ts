@@ -61,7 +61,7 @@ export function validateAofDirectory(name: ByteString): string | null {
 
 const KNOWN_LOCALES = ['', 'C', 'POSIX', 'C.UTF-8', 'C.utf8'];
 
-/** Accepts only the locales that every system has, since SORT compares bytes here. */
+/** Accepts only the C and POSIX locales and '', since SORT compares bytes here. */
 export function validateLocale(locale: ByteString): string | null {
   return KNOWN_LOCALES.includes(locale) ? null : 'Invalid locale name';
 }

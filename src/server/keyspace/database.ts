@@ -28,8 +28,8 @@ import { type StoredValue, typeOfValue } from './values/stored-value.js';
 import type { WatchedData, WatchRegistry } from './watch-registry.js';
 
 /**
- * `access` updates the key's access time. `inspect` does not (TYPE, TTL, EXISTS), and `inspect-quietly` also publishes no
- * keymiss event (OBJECT).
+ * `access` updates the key's access time, except under CLIENT NO-TOUCH. `inspect` does not (TYPE, TTL,
+ * EXISTS), and `inspect-quietly` also publishes no keymiss event (OBJECT).
  */
 export type ReadMode = 'access' | 'inspect' | 'inspect-quietly';
 
@@ -89,14 +89,14 @@ export class Database implements WatchedData {
     return this.#keys.size;
   }
 
-  /** As `size`, without the keys of hidden slots. */
+  /** As `size`, without the keys of slots that Valkey is importing (see hidden-slots.ts). */
   get visibleSize(): number {
     let { size } = this.#keys;
     for (const slot of this.#owner.hidden.uncounted) size -= this.#keys.countInSlot(slot);
     return size;
   }
 
-  /** As `expiringCount`, without the keys of hidden slots. */
+  /** As `expiringCount`, without the keys of slots that Valkey is importing. */
   get visibleExpiringCount(): number {
     let { size } = this.#expiry;
     for (const slot of size === 0 ? [] : this.#owner.hidden.uncounted) {
@@ -106,7 +106,6 @@ export class Database implements WatchedData {
     return size;
   }
 
-  /** Called by `keyspace.hide` when the hidden slots change. */
   onHiddenChanged(): void {
     for (const table of [this.#keys, this.#expiry, this.#fieldExpiry]) table.onHiddenChanged();
   }
@@ -153,7 +152,7 @@ export class Database implements WatchedData {
     return entry.value;
   }
 
-  /** The value without any side effect; an expired key is absent. */
+  /** The value without any side effect. An expired key is absent, except for commands from the master. */
   peek(key: ByteString): StoredValue | undefined {
     const entry = this.#keys.get(key);
     if (entry === undefined) return undefined;
@@ -218,7 +217,7 @@ export class Database implements WatchedData {
     else this.#replace(key, entry, value);
   }
 
-  /** Stores a key without notifications, when loading an RDB file or a full resync. */
+  /** Stores a key without keyspace events, when loading an RDB file or a full resync. */
   load(key: ByteString, value: StoredValue, expiresAtMs: bigint | number | null): void {
     this.replaceValue(key, value);
     if (expiresAtMs !== null) this.#expiry.set(key, expiresAtMs);
@@ -289,13 +288,13 @@ export class Database implements WatchedData {
     return this.#expiry.delete(key);
   }
 
-  /** Updates the key's access time. Lookups do this automatically. */
+  /** Updates the key's access time. Most lookups do this automatically. */
   touch(key: ByteString): void {
     const entry = this.#keys.get(key);
     if (entry !== undefined) this.#use(entry);
   }
 
-  /** Whole seconds since the key was used. */
+  /** Whole seconds since the key was used; 0 under an LFU policy. */
   idleSeconds(key: ByteString): number {
     const entry = this.#accessKind === 'lru' ? this.#keys.get(key) : undefined;
     return entry === undefined ? 0 : idleSecondsOf(entry.access, this.#owner.host.nowMs());
@@ -323,7 +322,7 @@ export class Database implements WatchedData {
 
   /**
    * Call once for each key that a command changed: updates WATCH, client tracking and the dirty counter.
-   * @param byNode the node changed it, not a client: the key expired, or its slot was lost.
+   * @param byNode the node changed it, not a client: by expiry, eviction or the loss of its slot.
    */
   signalModified(key: ByteString, changes = 1, byNode = false): void {
     this.#signal(key, changes, byNode);
@@ -384,7 +383,7 @@ export class Database implements WatchedData {
     return this.#keys.scanSlots(from, last, count, order);
   }
 
-  /** A key that has not expired, or null when there is none. */
+  /** A random key for RANDOMKEY, which skips expired keys up to a limit; null if there is none. */
   randomKey(): ByteString | null {
     const { hidden, host } = this.#owner;
     for (let tries = 1; ; tries++) {
@@ -569,7 +568,10 @@ export class Database implements WatchedData {
     return host.isReplica() && host.isMasterLink();
   }
 
-  /** expireIfNeeded in db.c: a master deletes an expired key, and a replica usually only treats it as absent. */
+  /**
+   * expireIfNeeded in db.c: a master deletes an expired key unless paused, and a replica usually only treats
+   * it as absent.
+   */
   #expireIfNeeded(key: ByteString, forWrite: boolean): boolean {
     const atMs = this.#expiry.get(key);
     if (atMs === undefined) return false;

@@ -39,7 +39,10 @@ export class Eviction {
     this.#keyspace = keyspace;
   }
 
-  /** Evicts keys until `bytes` are freed. @returns false if it runs out of keys first. */
+  /**
+   * Evicts keys until `bytes` are freed.
+   * @returns false under noeviction, or if it runs out of keys first.
+   */
   free(bytes: number, policy: EvictionPolicy, samples: number): boolean {
     if (policy === 'noeviction') return false;
     let freed = 0;

@@ -1,4 +1,7 @@
-/** When the keys of one database expire, by key and by due time. https://redis.io/docs/latest/commands/expire/#how-redis-expires-keys */
+/**
+ * The expiry times of a database's keys or a hash's fields, by name and by due time.
+ * https://redis.io/docs/latest/commands/expire/#how-redis-expires-keys
+ */
 
 import type { ByteString } from '../resp/byte-string.js';
 import { DueHeap } from '../structures/due-heap.js';
@@ -103,7 +106,7 @@ export class ExpiryTable {
     return this.size === 0 ? 0 : this.#sumMs / this.size;
   }
 
-  /** The earliest time in the table; null when it is empty. */
+  /** The earliest expiry time, ignoring keys of hidden slots; null if there is none. */
   get nextDueAtMs(): number | null {
     const due = this.#due;
     for (let key = due?.nextName ?? null; due !== null && key !== null; key = due.nextName) {

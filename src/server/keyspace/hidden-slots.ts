@@ -1,6 +1,6 @@
 /**
- * Slots whose keys are stored, but not listed, expired or evicted: in Valkey those that an atomic migration is filling, in
- * Redis 8 those of other shards.
+ * Slots whose keys are stored, but not listed, actively expired or evicted: in Valkey those that an atomic
+ * migration is filling, since Redis 8.4 those of other shards.
  */
 import type { ByteString } from '../resp/byte-string.js';
 import { slotOfKey } from './slot-of-key.js';

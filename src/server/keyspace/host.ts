@@ -40,11 +40,17 @@ export interface KeyspaceHost {
   nowMs(): number;
   /** Whether this millisecond began while clients were sending commands (`isRunning` of the clock). */
   isClockRunning?(): boolean;
-  /** On a replica, reads do not see expired keys, but only the master deletes them. */
+  /**
+   * Whether expired keys are left for another server to delete, as on a replica. Clients still see them as
+   * absent.
+   */
   isReplica(): boolean;
-  /** Whether replica-read-only is off, so that client writes delete expired keys. Called on replicas only. */
+  /** Whether client writes delete expired keys, as with replica-read-only off. Called only if isReplica(). */
   isWritableReplica(): boolean;
-  /** The current command came from our master, so no key counts as expired. Called on replicas only. */
+  /**
+   * Whether no key counts as expired, as for a command from the master or the AOF. Called only if
+   * isReplica().
+   */
   isMasterLink(): boolean;
   /** Clients are paused (CLIENT PAUSE, manual failover): expired keys are not deleted. */
   expiryPaused(): boolean;
@@ -60,7 +66,7 @@ export interface KeyspaceHost {
   onExpired?(pieces: number): void;
   /**
    * A key was changed or deleted, for client tracking.
-   * @param byNode the node changed it: the key expired, or its slot was lost.
+   * @param byNode the node changed it: by expiry, eviction or the loss of its slot.
    */
   onKeyModified?(dbIndex: number, key: ByteString, byNode: boolean): void;
   /** A database (null for all) is about to be flushed, for client tracking. */

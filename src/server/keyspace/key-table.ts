@@ -1,6 +1,6 @@
 /**
- * The keys of one database: a map for lookups, and an index by hash slot that is built on first use. Without slot commands a
- * key costs one map entry.
+ * The keys of one database: a map for lookups, and an index by hash slot that is built on first use. That
+ * saves memory in databases that never need it.
  */
 
 import type { ByteString } from '../resp/byte-string.js';

@@ -17,7 +17,7 @@ export class Keyspace implements DatabaseOwner {
   accessPolicy: AccessPolicy = { kind: 'lru', lfuLogFactor: 10, lfuDecayMinutes: 1 };
   /** Set while a command of a session with CLIENT NO-TOUCH runs. */
   noTouch = false;
-  /** The number of changes since the node started. A command that raises it is replicated. */
+  /** The number of changes since the node started. A command that raises it is normally replicated. */
   dirty = 0;
   /** INFO keyspace_hits, keyspace_misses, expired_keys. */
   hits = 0;
@@ -55,20 +55,18 @@ export class Keyspace implements DatabaseOwner {
     return bytes;
   }
 
-  /** Keys in all databases. */
   get totalKeys(): number {
     let total = 0;
     for (const database of this.databases) total += database.size;
     return total;
   }
 
-  /** Replaces the set of hidden slots. */
   hide(slots: ReadonlySet<number>): void {
     this.hidden.slots = slots;
     for (const database of this.databases) database.onHiddenChanged();
   }
 
-  /** WATCH. When the key changes, the session's `watchedKeyChanged` is set and all its keys are unwatched. */
+  /** WATCH. When the key changes, the session's `watchedKeyChanged` is set. */
   watch(watcher: Watcher, dbIndex: number, key: ByteString): void {
     this.watches.watch(watcher, dbIndex, key, this.database(dbIndex).isExpired(key));
   }
@@ -149,8 +147,9 @@ export class Keyspace implements DatabaseOwner {
   }
 
   /**
-   * Deletes keys whose time has passed, at most `limit`. Does nothing on a replica and during a pause.
-   * @returns how many were deleted.
+   * Deletes expired keys and hash fields, in at most `limit` keys. Does nothing on a replica or during a
+   * pause.
+   * @returns how many keys were affected.
    */
   activeExpireCycle(nowMs: number, limit = Number.POSITIVE_INFINITY): number {
     if (this.host.isReplica() || this.host.expiryPaused()) return 0;

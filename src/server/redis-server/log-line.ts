@@ -29,7 +29,10 @@ export function logLine({ pid, role, at, level, message }: LogEntry, format: Log
   return `pid=${pid} role=${ROLES[role]} timestamp="${timestamp}" level=${word} message="${quotable}"`;
 }
 
-/** Keeps a client's text from forging a line. The message is in bytes, so only ASCII control characters are escaped. */
+/**
+ * Escapes line breaks and other ASCII control characters except tabs, so that text from a client cannot forge
+ * a log line. Higher bytes may be UTF-8, and stay. The crash banner keeps its line breaks.
+ */
 function oneLine(message: string): string {
   return CRASH_BANNER.test(message) ? message : message.replace(/[^\t -~\x80-\uffff]/g, escaped);
 }

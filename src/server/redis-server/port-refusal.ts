@@ -9,7 +9,6 @@ export interface Ports {
   readonly port: number;
   /** The TLS port; 0 if none. */
   readonly tlsPort: number;
-  /** The addresses of `bind`. */
   readonly bind: readonly string[];
 }
 
@@ -33,7 +32,7 @@ export function portRefusal(
     const code = codes[index] ?? null;
     if (code === null || FAMILY_MISSING.includes(code)) continue;
     if (mayBeMissing && code === 'EADDRNOTAVAIL') continue;
-    // The server itself holds this port, and will release it.
+    // The port is unchanged, so the server itself probably holds it, and will release it.
     if (name === 'bind' && code === 'EADDRINUSE') continue;
     const words = systemWords(Object.assign(new Error(code), { code }));
     return {

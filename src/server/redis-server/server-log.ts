@@ -15,7 +15,6 @@ const LEVELS: readonly string[] = ['debug', 'verbose', 'notice', 'warning', 'not
 const MAX_MESSAGE = 1024;
 
 export class ServerLog {
-  /** The directive loglevel. */
   level = 'notice';
   format: LogFormat = { 'log-format': 'legacy', 'log-timestamp-format': 'legacy' };
   /** The directive logfile; '' for standard output. */
@@ -24,7 +23,9 @@ export class ServerLog {
   directory: ByteString = '.';
   isReplica = false;
   isSentinel = false;
-  /** During start-up, log lines have the role letter C, as a child process's do. */
+  /**
+   * During start-up, log lines have the role letter C, as a child process's do. A Sentinel's always have X.
+   */
   isStarting = true;
   /** The syslog output; null unless syslog-enabled is set. */
   system: SystemLog | null = null;

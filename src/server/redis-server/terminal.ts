@@ -1,4 +1,7 @@
-/** The process that a server appears to be. The launcher of `run` has one for each server that it runs in place of a program. */
+/**
+ * The process that a server appears to be. The `run` command makes one for each server that it runs in its
+ * own process, in place of a redis-server program.
+ */
 import { writeSync } from 'node:fs';
 import type { ByteString } from '../resp/byte-string.js';
 

@@ -23,8 +23,9 @@ const NON_ZERO_DIGIT = /^[^e]*[1-9]/i;
 const HUGE_EXPONENT = 1e15;
 
 /**
- * Parses a double. Returns null where Redis answers "value is not a valid float": for empty input, surrounding
- * spaces, trailing text, nan, overflow, or underflow to zero (a subnormal is fine).
+ * Parses a double. Returns null where Redis answers "value is not a valid float": for empty input,
+ * surrounding spaces, trailing text, nan, overflow, or underflow to zero (a subnormal is fine). The constants
+ * above list the differences between releases.
  */
 export function parseDouble(text: ByteString, version: RedisVersion = DEFAULT_VERSION): number | null {
   if (DECIMAL.test(text)) {
@@ -38,8 +39,9 @@ export function parseDouble(text: ByteString, version: RedisVersion = DEFAULT_VE
 }
 
 /**
- * Parses a double as strtod does, for bounds such as those of ZRANGEBYSCORE. Leading space is skipped, values out
- * of range become infinite or zero, and empty input is 0. Returns null for non-numbers, trailing text and nan.
+ * Parses a double as strtod does, for bounds such as those of ZRANGEBYSCORE. Most releases skip leading
+ * space, values out of range become infinite or zero, and empty input is 0. Returns null for non-numbers,
+ * trailing text and nan.
  */
 export function parseLooseDouble(text: ByteString, version: RedisVersion = DEFAULT_VERSION): number | null {
   const cText = asCString(text);

@@ -1,6 +1,7 @@
 /**
- * The 80-bit long double of x86-64: INCRBYFLOAT and HINCRBYFLOAT add with it, block timeouts are read with it and
- * coordinates are printed with it. With 64-bit doubles 10.5 + 0.1 would print as 10.59999999999999964.
+ * The 80-bit long double of x86-64: INCRBYFLOAT and HINCRBYFLOAT add with it, block timeouts are read with it
+ * and coordinates are printed with it (not since Redis 8.0). With 64-bit doubles 10.5 + 0.1 would print as
+ * 10.59999999999999964.
  */
 import type { ByteString } from './byte-string.js';
 import { pointBefore } from './number-format.js';

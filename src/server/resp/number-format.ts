@@ -8,7 +8,7 @@ import type { ByteString } from './byte-string.js';
 import { grisu2 } from './grisu.js';
 import { toBinaryParts, toFixedPoint } from './rounding.js';
 
-/** These releases print doubles with `%.17g`. Later ones print the shortest digits that read back the same. */
+/** These releases print doubles with `%.17g`. Later ones print the digits of Grisu2, usually the shortest. */
 const printsAllDigits = until('7.2');
 
 /** Up to this magnitude, Redis 7.2 prints a whole number as an integer. */
@@ -21,7 +21,10 @@ export function formatDouble(value: number, version: RedisVersion = DEFAULT_VERS
   return formatSpecial(value) ?? formatShortest(value);
 }
 
-/** As d2string of util.c; it differs from `formatDouble` in 7.0 only, where it prints whole numbers as integers. */
+/**
+ * As d2string of util.c; it differs from `formatDouble` only before 7.2, where it prints whole numbers as
+ * integers.
+ */
 export function formatDoubleOrInteger(value: number, version: RedisVersion = DEFAULT_VERSION): ByteString {
   return Number.isInteger(value) && Math.abs(value) <= MAX_INTEGER
     ? formatInteger(value)
@@ -36,8 +39,8 @@ export function formatShortestDigits(value: number): ByteString {
 }
 
 /**
- * Like printf("%.<precision>g"). The precision is 17 for Redis 7.0 replies and ZSCAN scores, and 14 for Lua
- * numbers.
+ * Like printf("%.<precision>g"). The precision is 17 for replies before 7.2 and for ZSCAN of a skiplist, and
+ * 14 for Lua numbers.
  */
 export function formatGeneral(value: number, precision: number): ByteString {
   const special = formatSpecial(value);

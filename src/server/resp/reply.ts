@@ -56,7 +56,10 @@ export class ErrorReply {
     this.text = LINE_BREAK.test(text) ? text.replace(LINE_BREAKS, ' ') : text;
   }
 
-  /** The first word, as counted by INFO errorstats: `ERR`, `WRONGTYPE`, `MOVED`. A text without one counts as ERR (afterErrorReply of networking.c). */
+  /**
+   * The first word, as counted by INFO errorstats: `ERR`, `WRONGTYPE`, `MOVED`. It is ERR if that word is the
+   * whole text or has over 30 characters (afterErrorReply of networking.c).
+   */
   get code(): ByteString {
     const space = this.text.indexOf(' ');
     return space < 0 || space > LONGEST_CODE ? 'ERR' : this.text.slice(0, space);

@@ -63,7 +63,7 @@ const LARGE_BUFFER = 8 * 1024 * 1024;
 
 /** These releases check for CRLF. Others skip the bytes that end a line or an argument unchecked. */
 const checksLineEnds = since({ valkey: '9.1.0' });
-/** Redis searches for the line end with strchr, which stops at a NUL. */
+/** These releases search for the line end with strchr, so a NUL before it makes the line look incomplete. */
 const nulHidesCount = until({ valkey: '8.1.0' });
 const nulHidesLength = until({ redis: '8.6.0', valkey: '8.1.0' });
 /** An error in a request that arrived in several reads is not reported, and the client gets no more replies. */
@@ -74,9 +74,12 @@ const staysInline = allOf(inValkey, until({ valkey: '9.0.0' }));
 const NO_BYTES = asBuffer(new Uint8Array(0));
 
 export class RequestDecoder {
-  /** While false, only requests of a size that AUTH and HELLO need are accepted. */
+  /** While false, a multibulk request is limited to the size that AUTH and HELLO need. */
   authenticated = true;
-  /** True on the link to a master, where the configured size limits do not apply and inline commands are refused. */
+  /**
+   * True for the stream of a master or a slot migration, where the configured size limits do not apply and
+   * inline commands are refused.
+   */
   fromMaster = false;
   /** The directive proto-max-bulk-len. */
   maxBulkLength = DEFAULT_MAX_BULK_LENGTH;
@@ -280,7 +283,7 @@ export class RequestDecoder {
     return argv;
   }
 
-  /** Records a protocol error, and returns null. */
+  /** Records a protocol error, or silences the client where isSilencedByParts applies. Returns null. */
   #fail(error: ErrorReply): null {
     if (this.#isContinued && isSilencedByParts(this.#version)) this.#isSilenced = true;
     else this.#protocolError = error;

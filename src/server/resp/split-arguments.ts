@@ -23,8 +23,9 @@ const QUOTE = /["']/;
 const PLAIN_ARGUMENT = /[^ \t\n\r\v\f][^ \t\n\r]*/g;
 
 /**
- * Splits a line into arguments. Returns null for unbalanced quotes or, except in Valkey 9, if no space follows a
- * closing quote. Arguments are plain, "with \n \r \t \b \a \xHH escapes" or 'with \' only'.
+ * Splits a line into arguments. Returns null for unbalanced quotes or, except in Valkey 9, if other text
+ * directly follows a closing quote. Arguments are plain, "with \n \r \t \b \a \xHH escapes" or 'with \'
+ * only'.
  */
 export function splitArguments(
   line: ByteString,

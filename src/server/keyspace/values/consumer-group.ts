@@ -15,7 +15,7 @@ export const NEVER_ACTIVE = -1;
 
 /** An entry that was delivered and not acknowledged; its group and its consumer share the object. */
 export interface PendingEntry {
-  /** Null after XNACK, and while XCLAIM FORCE creates the entry. */
+  /** The consumer that owns the entry; null after XNACK, and while XCLAIM FORCE creates the entry. */
   consumer: Consumer | null;
   deliveredAtMs: number;
   deliveries: Int64;
@@ -34,7 +34,6 @@ export interface Consumer {
 
 export class ConsumerGroup {
   readonly name: ByteString;
-  /** Last delivered ID. */
   lastId: StreamId;
   /** The number of entries ever added up to `lastId`, or UNKNOWN_ENTRIES_READ. */
   entriesRead: bigint;

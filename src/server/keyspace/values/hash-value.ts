@@ -1,12 +1,12 @@
 /**
- * A hash: fields in insertion order, each with a value and an optional TTL.
+ * A hash: fields, each with a value and an optional TTL.
  * https://redis.io/docs/latest/develop/data-types/hashes/
  */
 import type { ByteString } from '../../resp/byte-string.js';
 import { COMMON_ORDER, OpenScans } from '../../structures/scan-index.js';
 import { ExpiryTable } from '../expiry-table.js';
 
-/** hash-max-listpack-entries and hash-max-listpack-value: a hash within both is a listpack. */
+/** hash-max-listpack-entries and hash-max-listpack-value: beyond either, a listpack is converted. */
 export interface HashLimits {
   readonly maxListpackEntries: number;
   readonly maxListpackValue: number;
@@ -23,7 +23,6 @@ export class HashValue {
   // read.
   #fields: Map<ByteString, ByteString>;
   #encoding: HashEncoding;
-  /** Total length of all fields and values. */
   #textLength = 0;
   /** The fields' expiry times in Unix ms; null until a field gets a TTL. */
   #expiries: ExpiryTable | null = null;

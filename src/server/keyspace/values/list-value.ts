@@ -172,12 +172,12 @@ export class ListValue {
     if (exceedsNodeLimit(limits.maxListpackSize, bytes, count)) this.#becomeQuicklist(limits);
   }
 
-  /** Call after removing elements: converts a quicklist back to a listpack when it is below half the limit. */
+  /** Call after removing elements: since 7.2, one node within half the limit becomes a listpack again. */
   afterShrinking(limits: ListLimits): void {
     this.#tryListpack(limits, 2);
   }
 
-  /** Call after loading: converts a quicklist that fits into one listpack. */
+  /** Call after loading: since 7.2, a quicklist of one node within the limit becomes a listpack. */
   afterLoading(limits: ListLimits): void {
     this.#tryListpack(limits, 1);
   }

@@ -1,4 +1,7 @@
-/** A string value that was changed in place (APPEND, SETRANGE, SETBIT): Redis's raw encoding, a buffer with room to grow. */
+/**
+ * A string value that was changed in place (APPEND, SETRANGE, SETBIT) or is very long: Redis's raw encoding,
+ * a buffer with room to grow.
+ */
 import { asBuffer, type ByteString, type SliceableBuffer } from '../../resp/byte-string.js';
 import { type Bulk, LongBytes } from '../../resp/long-bytes.js';
 import { LONGEST_STRING } from '../../resp/longest-string.js';

@@ -106,7 +106,10 @@ export class SetValue {
     return true;
   }
 
-  /** Call before adding `count` members. Too many at once convert the set to a hash table, even if some are duplicates. */
+  /**
+   * Call before adding `count` members. Since 7.2, too many at once convert the set to a hash table, even if
+   * some are duplicates.
+   */
   prepareToGrow(count: number, limits: SetLimits): void {
     const { encoding } = this;
     if (!limits.hasListpacks || encoding === 'hashtable') return;

@@ -3,7 +3,7 @@ import type { ByteString } from '../../resp/byte-string.js';
 import { type EntryTest, type RankedEntry, RankedTree } from '../../structures/ranked-tree.js';
 import { COMMON_ORDER, OpenScans } from '../../structures/scan-index.js';
 
-/** zset-max-listpack-entries and zset-max-listpack-value: a sorted set within both is a listpack. */
+/** zset-max-listpack-entries and zset-max-listpack-value: beyond either, a listpack is converted. */
 export interface SortedSetLimits {
   readonly maxListpackEntries: number;
   readonly maxListpackValue: number;

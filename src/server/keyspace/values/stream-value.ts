@@ -40,7 +40,7 @@ export interface StreamCounters {
   lastId: StreamId;
   /** The ID of the first remaining entry; 0-0 if there is none. */
   firstId: StreamId;
-  /** The greatest ID that XDEL deleted; 0-0 if none. */
+  /** The greatest ID that was deleted, as by XDEL but not by trimming; 0-0 if none. XSETID can set it. */
   maxDeletedId: StreamId;
   /** How many entries were ever added (unsigned 64 bits). */
   entriesAdded: bigint;

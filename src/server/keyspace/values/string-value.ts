@@ -73,7 +73,10 @@ export function copyOfString(value: StringValue): StringValue {
   return isSharedInteger(value) ? new BoxedString(value, 'int') : value;
 }
 
-/** Whether Redis uses a shared integer object for this value, unless the eviction policy needs per-key access times. */
+/**
+ * Whether this value is one of Redis's shared integers. The release and eviction policy decide if it is
+ * shared.
+ */
 export function isSharedInteger(value: StringValue): boolean {
   if (typeof value !== 'string' || !isEncodedAsInteger(value)) return false;
   const number = Number(value);

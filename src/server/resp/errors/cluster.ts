@@ -29,8 +29,7 @@ export function ask(slot: number, endpoint: ByteString, port: number): ErrorRepl
 }
 
 /**
- * For a client that is blocked on keys or in WAIT when its node becomes a replica. Its connection is then
- * closed.
+ * For a client that is blocked on keys or in WAIT when its node gets a master. Its connection is then closed.
  */
 export const FORCED_UNBLOCK = new ErrorReply(
   'UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)',

@@ -3,7 +3,7 @@ import { asCString, type ByteString } from '../byte-string.js';
 import { ErrorReply } from '../reply.js';
 
 export const RESET_NOT_NORMAL = new ErrorReply('ERR can only reset normal client connections');
-/** The wording of Redis 7.0. Later releases also name the protocol version. */
+/** The wording before Redis 7.2. Later releases also name the protocol version. */
 export const NO_AUTH_HELLO_70 = new ErrorReply(
   'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time',
 );

@@ -1,6 +1,6 @@
 /**
- * Every error text that goes over the wire, one file for each family; import from here.
- * A new family (cluster.ts, replication.ts, ...) is added with one line: export * from './<family>.js';
+ * The shared error texts, one file for each family; import from here. Those of arrays and modules are
+ * separate. A new family is added with one `export *` line.
  */
 export * from './acl.js';
 export * from './bitmap.js';
