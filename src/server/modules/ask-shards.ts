@@ -20,10 +20,11 @@ export interface ShardRequest {
   commandFor(shard: Shard): readonly ByteString[];
   /** The protocol of the shards' replies. Only RESP3 keeps maps and doubles apart from arrays and strings. */
   readonly protocol: Protocol;
-  /** 0 for no timeout. */
+  /** How long to wait for the shards; 0 for no timeout. */
   readonly timeoutMs: number;
   /**
-   * Called after each answer, every 100 ms, and at the timeout, when it must return a reply.
+   * Decides the client's reply. While the client waits, it is called after each answer and every 100 ms. It must return
+   * a reply if `isTimeUp`: at the timeout, or if no other node had to be asked.
    * @param answers in the order of `shards`; undefined where none has arrived.
    * @returns the client's reply, or undefined to keep waiting.
    */

@@ -17,7 +17,7 @@ const OPTIONAL_MODULES = {
   search: searchModule,
 };
 
-/** Valkey reports its scripting engine as a module. */
+/** Since 9.1, Valkey reports its scripting engine as a module. */
 const luaModule: RedisModule = {
   name: 'lua',
   version: 1,
@@ -35,10 +35,7 @@ const builtInModules = perRelease<readonly RedisModule[]>(
   [since({ valkey: '9.1' }), [luaModule]],
 );
 
-/**
- * Inferring the type this way keeps the module types out of the public declarations, which get only the
- * names.
- */
+/** Lists the module names. With this inferred type, our public type declarations get only the names, not RedisModule. */
 const namesIn = <Name extends string>(list: Record<Name, RedisModule>) => Object.keys(list) as Name[];
 
 export const MODULE_NAMES = namesIn(OPTIONAL_MODULES);

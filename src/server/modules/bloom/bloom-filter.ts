@@ -120,8 +120,9 @@ export class BloomFilter extends ModuleValue {
   }
 
   /**
-   * Each layer of a scaling filter has half the error rate of the one before, so that their sum stays below the requested rate.
-   * @returns false if the filter would exceed the size limit.
+   * Each layer of a scaling filter has half the error rate of the one before, so that their sum stays below the
+   * requested rate.
+   * @returns false if the new layer is invalid or would exceed the size limit.
    */
   grow(capacity: number, previousRate: number): boolean {
     const errorRate = this.scales ? previousRate / 2 : previousRate;

@@ -32,7 +32,7 @@ class CountMinSketch extends ModuleValue {
     return 32 + this.counters.byteLength;
   }
 
-  /** @returns the new estimate. */
+  /** @returns the item's new estimated count. */
   increment(item: ByteString, by: number): number {
     const bytes = byteStringToBytes(item);
     let least = MAX_COUNT;

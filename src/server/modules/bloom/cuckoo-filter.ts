@@ -84,7 +84,10 @@ export class CuckooFilter extends ModuleValue {
     return 40 + 16 * this.layers.length + this.#layerBytes;
   }
 
-  /** @returns false if the filter would exceed the size limit, or `data` does not fit the next layer. */
+  /**
+   * Adds a layer. @returns false if EXPANSION 0 or a limit on bytes or layers forbids it, or `data` has the wrong
+   * length.
+   */
   grow(data?: Uint8Array): boolean {
     const { buckets, bucketSize, expansion } = this.settings;
     const bytes = buckets * bucketSize * expansion ** this.layers.length;
@@ -114,7 +117,7 @@ export class CuckooFilter extends ModuleValue {
     return bucket !== undefined;
   }
 
-  /** Moves other entries to their second bucket to make room. Undoes the moves if that fails. */
+  /** Moves other entries to their alternative buckets to make room. Undoes the moves if that fails. */
   #displace([fingerprint, hash]: Entry): boolean {
     const { maxIterations, bucketSize } = this.settings;
     const layer = this.layers.at(-1)!;

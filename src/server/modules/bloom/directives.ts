@@ -1,4 +1,4 @@
-// The defaults of new filters. A node knows these directives only if it has loaded the module.
+// The defaults and limits of Bloom and cuckoo filters. A node knows these directives only if it has loaded the module.
 // https://redis.io/docs/latest/develop/data-types/probabilistic/configuration/
 
 import { type Directive, directiveTable, type ValueOf } from '../../config/directive.js';

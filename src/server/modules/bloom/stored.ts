@@ -9,7 +9,10 @@ export function checkStored(isValid: boolean): void {
   if (!isValid) throw new RdbFormatError('Broken module data');
 }
 
-/** Only the encoding version that Redis 8.8 writes is accepted: the layout and hash of others are unknown. */
+/**
+ * Declares a value type that loads only the encoding version that Redis 8.8 writes, because we do not know the layout
+ * and hash function of other versions.
+ */
 export function storedType(
   name: string,
   encodingVersion: number,

@@ -48,7 +48,7 @@ export class TDigest extends ModuleValue {
   readonly capacity: number;
   min = Number.MAX_VALUE;
   max = -Number.MAX_VALUE;
-  /** Sorted by mean. */
+  /** The centroids, sorted by mean. */
   merged: Centroid[] = [];
   unmerged: Centroid[] = [];
   compressions = 0;

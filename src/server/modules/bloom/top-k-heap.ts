@@ -30,7 +30,7 @@ export class TopKHeap {
     return this.#entries.filter(([, count]) => count > 0).sort((one, other) => other[1] - one[1]);
   }
 
-  /** @returns the item that left the list. */
+  /** @returns the item that was expelled from the Top-K list, or null. */
   offer(item: ByteString, count: number): ByteString | null {
     const place = this.#places.get(item);
     const [weakest, least] = this.#entries[0]!;
@@ -42,8 +42,8 @@ export class TopKHeap {
   }
 
   /**
-   * Moves an entry to its place in the heap. As recorded replies of Redis show, it passes an equal entry only in its first
-   * step down. Decay can also make it rise.
+   * Moves an entry down to its place in the heap, or up if decay has lowered its count. As recorded replies of Redis
+   * show, it passes an entry with an equal count only in its first step down.
    */
   #settle(place: number, entry: HeapEntry): void {
     const countAt = (at: number): number => this.#entries[at]?.[1] ?? Number.POSITIVE_INFINITY;

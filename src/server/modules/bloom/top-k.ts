@@ -86,7 +86,7 @@ class TopK extends ModuleValue {
     return most;
   }
 
-  /** @returns the item that left the list. */
+  /** @returns the item that was expelled from the Top-K list, or null. */
   add(item: ByteString, by: number): ByteString | null {
     const count = this.count(item, by);
     return count === 0 ? null : this.top.offer(item, count);

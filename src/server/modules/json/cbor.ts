@@ -1,4 +1,7 @@
-/** A document as CBOR (RFC 8949), which is how RDB files and DUMP hold it. Arrays of numbers are typed arrays (RFC 8746). */
+/**
+ * A document as CBOR (RFC 8949), which is how RDB files and DUMP hold it. Arrays that Redis packs (see tree.ts) are
+ * written as typed arrays (RFC 8746) if one element type fits.
+ */
 // biome-ignore lint/correctness/noNodejsModules: a pure function, without IO
 import { isUtf8 } from 'node:buffer';
 import { RdbFormatError } from '../../rdb/rdb-format-error.js';
@@ -85,7 +88,10 @@ const FIRST_FLOAT = 0xf9;
  */
 const BF16_HEAD = (MAJOR.tag << 5) | 25;
 
-/** Redis chooses the type for the first element and widens it for later ones, so a signed type stays signed. */
+/**
+ * The element type for an array of integers. Redis chooses it for the first element and widens it for later ones, so a
+ * signed type stays signed if one fits.
+ */
 function integerElementOf(items: readonly Json[]): Element | undefined {
   const fitting = INTEGERS.filter((element) => items.every(element.holds));
   const isSigned = (element?: Element): boolean => element?.holds(-1n) ?? true;

@@ -1,6 +1,6 @@
 /** The errors of the JSON commands, worded as Redis words them. Several have no error code. */
 
-/** Thrown anywhere in this folder; the command replies with the message. */
+/** An error of the JSON module. Unless a command catches it, the message becomes the reply. */
 export class JsonError extends Error {}
 
 export const WRONG_KEY_TYPE = 'Existing key has wrong Redis type';

@@ -39,7 +39,6 @@ export function checkReplySize(values: readonly Json[]): void {
     fail(REPLY_TOO_LARGE);
 }
 
-/** The matched values, for a reply. */
 export function valuesIn(document: JsonValue, path: ByteString): Json[] {
   const values = matchesIn(document, path).map((match) => match.value);
   checkReplySize(values);
@@ -81,11 +80,14 @@ interface Update<Value extends Json, Result> {
   readonly movesElements?: boolean;
   /** Runs before the first change. */
   readonly prepare?: (document: JsonValue, accepted: readonly Match[]) => void;
-  /** Returns undefined if it changed nothing. */
+  /** Changes one match. @returns its result, or undefined if nothing changed. */
   readonly change: (value: Value, match: Match, document: JsonValue) => Result | undefined;
 }
 
-/** Changes every match of the accepted type. @returns a result for each match, null for those of another type. */
+/**
+ * Changes the matches of the accepted type. @returns a result for each match, null for an unchanged one. With a legacy
+ * path and `noMatch`, skipped matches and those of other types are left out.
+ */
 export function updateMatches<Value extends Json, Result>(
   context: CommandContext,
   key: ByteString,
@@ -115,7 +117,7 @@ export function updateMatches<Value extends Json, Result>(
   }
 }
 
-/** The result of the last match for a legacy path, or all results for JSONPath. */
+/** The last result for a legacy path, or all results for JSONPath. */
 export function byPathSyntax<Result>(path: ByteString, results: Result[]): Result | Result[] {
   return isLegacy(path) ? results.at(-1)! : results;
 }

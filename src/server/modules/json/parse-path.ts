@@ -37,7 +37,7 @@ const WORDS: readonly (readonly [string, Json])[] = [
   ['null', null],
 ];
 
-/** A legacy path yields one value or an error; JSONPath yields a list of matches. */
+/** Whether the path has the legacy syntax, which yields at most one value. JSONPath yields a list of matches. */
 export const isLegacy = (path: ByteString): boolean => !/^\$($|[.[])/.test(path);
 export const isRoot = (path: ByteString): boolean => path === '$' || path === '.';
 
@@ -52,7 +52,7 @@ class PathParser {
   readonly #text: ByteString;
   #at = 1;
   #depth = 0;
-  /** Where the last condition without an operator ended. */
+  /** Where the last filter condition without an operator ended. It decides the text of a syntax error. */
   #endOfTerm = -1;
 
   constructor(text: ByteString) {
@@ -155,7 +155,7 @@ class PathParser {
     return digits === null ? null : Number(digits);
   }
 
-  /** A backslash escapes only a quote or another backslash. */
+  /** Reads a quoted string. A backslash escapes only a quote or another backslash. */
   #quoted(): ByteString | null {
     this.#skipSpaces();
     const quote = this.#text[this.#at];

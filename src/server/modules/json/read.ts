@@ -116,7 +116,7 @@ interface Measure {
   readonly of: (value: Json) => Reply;
   /** The error for a missing key with JSONPath. */
   readonly noKey: string;
-  /** The errors for a legacy path. Without `noMatch` the reply is null. */
+  /** The error for a legacy path that matches nothing. If it is absent, the reply is null. */
   readonly noMatch?: string;
   readonly wrongType: string;
 }

@@ -119,7 +119,10 @@ class Selection {
     return values;
   }
 
-  /** The matcher takes linear time. An invalid expression matches nothing. */
+  /**
+   * Compiles the regular expression of `=~` for linear-time matching. One that is invalid or has a backreference
+   * matches nothing.
+   */
   #pattern(source: ByteString): (text: ByteString) => boolean {
     let test = this.#patterns.get(source);
     if (test === undefined) {
@@ -182,8 +185,8 @@ export function innerFirst(matches: readonly Match[]): Match[] {
 }
 
 /**
- * Whether the match is an element of an array of only integers or only floats, which Redis cannot clear or merge
- * into.
+ * Whether the match is an element of a packed array of numbers (see tree.ts). Redis cannot clear or merge into such an
+ * element.
  */
 export function isPacked({ parent }: Match): boolean {
   return isArray(parent?.value) && parent.value.packing !== 'mixed';

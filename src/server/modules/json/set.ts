@@ -19,7 +19,10 @@ const isStatic = (step: Step): boolean =>
   (step.kind === 'names' && step.names.length === 1) ||
   (step.kind === 'indexes' && step.indexes.length === 1);
 
-/** The locations to write: the path's matches or, if there are none, the member that it would add. */
+/**
+ * The locations to write: the path's matches (unless NX) or, if there are none, the member that it would add (unless
+ * XX).
+ */
 function placesFor({ root }: JsonValue, path: ByteString, condition: Condition): Place[] {
   const steps = parsePath(utf8(path));
   const matches = select(root, steps);
@@ -91,7 +94,7 @@ export function set(context: CommandContext, [, key, path, text, ...words]: Argv
 export function mset(context: CommandContext, argv: Argv): Reply {
   const changes: { key: ByteString; path: ByteString; places: Place[]; value: Json }[] = [];
   let pendingBytes = 0;
-  // Everything is checked against the documents as they were before the command.
+  // The triplets of key, path and value are checked first, against the documents as they were before the command.
   for (let at = 1; at < argv.length; at += 3) {
     const [key, path] = [argv[at]!, argv[at + 1] ?? failArity(context)];
     const document = documentForWrite(context, key);

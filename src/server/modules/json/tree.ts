@@ -1,6 +1,6 @@
 /**
- * JSON values in memory. Integers are bigints, floats are numbers, strings are UTF-8 bytes.
- * A container knows its size and its parent, so a change updates only the sizes of its ancestors.
+ * JSON values in memory. Integers are bigints, floats are numbers, strings are UTF-8 bytes. A container knows its size
+ * and its parent, so a change updates just its own size and those of its ancestors.
  */
 import type { ByteString } from '../../resp/byte-string.js';
 import { type FloatFormat, widened } from './floats.js';
@@ -37,8 +37,8 @@ export abstract class Container {
 }
 
 /**
- * Redis packs an array of only integers, or of only floats in one format. The format widens to hold a new element and does not
- * narrow again. Once the array has held anything else, it stays mixed.
+ * Redis packs an array of only integers, or of only floats in one format. The format widens to hold a new element and
+ * does not narrow again. Once the array has held anything else, it stays mixed until it is emptied.
  */
 type Packing = 'mixed' | 'integers' | FloatFormat;
 
@@ -97,7 +97,7 @@ export class JsonArray extends Container {
   }
 }
 
-/** An object gets a lookup map from this many members on. Smaller ones are searched linearly. */
+/** An object gets a lookup map when it reaches this many members. Until then it is searched linearly. */
 const INDEXED_FROM = 9;
 
 export class JsonObject extends Container {

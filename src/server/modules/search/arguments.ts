@@ -40,7 +40,6 @@ export class Arguments {
     return this.remaining > 0 ? this.#argv[this.position++] : undefined;
   }
 
-  /** The arguments consumed since `position`. */
   takenSince(position: number): ByteString[] {
     return this.#argv.slice(position, this.position);
   }

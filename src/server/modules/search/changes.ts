@@ -28,8 +28,8 @@ function checkCount(name: string, isRight: boolean): void {
 }
 
 /**
- * @param isStored the definition may come from a file of redis-test-cluster 0.3.0, which accepted more forms of fields and
- * FILTER than clients may use now.
+ * @param isStored the FT.CREATE command may come from an RDB file or AOF of redis-test-cluster 0.3.0, which accepted
+ * more forms of fields and FILTER than clients may use now.
  */
 function schemaFor({ commands }: NodeContext, argv: Argv, isStored = true): Schema {
   const schema = parseSchema(argv.slice(2));

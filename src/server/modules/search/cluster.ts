@@ -15,13 +15,22 @@ import { decodePartial, type Partial } from './values.js';
 const CANNOT_SEND = new ErrorReply('Could not send query to cluster');
 /** For this long after a master dies, a node's first query still succeeds, without that shard's results. */
 const UNNOTICED_MS = 500;
-/** How long a replica that has replaced a dead master blocks search commands before it fails them. */
+/**
+ * For this long after a master was marked as failed, the replica that replaced it blocks the commands that need other
+ * shards (except FT.INFO). Then it fails them.
+ */
 const PROMOTED_HANG_MS = 30_000;
 
-/** For each dead master, the time of the link loss that a query has already run into. */
+/**
+ * For each dead master that a query has tried to reach, when its bus link was lost. This tells the first query from
+ * later ones.
+ */
 const noticed = new WeakMap<ClusterNode, number>();
 
-/** Whether the command must involve other shards. False for a standalone server, or if this shard has all slots. */
+/**
+ * Whether the command must involve other shards. False for a standalone server, for a replicated or replayed command,
+ * or if no other shard has slots.
+ */
 export function hasShards({ node, session }: CommandContext): boolean {
   if (node.cluster === null || isObeyed(session)) return false;
   const { myself } = node.cluster.state;
@@ -66,7 +75,10 @@ function refuse({ node, session, nowMs }: CommandContext, replaced: readonly Clu
   return NO_REPLY;
 }
 
-/** Each master applies the change for itself, so an error of one does not undo it on the others. */
+/**
+ * Sends a change such as FT.CREATE to the masters. Each applies it for itself, so an error of one does not undo it on
+ * the others.
+ */
 export function changeShards(context: CommandContext, argv: readonly ByteString[]): Reply {
   checkMayBlock(context);
   const { node, command } = context;
@@ -130,7 +142,10 @@ export function readShards(
   });
 }
 
-/** Fails unless this master owns `ranges`: the first and last slots that the asking node expects it to have. */
+/**
+ * Fails if this node is a master with slots but lacks some of `ranges`: the first and last slots that the asking node
+ * expects it to have.
+ */
 export function checkSlots({ cluster }: NodeContext, ranges: ByteString): void {
   const myself = cluster?.state.myself;
   // Replicas and masters without slots pass, because after a planned failover the old master still has the data.

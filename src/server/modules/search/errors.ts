@@ -4,7 +4,7 @@ import type { KnownCommand } from '../../commands/known-command.js';
 import { since, until } from '../../releases/since.js';
 import { ErrorReply, type Reply } from '../../resp/reply.js';
 
-/** Thrown anywhere in this folder; the command replies with the message. */
+/** An error of the search module. Unless a command catches it, the message becomes the reply. */
 export class SearchError extends Error {}
 
 export const MAX_QUERY_BYTES = 1024 * 1024;

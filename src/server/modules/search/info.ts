@@ -20,7 +20,7 @@ type Part = readonly [counts: readonly number[], failures: readonly Failures[]];
 const FLAG_ORDER = 'CASESENSITIVE SORTABLE UNF NOSTEM NOINDEX WITHSUFFIXTRIE INDEXEMPTY INDEXMISSING'.split(
   ' ',
 );
-/** These describe Redis's own data structures, and are reported as 0. */
+/** These FT.INFO fields describe Redis's own data structures, and are reported as 0. */
 const SIZES =
   'offset_vectors_sz_mb doc_table_size_mb sortable_values_size_mb key_table_size_mb tag_overhead_sz_mb text_overhead_sz_mb total_index_memory_sz_mb geoshapes_sz_mb';
 const AVERAGES = 'bytes_per_record_avg offsets_per_term_avg offset_bits_per_record_avg';

@@ -14,7 +14,7 @@ import { fieldsReply, record, resultsReply, type ShardedRead } from './replies.j
 import { asText, type Cell, compareSortKeys, firstSorted, shownOf, type Value } from './values.js';
 
 type Fields = readonly (readonly [ByteString, Value])[];
-/** `fields` is null if the key is gone. */
+/** One result. `fields` is null if the reply does not show them, or if they need the key and it is gone. */
 type Hit = readonly [
   key: ByteString,
   score: number,

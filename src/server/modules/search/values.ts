@@ -4,7 +4,7 @@ import { parseDouble } from '../../resp/double.js';
 import { formatGeneral } from '../../resp/number-format.js';
 import { DoubleReply, OK, type Reply } from '../../resp/reply.js';
 
-/** A missing value is undefined. */
+/** A value in a row or an expression. A missing one is undefined, not null. */
 export type Value = ByteString | number | null | readonly Value[];
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Argument parsing and errors for the TS commands. As in Redis, an option's first occurrence counts, and unknown
- * words are ignored.
+ * Argument parsing and errors for the TS commands. As in Redis, an option's first occurrence counts, and most commands
+ * ignore unknown words.
  */
 import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { parseBigInteger } from '../../resp/integer.js';

@@ -127,8 +127,8 @@ export class Bucket {
   }
 
   /**
-   * The time-weighted average from `from` to `to`. If a side has no neighbouring sample, it ends at the bucket's
-   * outermost sample.
+   * The time-weighted average from `from` to `to`. On a side without a neighbouring sample, it reaches only to the
+   * bucket's outermost sample.
    */
   timeWeightedAverage({ from, to }: Span): number {
     const { before, after } = this;

@@ -8,7 +8,7 @@ import { Neighbours } from './neighbours.js';
 import type { Sample } from './samples.js';
 import type { Rule, Series } from './series.js';
 
-/** Call it after a sample was stored that is newer than all others. */
+/** Applies the compaction rules after a sample was stored that is newer than all others. */
 export function compactAppended(context: CommandContext, source: Keyed, sample: Sample): void {
   for (const { rule, key, series } of destinationsOf(context, source)) {
     const start = bucketStart(sample.time, rule);
@@ -30,7 +30,7 @@ export function compactAppended(context: CommandContext, source: Keyed, sample: 
   }
 }
 
-/** Call it after a late or repeated sample was stored. */
+/** Applies the compaction rules after a late or repeated sample was stored. */
 export function compactChanged(context: CommandContext, source: Keyed, time: bigint): void {
   for (const rule of source.series.rules) forgetFrom(rule, time);
   for (const link of destinationsOf(context, source)) {
@@ -45,8 +45,8 @@ export function compactChanged(context: CommandContext, source: Keyed, time: big
 }
 
 /**
- * Call it after samples were deleted. It recomputes the buckets at both ends of the range, and the open bucket if the
- * range reaches it.
+ * Applies the compaction rules after samples were deleted. It recomputes the buckets at both ends of the range, and the
+ * open bucket if the range reaches it.
  */
 export function compactDeleted(context: CommandContext, source: Keyed, { from, to }: Span): void {
   for (const rule of source.series.rules) forgetFrom(rule, from);

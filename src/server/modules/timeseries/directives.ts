@@ -1,4 +1,4 @@
-// The defaults of new series. A node knows these directives only if it has loaded the module.
+// The module's directives, mostly defaults of new series. A node knows them only if it has loaded the module.
 // https://redis.io/docs/latest/develop/data-types/timeseries/configuration/
 
 import { type Directive, directiveTable, type ValueOf } from '../../config/directive.js';
@@ -32,7 +32,7 @@ export const TIME_SERIES_DIRECTIVES = directiveTable({
   }),
   'ts-ignore-max-time-diff': integer(0, 0, Number.MAX_SAFE_INTEGER),
   'ts-ignore-max-val-diff': valueDifference,
-  // It applies only to the series that ts-compaction-policy creates.
+  // This has no effect here. Redis applies it only to the series that ts-compaction-policy creates.
   'ts-encoding': choice(['compressed', 'uncompressed'], 'compressed'),
   'ts-compaction-policy': text('', {
     validate: (policy) =>

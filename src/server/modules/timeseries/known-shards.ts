@@ -4,7 +4,7 @@ import type { ModulePart } from '../../commands/modules-port.js';
 import { type Shard, shardOf, slotOwners } from '../ask-shards.js';
 
 export class KnownShards implements ModulePart {
-  /** The known masters; null if the node answers queries from its own keys only. */
+  /** The known masters; null until timeseries.REFRESHCLUSTER. Until then, queries by label see only this node's keys. */
   list: readonly Shard[] | null = null;
   readonly #node: NodeContext;
 
@@ -12,7 +12,7 @@ export class KnownShards implements ModulePart {
     this.#node = node;
   }
 
-  /** False if a query would miss a master that has slots now. */
+  /** Whether `list` is set, and has every master that has slots now. */
   get areComplete(): boolean {
     const ids = this.list?.map(({ id }) => id);
     return ids !== undefined && slotOwners(this.#node).every(({ id }) => ids.includes(id));

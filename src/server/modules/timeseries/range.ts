@@ -46,8 +46,8 @@ export function readRange(
 }
 
 /**
- * Redis returns no buckets for a reverse range with LATEST on a compaction destination, if the range ends after the newest
- * sample but does not reach an open bucket.
+ * Redis returns no buckets for a reverse range with LATEST on a compaction destination, if the range ends after the
+ * newest sample but does not reach an open bucket, and has no FILTER_BY_TS or FILTER_BY_VALUE.
  */
 function losesReverseBuckets({ source }: Series, open: Sample | undefined, query: RangeQuery): boolean {
   const { isReversed, isLatest, aggregation, to, times, values } = query;

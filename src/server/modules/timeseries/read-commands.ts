@@ -15,7 +15,7 @@ import type { Series } from './series.js';
 
 const ALL_TIME = { from: 0n, to: MAX_TIME };
 
-/** The newest sample as one row, or no row for an empty series. */
+/** The newest sample as one row, or no row. With LATEST, a compaction's open bucket counts as the newest sample. */
 export function newestRows(context: CommandContext, target: Keyed, isLatest: boolean): Row[] {
   const sample = (isLatest ? openSampleOf(context, target) : undefined) ?? target.series.newest;
   return sample === undefined ? [] : [rowOf(sample)];

@@ -8,7 +8,7 @@ const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER);
 
 export const isResp3 = ({ session }: CommandContext): boolean => session.protocol === 3;
 
-/** The end of a bucket can pass 2^63, and then wraps around. */
+/** A timestamp for a reply. The end of a bucket can pass 2^63, and then wraps around. */
 export function timeReply(time: bigint): Reply {
   return time <= MAX_SAFE ? Number(time) : BigInt.asIntN(64, time);
 }

@@ -71,7 +71,6 @@ export class Samples {
     if (block.length > MAX_BLOCK_SAMPLES) this.#blocks.splice(at + 1, 0, block.splice(MAX_BLOCK_SAMPLES / 2));
   }
 
-  /** @returns the number of deleted samples. */
   delete({ from, to }: Span): number {
     if (from > to) return 0;
     const [[first], [last]] = [this.#place(from), this.#place(to)];

@@ -30,12 +30,16 @@ export interface Rule extends Grid {
   readonly aggregator: Aggregator;
   /** The bucket of the newest sample. */
   open: Bucket;
-  /** False until a sample is appended. As in Redis, the first one joins the open bucket whatever its timestamp. */
+  /**
+   * False until a sample is appended, and again after TS.DEL empties the source. As in Redis, the next sample then
+   * joins the open bucket whatever its timestamp.
+   */
   hasBegun: boolean;
 }
 
 /**
- * Up to this many expired samples are kept. Redis frees only whole chunks, so a longer retention brings recent ones back.
+ * Expired samples are deleted when a new sample finds more than this many. Redis frees only whole chunks, so raising
+ * RETENTION brings recent ones back.
  */
 const MAX_EXPIRED_SAMPLES = 1024;
 const SAMPLE_BYTES = 16;

@@ -16,7 +16,7 @@ import type { FoundElement, VectorSetValue } from './vector-set-value.js';
 
 interface SearchOptions {
   count: number;
-  /** Elements with a greater distance are left out. */
+  /** EPSILON: elements whose distance, on a scale from 0 to 1, is greater are left out. */
   epsilon: number;
   filter: VectorFilter | null;
   withScores: boolean;

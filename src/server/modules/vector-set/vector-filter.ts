@@ -144,7 +144,7 @@ function tokensOf(text: string): Token[] {
   return tokens;
 }
 
-/** If the error is at the end, the whole expression is quoted. */
+/** Reads the next token. A syntax error at the end of the text quotes the whole expression. */
 function tokenOrRefusal(text: string, rest: string, previous: Token | undefined): [Token, number] {
   try {
     return nextToken(rest, previous);
@@ -210,7 +210,7 @@ function scalarOf(value: unknown): number | string | null | undefined {
   return typeof value === 'number' || typeof value === 'string' || value === null ? value : undefined;
 }
 
-/** A value that is not numeric counts as 0. */
+/** A string counts as the number that it begins with, or 0. Null and lists count as 0. */
 function numberOf(value: FilterValue): number {
   if (typeof value === 'number') return value;
   return typeof value === 'string' ? Number.parseFloat(value) || 0 : 0;

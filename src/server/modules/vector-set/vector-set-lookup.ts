@@ -22,7 +22,7 @@ export function vectorSetForWrite(
   key: ByteString,
 ): VectorSetValue | null | ErrorReply {
   const value = context.db.lookupWrite(key);
-  // A key that a module opens for writing counts as modified, even if the command fails.
+  // A key that a module opens for writing counts as modified for WATCH, even if the command fails.
   context.db.signalModified(key, 0);
   return asVectorSet(value);
 }
@@ -32,7 +32,7 @@ function asVectorSet(value: StoredValue | undefined): VectorSetValue | null | Er
   return value instanceof VectorSetValue ? value : WRONG_TYPE;
 }
 
-/** The properties shared by all vector set commands, which belong to a built-in module. */
+/** The default properties of the vector set commands, which belong to a built-in module. */
 export const VECTOR_SET_COMMAND = {
   since: { redis: '8.0.0' },
   group: 'module',

@@ -48,7 +48,6 @@ export class VectorSetValue extends ModuleValue {
     return SET_BYTES + this.#textLength + this.size * elementBytes;
   }
 
-  /** The highest element id assigned so far. */
   get lastId(): number {
     return this.#lastId;
   }

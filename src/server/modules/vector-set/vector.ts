@@ -69,7 +69,10 @@ export function distanceOf(one: StoredVector, other: StoredVector, quantization:
   return Math.fround(1 - Math.max(-1, Math.min(1, Math.fround(Math.fround(product) * scale))));
 }
 
-/** Projects a vector to fewer dimensions (REDUCE). Each is a scaled sum of the inputs, with its own pattern of signs. */
+/**
+ * Projects a vector to fewer dimensions (REDUCE). Each new value is a scaled sum of the inputs, with its own pattern of
+ * signs.
+ */
 export function projected(given: Float32Array, dimensions: number): Float32Array {
   const factor = projectionFactor(given.length);
   const result = new Float32Array(dimensions);

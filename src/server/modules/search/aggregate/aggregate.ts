@@ -50,7 +50,7 @@ export class Aggregate implements ShardedRead<Part> {
       else return takeStep(args, steps, { offset: config['search-max-search-results'], count: MAX_RESULTS });
       return true;
     });
-    // redis-py always sends SCORER TFIDF, which is harmless: without ADDSCORES no scorer changes the result.
+    // redis-py sends SCORER TFIDF by default, which is harmless: without ADDSCORES no scorer changes the result.
     checkScorer(scorer, this.#addsScores);
     if (this.#cursor !== null && hasShards(context)) unsupported('WITHCURSOR in a cluster');
     if (this.#cursor !== null && this.#isCounted) unsupported('WITHCOUNT together with WITHCURSOR');
@@ -89,7 +89,7 @@ export class Aggregate implements ShardedRead<Part> {
     ];
   }
 
-  /** Merges the shards' rows. The leading count includes all shards; a real cluster's count was not recorded. */
+  /** Merges the shards' rows. The reply's total covers all shards; we have no recording of a real cluster's total. */
   merge(parts: readonly Part[]): Reply {
     const { nearest } = this.#request.query;
     const all = parts.flatMap(([rows]) => rows);

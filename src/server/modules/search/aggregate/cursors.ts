@@ -40,7 +40,6 @@ export function cursorsOf(index: SearchIndex, nowMs: number): Map<number, Cursor
   return cursors;
 }
 
-/** Parses the options after WITHCURSOR. */
 export function takeCursorOptions(args: Arguments): CursorOptions {
   const options = { size: DEFAULT_PAGE_SIZE, maxIdleMs: MAX_IDLE_MS };
   for (;;) {
@@ -50,7 +49,6 @@ export function takeCursorOptions(args: Arguments): CursorOptions {
   }
 }
 
-/** Creates a cursor, and replies with its first page. */
 export function openCursor(
   context: CommandContext,
   index: SearchIndex,
@@ -105,7 +103,6 @@ export function readCursor(context: CommandContext, argv: readonly ByteString[])
   return nextPage(context, cursors, id, cursor);
 }
 
-/** Implements FT.CURSOR DEL. */
 export function deleteCursor(context: CommandContext, argv: readonly ByteString[]): Reply {
   const [cursors, id] = lookUp(context, argv);
   return cursors.delete(id) ? OK : fail('Cursor does not exist');

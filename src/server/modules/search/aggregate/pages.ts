@@ -26,8 +26,10 @@ export class Pages {
   }
 
   /**
-   * A row that fails ends the query: with an error if it is the first of its page, and otherwise with a warning.
-   * @param countsEarly takes the count after the first row, because in RESP2 it is sent ahead of the rows.
+   * Reads up to `size` rows. A row that fails ends the query: with an error if it is the first of its page, and
+   * otherwise with a warning.
+   * @param countsEarly fixes the reply's total number of results after the first row, because RESP2 sends it ahead of
+   * the rows.
    * @param warnsOfMissing makes a missing value a warning in the first row too.
    */
   next(size: number, countsEarly: boolean, warnsOfMissing = false): RowPage {

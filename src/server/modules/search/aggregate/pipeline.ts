@@ -20,7 +20,7 @@ type Stage = (rows: Iterable<Row>) => Iterable<Row>;
 type StepOf<Kind> = Step & { readonly kind: Kind };
 
 /**
- * How far rows are read ahead of the reply, which decides the count at the start of the reply.
+ * How far rows are read ahead of the reply, which decides the total number of results that it reports.
  * - `all`: to the end.
  * - `batches`: LOAD reads as many keys as the page still needs, as Redis's worker threads do.
  * - `rows`: not at all.
@@ -49,7 +49,7 @@ export class Pipeline {
   readonly #listsMatches: boolean;
   readonly #counting: Counting;
 
-  /** @param given the properties that the query itself yields. */
+  /** @param given the properties that the query itself yields, such as vector distances. */
   constructor(
     steps: readonly Step[],
     { index, listsMatches }: IndexView,

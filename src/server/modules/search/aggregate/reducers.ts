@@ -27,7 +27,7 @@ function deviation(numbers: readonly number[]): number {
   return numbers.length > 1 ? Math.sqrt(squares / (numbers.length - 1)) : 0;
 }
 
-/** The numeric reducers, which ignore values that are not numbers. */
+/** Numeric reducers. They get the values that are numbers or numeric strings. */
 const OF_NUMBERS = new Map<string, (numbers: readonly number[]) => number>(
   Object.entries({
     SUM: (numbers) => (numbers.length === 0 ? Number.NaN : sum(numbers)),

@@ -6,9 +6,9 @@ import { type Cell, compareSortKeys, firstSorted, identityOf } from '../values.j
 import type { Row } from './row.js';
 import type { SortKey } from './steps.js';
 
-/** What the stages share while a page is read. */
+/** What the stages share while they produce one reply (a page of rows). */
 export interface Progress {
-  /** The leading count of the reply: the rows or groups read for this page so far that no FILTER has removed. */
+  /** The reply's total number of results: the rows or groups read for this page so far that no FILTER has removed. */
   total: number;
   /** How many more rows the page needs. */
   wanted: number;
@@ -53,7 +53,7 @@ export function* filtered(
   }
 }
 
-/** SORTBY and LIMIT. @param readsAll also reads the rows after the page, so that they count. */
+/** SORTBY and LIMIT. @param readsAll also reads the rows after the LIMIT, so that the reply's total includes them. */
 export function* arranged(
   input: Iterable<Row>,
   keys: readonly SortKey[] | null,

@@ -22,7 +22,7 @@ export type Step =
     }
   /** `LOAD *`. With `isOnlyForReply`, the loaded fields are meant for the reply, not for later steps. */
   | { readonly kind: 'load-all'; readonly isOnlyForReply?: boolean }
-  /** Properties that the caller puts into the rows. */
+  /** Properties that the command itself puts into the rows, such as the scores of FT.HYBRID. */
   | { readonly kind: 'declare'; readonly names: readonly ByteString[] }
   | { readonly kind: 'apply'; readonly text: ByteString; readonly name: ByteString }
   | { readonly kind: 'filter'; readonly text: ByteString }

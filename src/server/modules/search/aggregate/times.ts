@@ -33,7 +33,7 @@ function dayOfYear(date: Date): number {
   return Math.floor((date.getTime() - Date.UTC(date.getUTCFullYear(), 0)) / (DAY_S * 1000));
 }
 
-/** As C's strftime. */
+/** Like C's strftime, but refuses the conversions that are not listed here. */
 function formatTime(date: Date, format: ByteString): ByteString {
   const two = (value: number): string => String(value).padStart(2, '0');
   const [day, month, hours] = [DAYS[date.getUTCDay()]!, MONTHS[date.getUTCMonth()]!, date.getUTCHours()];

@@ -25,7 +25,7 @@ interface Fused {
   readonly parts: [number?, number?];
 }
 
-/** Local work takes no virtual time, but the tests of clients expect a positive duration. */
+/** The reply's `execution_time`. Local work takes no virtual time, but the tests of clients expect a positive duration. */
 const EXECUTION_MS = 0.125;
 const DEFAULT_LOAD: readonly Step[] = [
   { kind: 'load', fields: [{ path: '__key', name: '__key' }] },

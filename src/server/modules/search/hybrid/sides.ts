@@ -13,7 +13,7 @@ import { firstSorted } from '../values.js';
 import type { HybridArguments } from './parse-hybrid.js';
 
 export interface Ranking {
-  /** The documents found, best first. */
+  /** The documents found, in the order of their ranks. */
   readonly hits: readonly { readonly document: Document; readonly score: number }[];
   readonly warnings: readonly string[];
 }

@@ -22,7 +22,7 @@ export interface Occurrences {
 export interface FieldValues {
   /** Tags, numbers, geohashes or vectors. */
   readonly items: readonly (ByteString | number | Vector)[];
-  /** Set for SORTABLE fields. */
+  /** The value to sort by, stored only for SORTABLE fields. */
   readonly sortKey: Value | undefined;
   /** The value for RETURN, stored only for fields with UNF. */
   readonly stored: Value | undefined;
@@ -30,19 +30,16 @@ export interface FieldValues {
   readonly wordsBefore: number | undefined;
 }
 
-/**
- * An indexed key. Once it is read, only `id` and `key` change, so indexes with the same definition can share
- * the rest.
- */
+/** An indexed key. Once it is read, only `id` and `key` change, so indexes with the same schema can share the rest. */
 export interface Document {
-  /** Grows with each write to the index, and breaks ties. */
+  /** Breaks ties in sorting. A key gets a higher id whenever it is indexed again. */
   id: number;
   key: ByteString;
   readonly score: number;
   /** The number of words, each weighted by its field. */
   length: number;
   readonly words: Map<ByteString, Occurrences>;
-  /** The stems of the words that differ from their stem. */
+  /** The stems that differ from their words. Short words and NOSTEM fields add none. */
   readonly stems: Map<ByteString, Occurrences>;
   /** The values by field name, without the fields that the key lacks. */
   readonly values: Map<ByteString, FieldValues>;
@@ -205,7 +202,7 @@ function tagsOf({ separator, flags }: Field, value: ByteString): ByteString[] {
   return tags.filter((tag) => tag !== '' || flags.has('INDEXEMPTY')).map(cased);
 }
 
-/** `trim()` would also remove 0xa0, which is a part of many UTF-8 characters. */
+/** Trims ASCII white space. `trim()` would also remove 0xa0, which is a part of many UTF-8 characters. */
 function trimmed(text: ByteString): ByteString {
   const isSpace = (at: number): boolean => ' \t\n\v\f\r'.includes(text[at]!);
   let [start, end] = [0, text.length];

@@ -17,7 +17,7 @@ const INDEX_FLAGS = ['SKIPINITIALSCAN', 'MAXTEXTFIELDS', 'NOHL'];
 const REFUSED_OPTIONS = 'TEMPORARY NOOFFSETS NOFIELDS NOFREQS PAYLOAD_FIELD LANGUAGE_FIELD ASYNC'.split(' ');
 const OTHER_VECTOR_TYPES = ['FLOAT16', 'BFLOAT16', 'INT8', 'UINT8'];
 const MAX_DIMENSIONS = 32_768;
-/** Without MAXTEXTFIELDS, FT.ALTER cannot grow an index beyond this many TEXT fields. */
+/** Without MAXTEXTFIELDS, FT.ALTER cannot cross this limit on the number of indexed TEXT fields. */
 const NARROW_TEXT_FIELDS = 32;
 
 const FIELD_FLAGS: Readonly<Record<FieldType, readonly string[]>> = {
@@ -107,7 +107,7 @@ export function parseFields(args: Arguments, { fields, isJson }: Schema): Field[
 }
 
 /**
- * Checks that apply only to clients, because a file of redis-test-cluster 0.3.0 can have fields that fail
+ * Checks that apply only to clients, because an RDB file or AOF of redis-test-cluster 0.3.0 can have fields that fail
  * them.
  * @param altered the schema to which FT.ALTER adds the fields.
  */

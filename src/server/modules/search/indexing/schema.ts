@@ -29,6 +29,6 @@ export interface Schema {
   stopWords: ReadonlySet<ByteString>;
   /** The options without a value, such as SKIPINITIALSCAN. */
   readonly flags: Set<string>;
-  /** By name. */
+  /** The fields, by name. */
   readonly fields: Map<ByteString, Field>;
 }

@@ -28,7 +28,7 @@ export class SearchIndex {
   readonly schema: Schema;
   /** The FT.CREATE and FT.ALTER commands that defined this index. */
   readonly definitions: Definition[] = [];
-  /** In the order of their ids. */
+  /** The documents, in the order of their ids. */
   readonly documents = new Set<Document>();
   readonly words = new TermTable();
   readonly stems = new TermTable();
@@ -43,7 +43,7 @@ export class SearchIndex {
   readonly failures = new Map<ByteString | null, Failures>();
   uses = 0;
   pendingScans = 0;
-  /** The definitions as JSON. Indexes with the same text read every key in the same way. */
+  /** The index's FT.CREATE and FT.ALTER commands as JSON. Indexes with the same text read every key in the same way. */
   #definitionsText = '';
   #removals = 0;
   #cleanedAtMs: number;
@@ -121,8 +121,8 @@ export class SearchIndex {
   }
 
   /**
-   * As in Redis 8.8, a rename within the index only changes the document's key. The target key's old document stays, so
-   * queries find that key twice.
+   * As in Redis 8.8, a rename within the index only changes the document's key. If the target key had a document, that
+   * one stays, so queries find that key twice.
    */
   rename(from: ByteString, to: ByteString, value: StoredValue | undefined): void {
     const isTaken = this.covers(to) && (this.schema.filter === null || this.#accepted(to, value) !== null);

@@ -18,13 +18,13 @@ export type Source = HashValue | JsonValue;
 const MAX_CACHED_PATHS = 4096;
 const paths = new Map<ByteString, readonly Step[] | null>();
 
-/** Null if the key is missing, or of another type than the index. */
+/** The value to index; null if the key is missing, or is not of the index's type (hash or JSON). */
 export function sourceOf(value: StoredValue | undefined, isJson: boolean): Source | null {
   if (isJson) return value instanceof JsonValue ? value : null;
   return typeof value === 'object' && value.type === 'hash' ? value : null;
 }
 
-/** Null for a malformed path. */
+/** Parses a JSON path; null if it is malformed. */
 export function jsonPathOf(path: ByteString): readonly Step[] | null {
   let steps = paths.get(path);
   if (steps !== undefined) return steps;
@@ -59,7 +59,7 @@ export function matchesOf({ root }: JsonValue, path: ByteString): Json[] {
   }
 }
 
-/** The value of a field or JSON path, as RETURN and LOAD give it. */
+/** The value of a field or JSON path, as RETURN and LOAD give it in dialects 1 and 2. */
 export function loadValue(source: Source, path: ByteString, isNumeric: boolean): Value | undefined {
   if (source.type === 'hash') {
     const text = source.get(path);

@@ -50,7 +50,7 @@ export class TermTable {
     this.#outdated.clear();
   }
 
-  /** The terms that have documents, in the order of their bytes. */
+  /** The terms with this prefix that have documents, in the order of their bytes. */
   *startingWith(prefix: ByteString): Generator<ByteString> {
     if (this.#sorted === null) {
       this.#sorted = new RankedTree();

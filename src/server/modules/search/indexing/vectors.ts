@@ -41,7 +41,6 @@ export function vectorOf(
   return vector;
 }
 
-/** The distance of each vector from the query. */
 export function distancesOf(
   { type, metric }: VectorOptions,
   query: Vector,

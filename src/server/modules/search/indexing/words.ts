@@ -1,5 +1,5 @@
 /** Splits text into lowercase words, and finds their stems. */
-// biome-ignore lint/correctness/noUndeclaredDependencies: the build bundles it.
+// biome-ignore lint/correctness/noUndeclaredDependencies: the build bundles porter2, so it is only a devDependency.
 import { stem } from 'porter2';
 import {
   asCString,
@@ -16,7 +16,7 @@ export const DEFAULT_STOP_WORDS: ReadonlySet<ByteString> = new Set(
 );
 
 const NOT_ASCII = /[\x80-\xff]/;
-/** Spaces, tabs and ASCII punctuation separate words. Other control characters, line breaks too, do not. */
+/** Spaces, tabs and ASCII punctuation except `_` separate words. Other control characters, line breaks too, do not. */
 const PLAIN_WORD = /[^\t -/:-@[-^`{-~]+/g;
 /** Matches plain characters or one backslash escape. Adjacent matches form one word. */
 const PIECE = new RegExp(String.raw`${PLAIN_WORD.source}|\\[\s\S]?`, 'g');

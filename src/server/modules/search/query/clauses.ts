@@ -128,7 +128,7 @@ export class Clauses {
     return { kind: 'word', text: words.length > 1 ? lowerCase(words.join(' ')) : words[0]! };
   }
 
-  /** In a tag, the value of a parameter loses its escapes too. */
+  /** In a tag, the value of a parameter loses its escapes too, unless it is a wildcard pattern. */
   #tagTextOf(token: Token): ByteString {
     const text = this.textOf(token);
     return token.kind === 'param' || (token.isParam && token.kind !== 'wildcard') ? unescaped(text) : text;

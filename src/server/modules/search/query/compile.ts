@@ -19,11 +19,14 @@ import type { Circle, Pattern, QueryNode, Range, VectorTarget } from './syntax.j
 const K1 = Math.fround(1.2);
 const K1_PLUS_1 = Math.fround(K1 + 1);
 const B = 0.75;
-/** A prefix, suffix or fuzzy word with a character beyond U+FFFF, such as an emoji, finds no text. */
+/** A prefix, suffix, infix or fuzzy word with a character beyond U+FFFF, such as an emoji, finds no text. */
 const BEYOND_BASIC_PLANE = /[\xf0-\xf4]/;
-/** Patterns match only words of up to this many characters, because Redis's word list has no longer ones. */
+/**
+ * In TEXT fields, patterns match only words of up to this many characters, because Redis's word list has no longer
+ * ones.
+ */
 const MAX_LISTED_WORD = 255;
-/** The maximum length of a pattern, in characters. */
+/** The maximum length of a prefix, suffix, infix or wildcard pattern for TEXT fields, in characters. */
 const MAX_PATTERN = 1024;
 
 export interface MatchOptions {
@@ -220,7 +223,7 @@ export class Compiler {
   #tags(field: Field, pattern: Pattern): Matcher {
     const table = this.#index.tagsOf(field);
     const text = field.flags.has('CASESENSITIVE') ? pattern.text : lowerCase(pattern.text);
-    // Redis refuses an empty parameter, but not an empty pair of quotes.
+    // Without INDEXEMPTY, Redis refuses an empty parameter, but not an empty pair of quotes.
     if (pattern.kind === 'word' && !pattern.isVerbatim && text === '' && !field.flags.has('INDEXEMPTY'))
       refuseEmpty();
     const tags = pattern.kind === 'word' ? [text] : this.#expand(table, { ...pattern, text });

@@ -17,7 +17,7 @@ export interface Match {
 }
 
 export interface Found {
-  /** In no particular order. */
+  /** The matching documents, in no particular order. */
   readonly matches: Match[];
   readonly warnings: readonly string[];
   /** The vector distances of a match, under the names that the query gave them. */
@@ -36,7 +36,7 @@ export function find({ node, nowMs }: CommandContext, request: Selection): Found
   const { nearest } = query;
   const database = node.keyspace.database(0);
   const { host } = node.keyspace;
-  // Expired fields of hashes must not match, even if the cron has not come to them yet.
+  // If this node may expire data now, delete the expired hash fields that the cron has left, so that they do not match.
   while (!host.isReplica() && !host.expiryPaused()) {
     const key = database.firstWithExpiredFields(nowMs);
     if (key === null) break;

@@ -57,9 +57,9 @@ class Parser {
   readonly #isSecond: boolean;
   readonly #schema: Schema;
   #depth = 0;
-  /** How many clauses have named a field so far. A part that adds none is plain text. */
+  /** How many clauses have named a field so far. A part of the query that leaves this unchanged is plain text. */
   #fieldClauses = 0;
-  /** The number of top-level units so far. The filter before a KNN clause must be a single unit. */
+  /** The number of top-level words, clauses and groups so far. The filter before a KNN clause must be a single one. */
   #outerUnits = 0;
 
   constructor(clauses: Clauses, isSecond: boolean, schema: Schema) {
@@ -129,7 +129,7 @@ class Parser {
   }
 
   /**
-   * In dialect 1, words in a row bind tightest, then `|`, then `@field:`, then the space between other units.
+   * In dialect 1, words in a row bind tightest, then `|`, then `@field:`, then the space between other parts.
    * @param ends the tokens before which the expression ends.
    */
   #firstDialectExpression(ends: readonly string[] = []): Part {
@@ -189,7 +189,8 @@ class Parser {
   }
 
   /**
-   * In dialect 2, an operator takes one unit and the patterns, numbers and parameters after it.
+   * Parses the operand of `-`, `~` or `@field:` in dialect 2: one word, clause or group, and the patterns, numbers and
+   * parameters after it.
    * @param endsAtAttributes the operand of `@field:` ends with its first attributes.
    */
   #secondDialectOperand(isText: boolean, endsAtAttributes = false): Part {

@@ -35,7 +35,6 @@ export interface Selection extends MatchOptions, Pick<IndexView, 'index' | 'conf
   readonly inFields: readonly ByteString[] | null;
 }
 
-/** The defaults for a query without options. */
 export const PLAIN_SELECTION = {
   filters: [],
   inKeys: null,
@@ -145,7 +144,6 @@ export function takeParams(args: Arguments, earlier: Params | null): Params {
   return params;
 }
 
-/** Parses the argument of TIMEOUT. */
 export function takeTimeout(args: Arguments): number {
   const timeoutMs = integerIn(args.next() ?? badArguments('Need argument for TIMEOUT')) ?? -1;
   return timeoutMs < 0 ? badArguments('TIMEOUT requires a non negative integer') : timeoutMs;

@@ -45,7 +45,7 @@ export type QueryNode = (
 ) & { weight?: number; slop?: number; inOrder?: boolean };
 
 export interface Query {
-  /** Null if the query is empty or has only stop words. */
+  /** The query without its KNN clause. Null if the whole query is empty or has only stop words. */
   readonly root: QueryNode | null;
   readonly nearest: { readonly target: VectorTarget; readonly count: number } | null;
   /** The vectors of the KNN clause and of all vector ranges. */

@@ -3,12 +3,10 @@ import type { ByteString } from '../../../resp/byte-string.js';
 import { fail, MAX_QUERY_BYTES, overLimit } from '../errors.js';
 
 export interface Token {
-  /** `word`, `number`, `field`, `param`, `quoted`, a kind of pattern, `end`, or the punctuation itself. */
+  /** `word`, `number`, `field`, `param`, `quoted`, `comparison`, a kind of pattern, `end`, or the punctuation itself. */
   readonly kind: string;
   readonly offset: number;
-  /**
-   * The text without `@`, `$`, quotes and stars. Punctuation has the previous token's text, which errors quote.
-   */
+  /** The text without `@`, `$`, quotes and stars. Most punctuation has the previous token's text, which errors quote. */
   readonly text: ByteString;
   /** Whether a pattern's text names a parameter, as in `$name*`. */
   readonly isParam?: boolean;
