@@ -47,12 +47,15 @@ export const OPCODE = {
   end: 255,
 } as const;
 
-/** AUX field of Valkey 8 in snapshots for replicas: see cluster/slots/open-slots-text.ts. */
+/**
+ * The AUX field in which Valkey (since 8.0) sends replicas its migrating and importing slots; see
+ * cluster/slots/open-slots-text.ts.
+ */
 export const AUX_OPEN_SLOTS = 'cluster-slot-states';
 
 /**
- * The module id of auxiliary data that holds commands, such as FT.CREATE: the type name `rtc-defns`, encoding version 0. The
- * formats of Redis's own modules are not public, so a real server cannot load it.
+ * The module id of auxiliary data that holds commands, such as FT.CREATE: the type name `rtc-defns`, encoding version
+ * 0. A real server cannot load this data. It has our own format, because those of Redis's modules are not public.
  */
 export const DEFINITIONS_ID = 0xaed73e75e7e7b000n;
 

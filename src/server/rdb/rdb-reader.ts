@@ -1,5 +1,5 @@
 /**
- * Reads the primitives of the RDB format. Every length is checked against the remaining input, so a forged one causes no
+ * Reads the primitives of the RDB format. Lengths are checked against the remaining input, so a forged one causes no
  * huge allocation or hang.
  */
 import { asBuffer, type ByteString, type SliceableBuffer } from '../resp/byte-string.js';
@@ -20,7 +20,7 @@ export class RdbReader {
   readonly #buffer: SliceableBuffer;
   readonly #end: number;
   #position: number;
-  /** Receives the full length of each compressed string, before memory is allocated for it. */
+  /** Receives the full length of a string that is about to be decompressed, before memory is allocated for it. */
   onDecompress: ((bytes: number) => void) | undefined;
 
   /** Reads bytes[start..end). */
@@ -134,7 +134,7 @@ export class RdbReader {
     return { length, start: this.#advance(stored), isCompressed };
   }
 
-  /** The first bytes of the string that was just skipped, up to `count`. */
+  /** The first `count` bytes of the string that was just skipped, or all its bytes if it is not compressed. */
   headOf({ start, isCompressed }: SkippedString, count: number): ArrayLike<number> {
     const stored = this.#buffer.subarray(start, this.#position);
     return isCompressed ? lzfHead(stored, count) : stored;

@@ -47,7 +47,6 @@ export interface EncodedValue {
 
 /** Receives the contents of an RDB file, in file order. */
 export interface RdbSink {
-  /** The RDB version in the file's header. */
   onVersion?(rdbVersion: number): void;
   /** An AUX field, such as `ctime`. */
   onAux?(name: ByteString, value: ByteString): void;
@@ -65,16 +64,15 @@ export interface RdbSink {
     use: KeyUse | null,
     encoded: EncodedValue,
   ): boolean;
-  /** Receives the source code of a function library. */
   onFunction?(code: ByteString): void;
-  /** A command that recreates something which a module keeps outside of keys. */
+  /** A command that recreates something which a module keeps outside of keys, such as FT.CREATE. */
   onDefinition?(argv: readonly ByteString[]): void;
   /** Decides whether the AUX data of a real module is skipped. By default, the file is refused. */
   skipsModuleAux?(typeName: string): boolean;
 }
 
 export interface ReadRdbOptions {
-  /** The newest version that is accepted. */
+  /** The reading node's own RDB version, which decides the versions that it accepts; see isReadable(). */
   readonly rdbVersion: number;
   /** Whether rdb-version-check is `relaxed`, so that other versions are tried too. */
   readonly isRelaxed?: boolean;
@@ -83,7 +81,7 @@ export interface ReadRdbOptions {
   readonly limits: ValueLimits;
   /** The `rdbchecksum` directive; true by default. */
   readonly checksum?: boolean;
-  /** Receives the full length of each compressed string, and may throw to enforce a limit. */
+  /** Receives the full length of a string that is about to be decompressed, and may throw to enforce a limit. */
   readonly onDecompress?: (bytes: number) => void;
 }
 

@@ -22,8 +22,8 @@ export interface ValueSize {
   /** The name of the module type; null for a type of Redis itself. */
   readonly moduleType: string | null;
   /**
-   * The number of strings and numbers, or an upper bound if a compact encoding has no count. It is 0 only for
-   * an empty collection other than a stream.
+   * The number of strings and numbers, or an upper bound for some compact encodings. It is 0 only for an empty
+   * collection other than a stream.
    */
   readonly elements: number;
   /** The number of a stream's groups, consumers, pending entries and idempotent ids. */

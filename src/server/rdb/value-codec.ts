@@ -60,7 +60,6 @@ export interface ValueLimits {
 }
 
 export interface RdbValueCodec {
-  /** The RDB types this codec reads. */
   readonly types: readonly number[];
   /** True for the values this codec writes. */
   handles(value: StoredValue): boolean;

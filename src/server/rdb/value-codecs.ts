@@ -16,7 +16,10 @@ import type { RdbReader } from './rdb-reader.js';
 import type { RdbWriter } from './rdb-writer.js';
 import { RDB_TYPE, type RdbValueCodec, type ValueLimits } from './value-codec.js';
 
-/** This is a function so that these codecs load only with the first value that is not a string. */
+/**
+ * The build loads code on first use. Inside a function, these codecs load only with the first value that is not a
+ * string.
+ */
 const collectionCodecs = (): readonly RdbValueCodec[] => [
   listCodec,
   setCodec,

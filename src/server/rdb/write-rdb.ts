@@ -16,13 +16,11 @@ export interface WritableDatabase {
   entries(): Iterable<readonly [ByteString, StoredValue]>;
   /** Unix ms, or null for a key without expiry. */
   exactExpiry(key: ByteString): bigint | number | null;
-  /** The key's LRU idle time and LFU counter. */
   idleSeconds(key: ByteString): number;
   frequency(key: ByteString): number;
 }
 
 export interface WriteRdbOptions {
-  /** The RDB version to write; see rdb-file.ts. */
   readonly rdbVersion: number;
   /** The server version to record in the file, e.g. 7.2.4. */
   readonly redisVersion: string;
@@ -30,16 +28,15 @@ export interface WriteRdbOptions {
   readonly family?: 'redis' | 'valkey';
   readonly nowMs: number;
   readonly usedMemoryBytes: number;
-  /** Set in snapshots for replicas. */
+  /** The replication ID and offset to record, if any. */
   readonly replication?: ReplicationPoint | undefined;
-  /** The file is the base of an AOF. */
   readonly isAofBase?: boolean;
   /** The master's migrating and importing slots; see cluster/slots/open-slots-text.ts. */
   readonly openSlots?: string | null;
   readonly slotImports?: readonly SlotImportRecord[];
   /** Code of the function libraries. */
   readonly functions?: Iterable<ByteString>;
-  /** Commands that recreate what modules keep outside of keys. */
+  /** Commands that recreate what modules keep outside of keys, such as FT.CREATE. */
   readonly definitions?: readonly (readonly ByteString[])[];
   /** Whether each key's LRU idle time or LFU counter is saved (maxmemory-policy); neither if absent. */
   readonly use?: 'idle' | 'frequency' | undefined;

@@ -1,4 +1,7 @@
-/** Ziplists (before Redis 7) and zipmaps (before 2.6), read only: old dumps may hold hashes in them (ziplist.c, zipmap.c). */
+/**
+ * Ziplists (before Redis 7) and zipmaps (before 2.6), read only: old dumps may hold values in them (ziplist.c,
+ * zipmap.c).
+ */
 import { asBuffer, type ByteString, type SliceableBuffer } from '../resp/byte-string.js';
 import { RdbFormatError } from './rdb-format-error.js';
 
