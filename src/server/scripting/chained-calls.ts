@@ -153,7 +153,10 @@ function resumeOwn(lua: LuaState, co: number, argumentCount: number, kind: 'resu
   return run(lua, chain.enterOwn(co, lua.thread, kind), argumentCount);
 }
 
-/** Runs the coroutine of a pcall(), xpcall() or resume. @returns what that host function must return. */
+/**
+ * Runs the coroutine of a pcall(), xpcall() or resume. @returns the value that our replacement of that Lua function
+ * must return.
+ */
 function run(lua: LuaState, link: Link, argumentCount: number): number {
   const { chain } = environmentOf(lua);
   const status = chain.resume(link, argumentCount);
@@ -169,8 +172,8 @@ function watchCaller(lua: LuaState): void {
 }
 
 /**
- * When a coroutine has returned, failed or called coroutine.yield(), moves its results to the current thread and ends its
- * link.
+ * When a coroutine has returned, failed or called coroutine.yield(), moves its results to the current thread and
+ * removes it from the ThreadChain.
  * @param valueCount the number of results, if known. @returns the number of values pushed.
  */
 function takeResults(lua: LuaState, link: Link, status: number, valueCount: number | null): number {

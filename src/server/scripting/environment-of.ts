@@ -1,5 +1,6 @@
 /**
- * Finds the environment that belongs to a Lua state. Host functions need this, because all states share them.
+ * Finds the environment that belongs to a Lua state. The JavaScript functions that Lua calls need this, because all
+ * states share them.
  */
 
 import type { LuaState } from '../lua/state.js';
@@ -11,7 +12,7 @@ import type { Random48 } from './random48.js';
 import type { LogLevel, ScriptRun } from './script-run.js';
 import type { ThreadChain } from './thread-chain.js';
 
-/** The per-state data that host functions use. */
+/** The data of one Lua state, for the JavaScript functions that Lua calls. */
 export interface HostEnvironment {
   readonly version: RedisVersion;
   readonly random: Random48;
@@ -22,7 +23,7 @@ export interface HostEnvironment {
   /** Implements redis.log(). */
   log(level: LogLevel, text: ByteString): void;
   readonly chain: ThreadChain;
-  /** Whether the running script was killed. */
+  /** Whether the running script was killed, or is being ended because it ran too long without yielding. */
   readonly isKilled: boolean;
   readonly run: ScriptRun;
 }

@@ -1,4 +1,4 @@
-/** The Lua state of one node: sets up its libraries and sandbox, and runs scripts in it. */
+/** A Lua state of one node: sets up its libraries and sandbox, and runs scripts in it. */
 
 import type { LuaEngine } from '../lua/engine.js';
 import { openRedisLibraries } from '../lua/libraries/open-libraries.js';

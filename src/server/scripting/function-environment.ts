@@ -14,10 +14,7 @@ const INTERRUPT_INTERVAL = 100_000;
 const CHUNK_NAME = '@user_function';
 
 export interface LibraryLoad {
-  /**
-   * Whether the library comes from a dump. Other nodes and later tests restore it too, so its bytecode is
-   * cached.
-   */
+  /** Whether the library comes from a dump. Other nodes and later tests may restore it too, so its bytecode is cached. */
   readonly isRestored: boolean;
   /** Polled during the load. @returns true if it has taken too long. */
   isTimedOut(): boolean;
@@ -80,7 +77,6 @@ export class FunctionEnvironment extends ScriptEnvironment {
     }
   }
 
-  /** Releases functions that are no longer registered. */
   release(functions: Iterable<LibraryFunction>): void {
     for (const { reference } of functions) this.lua.unref(reference);
   }

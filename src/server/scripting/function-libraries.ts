@@ -20,7 +20,7 @@ export interface FunctionLibrary {
 
 const NAME = /^[A-Za-z0-9_]+$/;
 
-/** Validates a name. Redis's error says "Library names" even for a function. */
+/** Throws LibraryError for an invalid name. Except in Valkey 8.1 and later, it says "Library names" even for a function. */
 export function checkName(name: ByteString, what: 'Library' | 'Function' = 'Library'): void {
   if (NAME.test(name)) return;
   throw new LibraryError(
@@ -64,7 +64,7 @@ export class FunctionLibraries {
     for (const name of library.functions.keys()) this.#functions.delete(toLowerAscii(name));
   }
 
-  /** Replaces a library of the same name. If add() throws, the old one stays. */
+  /** Replaces a library of the same name. If add() throws LibraryError, the old one stays. */
   replace(old: FunctionLibrary, library: FunctionLibrary): void {
     this.remove(old);
     try {

@@ -35,7 +35,7 @@ export interface ReturnStyle {
   onError(error: ErrorReply, isCounted: boolean): void;
 }
 
-/** Deeper replies are encoded without recursion, because Lua's stack is deeper than JavaScript's. */
+/** Arrays nested deeper than this are encoded without recursion, because Lua's stack is deeper than JavaScript's. */
 const DEEPEST_CALL = 100;
 
 /** Pops the value on top of the stack, and converts it to a reply. */
@@ -63,7 +63,6 @@ class ReplyReader {
     this.#style = style;
   }
 
-  /** Pops the value on top of the stack, and converts it to a reply. */
   pop(): Reply {
     const lua = this.#lua;
     if (!lua.reserve(4)) return this.#popBeyondLimit();

@@ -11,7 +11,7 @@ const LINE_ENDS = /^[\r\n]+|[\r\n]+$/g;
 
 /**
  * Pushes an error as scripts see it, `{err = 'CODE text'}`. @param text `-CODE text`, or a text without a code, which
- * becomes ERR (luaPushErrorBuff of script_lua.c).
+ * becomes ERR (luaPushErrorBuff of script_lua.c). Before Redis 7.0, the text gets the caller's position and no code.
  */
 export function pushError(lua: LuaState, text: ByteString): void {
   const whole = asCString(text);
@@ -37,7 +37,7 @@ export function pushErrorTable(lua: LuaState, text: ByteString): void {
   lua.setField(-2, 'err');
 }
 
-/** Marks the error table on top of the stack as already counted in INFO errorstats. */
+/** Marks the error table on top of the stack as already counted in INFO errorstats. Does nothing before Redis 7.0. */
 export function markCounted(lua: LuaState): void {
   if (hasPlainErrors(environmentOf(lua).version)) return;
   lua.pushBoolean(true);

@@ -1,4 +1,4 @@
-/** math.random() and math.randomseed() of scripts, which draw the same numbers everywhere (script_lua.c). */
+/** math.random() and math.randomseed() of scripts, which draw the same numbers on every machine (script_lua.c). */
 
 import { LuaError } from '../lua/engine.js';
 import type { HostFunction, LuaState } from '../lua/state.js';

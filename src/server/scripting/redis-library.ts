@@ -123,7 +123,7 @@ export function raise(lua: LuaState, text: ByteString): never {
   throw new LuaErrorValue();
 }
 
-/** Raises the error table on top of the stack. */
+/** Raises the error table on top of the stack or, before Redis 7.0, its text. */
 function raisePushed(lua: LuaState, version: RedisVersion): never {
   if (hasPlainErrors(version)) lua.rawGetField(-1, 'err');
   throw new LuaErrorValue();

@@ -73,7 +73,6 @@ function pushArray(lua: LuaState, items: readonly Reply[], style: ReplyStyle): v
   }
 }
 
-/** Pushes a table with one string field. */
 function pushField(lua: LuaState, name: string, value: ByteString): void {
   lua.newTable(0, 1);
   lua.pushBytes(value);

@@ -13,7 +13,7 @@ import { CHAINED_CALLS, COROUTINE_CALLS, raiseAtLevel } from './chained-calls.js
 const BAD_PIECE = 'reader function must return a string';
 const READONLY = 'Attempt to modify a readonly table';
 
-/** The globals that scripts may use, besides KEYS and ARGV. */
+/** The globals that scripts may use, besides KEYS, ARGV and those in DEPRECATED. */
 const ALLOWED = [
   ...['string', 'cjson', 'bit', 'cmsgpack', 'math', 'table', 'struct', 'redis', '__redis__err__handler'],
   // Only some releases have these.
@@ -22,7 +22,7 @@ const ALLOWED = [
   ...['collectgarbage', 'getmetatable', 'rawset', 'pcall', 'coroutine', 'type', '_G', 'select', 'unpack'],
   ...['gcinfo', 'pairs', 'rawget', 'loadstring', 'ipairs', '_VERSION', 'load', 'error'],
 ] as const;
-/** Later releases offer these only with lua-enable-deprecated-api. */
+/** Since Redis 7.4 and Valkey 8.0, scripts get these globals only with lua-enable-deprecated-api. */
 const DEPRECATED = ['getfenv', 'setfenv', 'newproxy'] as const;
 
 /**
@@ -314,7 +314,7 @@ function lockOf(lua: LuaState, index: number): Lock | undefined {
   return lua.type(index) === LuaType.table ? locksOf.get(lua)?.get(lua.identity(index)) : undefined;
 }
 
-/** Replaces a proxy on the stack with its read-only table. */
+/** If argument 1 is the proxy of a read-only table, replaces it with that table. */
 function showInner(lua: LuaState): number {
   const found = lockOf(lua, 1);
   if (found !== undefined) {

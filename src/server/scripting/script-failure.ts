@@ -9,7 +9,7 @@ import { hasPlainErrors } from './lua-values.js';
 
 const namesScript = until({ valkey: '9.1' });
 
-/** The length limit of an error that is not a table, which occurs only when out of memory or stack. */
+/** The length limit of the message for a failure that is not a runtime error, such as running out of memory. */
 const SHORT_MESSAGE = 100;
 
 /**

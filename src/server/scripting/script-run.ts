@@ -7,7 +7,6 @@ export const ReplicationFlag = { none: 0, aof: 1, replicas: 2, all: 3 } as const
 
 export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 
-/** Levels of redis.log(), by their numbers. */
 export const LOG_LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
 
 /** The script yielded. ScriptEnvironment.resume() continues it. */
@@ -34,6 +33,6 @@ export interface ScriptRun {
   isStuck(): boolean;
   /** Real time since the script began. */
   readonly elapsedMs: number;
-  /** SCRIPT KILL was called. */
+  /** Whether SCRIPT KILL or FUNCTION KILL has killed the script. */
   readonly isKilled: boolean;
 }

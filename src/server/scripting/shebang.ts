@@ -16,7 +16,7 @@ export const SCRIPT_FLAGS = [
 export type ScriptFlag = (typeof SCRIPT_FLAGS)[number];
 
 export interface Shebang {
-  /** Null without a shebang line. */
+  /** The script's flags; null without a shebang line, and before Redis 7.0. */
   readonly flags: ReadonlySet<ScriptFlag> | null;
   /** The length of the shebang line, without its newline. */
   readonly length: number;
@@ -27,7 +27,7 @@ const ENGINE = '#!lua';
 const FLAGS = 'flags=';
 
 const readsShebang = since('7.0');
-/** Valkey 8.1 can have engines other than Lua, and checks the engine after the flags. */
+/** Since 8.1, Valkey can have engines other than Lua, and checks the engine after the flags. */
 const looksForEngineLast = since({ valkey: '8.1.0' });
 
 export function parseShebang(

@@ -66,7 +66,6 @@ export class ThreadChain {
     return link;
   }
 
-  /** Starts or resumes the link's coroutine. */
   resume(link: Link, argumentCount: number): number {
     const status = this.#lua.resume(link.thread, argumentCount, link.reference === 0);
     return status;
@@ -124,8 +123,8 @@ export class ThreadChain {
   }
 
   /**
-   * Called by a host function after its callee has yielded, to yield the calling coroutine too. The host function must
-   * return the result.
+   * Yields the calling coroutine too, after its callee has yielded. Our pcall(), xpcall() or resume must return the
+   * result.
    */
   leaveCaller(): number {
     const lua = this.#lua;
@@ -133,7 +132,7 @@ export class ThreadChain {
     return lua.yieldHere();
   }
 
-  /** The innermost link that has yielded, which is resumed next. */
+  /** The innermost coroutine that has yielded, which is resumed next. */
   takeYielded(): Link {
     const link = this.#left.shift();
     if (link === undefined) throw new Error('no script was left');
@@ -159,7 +158,7 @@ export class ThreadChain {
     throw new LuaErrorValue();
   }
 
-  /** Releases all active links when the script has ended. */
+  /** Releases the coroutines that are still active when the script has ended. */
   clear(): void {
     for (const { reference } of this.#active.values()) if (reference !== 0) this.#lua.unref(reference);
     this.#active.clear();
@@ -168,7 +167,7 @@ export class ThreadChain {
     this.#raised = null;
   }
 
-  /** Queues a yielded link after its callees and before its callers. */
+  /** Queues a yielded coroutine after its callees and before its callers. */
   #noteYielded(link: Link): void {
     link.hasYielded = true;
     const place = this.#left.findIndex(({ thread }) => thread === link.caller);

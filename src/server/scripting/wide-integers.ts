@@ -34,7 +34,7 @@ const CLAMPED: readonly (readonly [Place, string, readonly number[]])[] = [
   ['string', 'match', [3]],
 ];
 
-/** Created only once, because the engine keeps every host function forever. */
+/** These converters are created only once, because LuaEngine never frees a JavaScript function that it was given. */
 const CUTTERS = CUT.map(([place, name, positions]) => [place, name, converter(positions, cut)] as const);
 const CLAMPERS = CLAMPED.map(
   ([place, name, positions]) => [place, name, converter(positions, clamp)] as const,
@@ -102,7 +102,10 @@ const CONVERSION = /%(?:%|([-+ #0]*)(\d*)(?:\.(\d*))?([a-zA-Z]))/g;
 const MAX_FLAGS = 5;
 const MAX_DIGITS = 2;
 
-/** Guards string.format(): integers outside the 32-bit range are formatted here and passed as `%s`. */
+/**
+ * Guards string.format(): integers outside the signed 32-bit range, and negative ones for an unsigned conversion, are
+ * formatted here and passed as `%s`.
+ */
 function formatWide(lua: LuaState): number {
   if (lua.top < 2 || lua.type(1) !== LuaType.string) return UNGUARDED;
   const format = lua.toBytes(1) ?? '';
