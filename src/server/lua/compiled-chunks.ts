@@ -17,7 +17,7 @@ export class CompiledChunks {
     this.#newState = newState;
   }
 
-  /** Does what `lua.load()` does, but compiles each source only once. */
+  /** Does what `lua.load()` does, but reuses the cached bytecode of a source. */
   load(lua: LuaState, source: ByteString, name: ByteString): number {
     const known = this.#bySource.get(source);
     const bytecode = known?.name === name ? known.bytecode : this.#compile(source, name);

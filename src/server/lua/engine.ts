@@ -25,7 +25,7 @@ const CALL_BYTES = 24;
 const CALLED_OFFSET = 4;
 const IS_C_OFFSET = 6;
 
-/** The upvalue that holds the host function's id, in a plain closure and in a guard. */
+/** The upvalue that holds a JavaScript function's id, in the closures of LuaState.pushFunction() and pushGuarded(). */
 const HOST_UPVALUE = 1;
 const GUARD_UPVALUE = 2;
 
@@ -39,12 +39,15 @@ class ErrorWithoutStack extends Error {
   }
 }
 
-/** A host function throws this for luaL_error(), which prefixes the message with the script's position. */
+/**
+ * A JavaScript function called by Lua throws this for luaL_error(), which prefixes the message with the script's
+ * position.
+ */
 export class LuaError extends ErrorWithoutStack {
   override readonly name = 'LuaError';
 }
 
-/** A host function throws this for lua_error(), which raises the value on top of the stack. */
+/** A JavaScript function called by Lua throws this for lua_error(), which raises the value on top of the stack. */
 export class LuaErrorValue extends ErrorWithoutStack {
   override readonly name = 'LuaErrorValue';
 }
@@ -132,7 +135,7 @@ export class LuaEngine implements Interpreter<LuaState> {
     return this.#lastState;
   }
 
-  /** Valid only until the interpreter's next allocation. */
+  /** A view of the Lua values in memory, valid only until the interpreter's next allocation. */
   get memory(): ValueMemory {
     if (this.#memory.bytes.length === 0) this.#renewViews();
     return this.#memory;
@@ -211,7 +214,6 @@ export class LuaEngine implements Interpreter<LuaState> {
     this.buffer.writeUInt16LE(calls, thread + BASE_C_CALLS_OFFSET);
   }
 
-  /** The depth of the call stack of `thread`. */
   callDepthOf(thread: number): number {
     return (this.word(thread + CALL_OFFSET) - this.word(thread + BASE_CALL_OFFSET)) / CALL_BYTES;
   }

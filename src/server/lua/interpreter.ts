@@ -1,4 +1,4 @@
-/** What a Lua state needs of the interpreter that it lives in. The members are documented in engine.ts. */
+/** What a Lua state needs of the interpreter that it lives in. LuaEngine in engine.ts implements it. */
 import type { SliceableBuffer } from '../resp/byte-string.js';
 import type { ValueMemory } from './value-memory.js';
 import type { LinkedLua } from './wasm-module.js';

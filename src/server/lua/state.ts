@@ -34,7 +34,6 @@ export const ALL_RESULTS = -1;
 /** A guard (see pushGuarded()) returns this to let the original function run, possibly with changed arguments. */
 export const UNGUARDED = -1;
 
-/** Masks of setHook(). */
 export const HookMask = { line: 4, count: 8 } as const;
 
 /** First byte of compiled chunks. */
@@ -67,7 +66,6 @@ export type LuaHook = (lua: LuaState) => void;
 
 export class LuaState {
   readonly engine: Interpreter<LuaState>;
-  /** The main thread. */
   readonly main: number;
   /** The thread that methods work on. In a host function, it is the calling coroutine. */
   thread: number;
@@ -470,7 +468,6 @@ export class LuaState {
 
   // Memory and garbage collection
 
-  /** Bytes that the state uses. */
   get usedBytes(): number {
     const { main } = this;
     return this.#api.lua_gc(main, GC_COUNT_KB, 0) * 1024 + this.#api.lua_gc(main, GC_COUNT_BYTES, 0);
@@ -480,7 +477,6 @@ export class LuaState {
     this.#api.lua_gc(this.main, GC_COLLECT, 0);
   }
 
-  /** Runs one incremental step of garbage collection. */
   stepGarbageCollection(size: number): void {
     this.#api.lua_gc(this.main, GC_STEP, size);
   }

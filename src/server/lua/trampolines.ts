@@ -1,6 +1,6 @@
 /**
  * A small WebAssembly module between the interpreter and JavaScript. A function table accepts only typed WebAssembly
- * functions, and guards check their conditions here without calling JavaScript.
+ * functions, and guards (see LuaState.pushGuarded()) check their conditions here without calling JavaScript.
  */
 import type { LuaCallbacks, LuaExports } from './lua-api.js';
 import { instantiate, type WasmTable } from './web-assembly.js';
@@ -14,8 +14,8 @@ export interface Trampolines {
 }
 
 /**
- * When a guard calls its host function: if the first argument is a table with a metatable, if a number exceeds 32 bits, if
- * there are several arguments, or always.
+ * When a guard around a C function calls JavaScript first: if the first argument is a table with a metatable, if a
+ * number exceeds 32 bits, if there are several arguments, or always.
  */
 export type GuardCondition = 'metatable' | 'wideNumber' | 'several' | 'always';
 

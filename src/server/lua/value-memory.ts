@@ -46,7 +46,10 @@ const ALIGNMENT_BITS = 4;
 const SIGN_BYTE = 7;
 const SIGN_BIT = 0x80;
 
-/** Valid only until the interpreter's next allocation, because its memory may move when it grows. */
+/**
+ * A view of the Lua values in memory. It is valid only until the interpreter's next allocation, because its memory may
+ * move when it grows.
+ */
 export class ValueMemory {
   readonly bytes: SliceableBuffer;
   readonly #words: Uint32Array;
@@ -84,7 +87,7 @@ export class ValueMemory {
     return this.#doubles[(closure + CLOSURE_UPVALUES + (index - 1) * VALUE_SIZE) >> 3]!;
   }
 
-  /** The stack must have room. Every host function starts with 20 free slots. */
+  /** Pushes a number. The stack must have room; a function that Lua calls starts with 20 free slots. */
   pushNumber(thread: number, value: number): void {
     const words = this.#words;
     const top = words[(thread + THREAD_TOP) >> 2]!;

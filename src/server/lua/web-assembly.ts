@@ -1,4 +1,4 @@
-/** The part of the WebAssembly namespace that is used here. Every runtime has it; the type declarations of Node do not. */
+/** The part of the WebAssembly namespace that is used here. Node.js has it, but its type declarations do not. */
 
 export interface WasmMemory {
   /** Replaced whenever the memory grows. */

@@ -134,7 +134,7 @@ const FUNCTIONS: Readonly<Record<string, HostFunction>> = {
   encode_number_precision: configures(1, (lua, settings) => {
     integerSetting(lua, settings, 1, SETTING.encodeNumberPrecision, 1, 14);
   }),
-  // The setting is stored, and has no observable effect.
+  // The setting is stored, but does not affect encoding.
   encode_keep_buffer: configures(1, (lua, settings) => {
     choiceSetting(lua, settings, 1, SETTING.encodeKeepBuffer, SWITCH);
   }),

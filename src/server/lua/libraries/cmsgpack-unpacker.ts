@@ -204,7 +204,6 @@ export class CmsgpackUnpacker {
     if (this.#end - this.#at < bytes) throw new LuaError('Missing bytes in input.');
   }
 
-  /** Makes room for one more value. */
   #reserve(message: string): void {
     if (this.#slots < this.#room) return;
     const portion = Math.min(SLOT_PORTION, MAX_STACK_SLOTS - this.#slots);

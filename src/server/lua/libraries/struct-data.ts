@@ -30,7 +30,6 @@ export class StructData {
     return this.#workspace.memory.bytes[this.#pointer + position]!;
   }
 
-  /** Pushes bytes as a string. */
   push(position: number, length: number): void {
     this.#lua.engine.exports.lua_pushlstring(this.#lua.thread, this.#pointer + position, length);
   }

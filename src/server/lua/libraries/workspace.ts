@@ -26,7 +26,7 @@ export class Workspace {
     return workspace;
   }
 
-  /** Valid only until the interpreter's next allocation. */
+  /** A view of the Lua values in memory, valid only until the interpreter's next allocation. */
   get memory(): ValueMemory {
     return this.#engine.memory;
   }
