@@ -14,7 +14,6 @@ export class DueHeap {
     return this.#times.length === 0 ? null : (this.#times[0] as number);
   }
 
-  /** The name with the earliest due time; null if the heap is empty. */
   get nextName(): string | null {
     return this.#names.length === 0 ? null : (this.#names[0] as string);
   }

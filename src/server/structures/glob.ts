@@ -14,8 +14,8 @@ const MATCH = 1;
 const NO_MATCH_ANYWHERE = 2;
 
 /**
- * Whether the pattern matches the whole text. `*` matches any run of bytes and `?` one byte, `[a-z]` and `[^a]` are classes,
- * and `\` escapes.
+ * Whether the pattern matches the whole text. `*` matches any run of bytes and `?` one byte, `[a-z]` and `[^a]` are
+ * classes, and `\` escapes. As in Redis, an empty text matches only the empty pattern.
  * @param nocase ASCII letters match in either case.
  */
 export function globMatches(pattern: string, text: string, nocase = false): boolean {

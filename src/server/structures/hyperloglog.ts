@@ -25,7 +25,7 @@ const SEED = 0xadc83b19n;
 const MAX_SPARSE_VALUE = 32;
 const MAGIC = [72, 89, 76, 76];
 
-/** Thrown if the registers do not match what the header declares. */
+/** Thrown if the runs of a sparse HyperLogLog do not cover exactly its registers. */
 export class CorruptedHyperLogLog extends Error {}
 
 export class HyperLogLog {
@@ -151,7 +151,7 @@ export class HyperLogLog {
     return count === runs.length ? runs : runs.slice(0, count);
   }
 
-  /** Null if the cache is stale. */
+  /** The cardinality cached in the header; null if it is stale. */
   get cachedCount(): bigint | null {
     if (((this.#bytes[STALE_AT] as number) & STALE) !== 0) return null;
     return this.#view().getBigUint64(COUNT_AT, true);

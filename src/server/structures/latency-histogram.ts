@@ -11,7 +11,7 @@ const GREATEST_STEP_NS = 2 ** 30;
 
 export class LatencyHistogram {
   #total = 0;
-  /** The count of zero durations, which is the common case in virtual time. */
+  /** The count of durations up to 1 ns. Zero is the common case in virtual time. */
   #fastest = 0;
   /** The count of each bucket, by the bucket's highest value. */
   #counts: Map<number, number> | null = null;

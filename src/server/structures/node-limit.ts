@@ -4,7 +4,7 @@
  */
 
 const SIZES = [4096, 8192, 16_384, 32_768, 65_536] as const;
-/** This byte limit also applies when the limit is an element count. */
+/** The limit on a node's bytes when list-max-listpack-size is an element count. */
 const SAFETY_BYTES = 8192;
 
 export interface NodeLimit {
@@ -17,7 +17,7 @@ export function nodeLimit(fill: number): NodeLimit {
   return { bytes: bytesLimit(fill), count: Number.POSITIVE_INFINITY };
 }
 
-/** Whether a node of this size and count exceeds `fill`, the value of list-max-listpack-size. */
+/** Whether a node exceeds `fill` (list-max-listpack-size). If that is an element count, more than 8192 bytes do too. */
 export function exceedsNodeLimit(fill: number, bytes: number, count: number): boolean {
   if (fill < 0) return bytes > bytesLimit(fill);
   return bytes > SAFETY_BYTES || count > Math.max(fill, 1);

@@ -17,7 +17,7 @@ export interface QuickListOptions {
   readonly packedThreshold: number;
   /** Whether nodes are merged again after LSET has split a listpack for a large element. */
   readonly mergesAfterSet: boolean;
-  /** The bytes that Redis expects to save by merging two nodes: 11 in 7.0, and 7 later. */
+  /** The bytes that Redis expects to save by merging two nodes: 11 up to 7.0, and 7 later. */
   readonly mergeSaving: number;
 }
 
@@ -29,11 +29,10 @@ interface Position {
 export class QuickList {
   readonly #nodes = new Deque<ListNode>();
   readonly #options: QuickListOptions;
-  /** A change applies only to later insertions. */
+  /** See QuickListOptions. A change does not affect the existing nodes. */
   packedThreshold: number;
   #fill: number | null;
   #size = 0;
-  /** The total size of the elements in all nodes. */
   #elementBytes = 0;
 
   constructor(options: QuickListOptions) {
@@ -59,7 +58,7 @@ export class QuickList {
     return this.#elementBytes;
   }
 
-  /** A change applies only to later insertions. */
+  /** Sets list-max-listpack-size, without splitting or merging the existing nodes. */
   set fill(fill: number | null) {
     this.#fill = fill;
   }
@@ -73,7 +72,6 @@ export class QuickList {
     this.#append(ListNode.of(elements));
   }
 
-  /** Appends a plain node, which holds one large element. */
   appendPlainNode(element: string): void {
     this.#append(ListNode.plain(element));
   }
@@ -151,8 +149,8 @@ export class QuickList {
   }
 
   /**
-   * Replaces an element when the old or the new one is large: inserts the new one after the old, then removes the old
-   * (quicklistReplaceEntry of quicklist.c).
+   * Replaces an element when just one of the old and the new needs a plain node: inserts the new one after the old,
+   * then removes the old (quicklistReplaceEntry of quicklist.c).
    */
   #replace(nodeIndex: number, offset: number, element: string): void {
     const node = this.#nodes.at(nodeIndex);
@@ -304,7 +302,7 @@ export class QuickList {
     this.#merge(at);
   }
 
-  /** Merges a node with the next one, if both fit into one node. */
+  /** Merges a node with the next one, if neither is plain and both fit into one node. */
   #merge(nodeIndex: number): boolean {
     if (nodeIndex < 0 || nodeIndex + 1 >= this.#nodes.length) return false;
     const node = this.#nodes.at(nodeIndex);

@@ -1,4 +1,4 @@
-/** Counts the nodes that Redis's radix tree would have (rax.c), for XINFO STREAM. */
+/** Counts the nodes that Redis's radix tree would have (rax.c), for XINFO STREAM and memory estimates. */
 
 /** @param keys ascending and unique, as big-endian unsigned integers of `keyBytes` bytes. */
 export function radixTreeNodes(keys: readonly bigint[], keyBytes: number): number {

@@ -26,7 +26,6 @@ interface Inner {
    * not read.
    */
   readonly bounds: RankedEntry[];
-  /** The number of entries in this subtree. */
   size: number;
 }
 

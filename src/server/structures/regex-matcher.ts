@@ -1,4 +1,7 @@
-/** Matches a regular expression in linear time, by following all its states at once. `RegExp` could block every node of the process. */
+/**
+ * Matches a regular expression in linear time, by following all its states at once. `RegExp` could backtrack for so
+ * long that it blocks every node of the process.
+ */
 import { RegexError, type RegexNode, RegexParser } from './regex-parser.js';
 
 /** Limits the expanded size of an expression, which nested repetitions multiply. */

@@ -1,4 +1,7 @@
-/** Parses the regular expressions of ARGREP: POSIX extended syntax over bytes, plus `\d`, `\b`, `\<`, `\x41`, `\Q` and `(?i)`. */
+/**
+ * Parses the regular expressions of ARGREP and JSONPath filters: POSIX extended syntax over bytes, plus `\d`, `\b`,
+ * `\<`, `\x41`, `\Q` and `(?i)`.
+ */
 
 export type RegexNode =
   /** A sticky expression that matches one byte, or a position. Neither can backtrack. */

@@ -40,7 +40,6 @@ export class OpenScans {
     this.#collection = collection;
   }
 
-  /** Records a member that the collection has gained. */
   add(member: string): void {
     for (const [seed, index] of this.#bySeed) {
       index.add(member);
@@ -100,8 +99,8 @@ export class ScanIndex {
   }
 
   /**
-   * Returns about `count` members that still exist, starting at the hash `from`. There can be more, because
-   * members with the same hash stay together.
+   * Returns about `count` members that still exist, starting at the hash `from`. There can be more, because members
+   * with the same hash stay together, and those added since the sort do not count towards `count`.
    */
   take(from: number, count: number, has: (member: string) => boolean): ScanStep {
     const hashes = this.#hashes;

@@ -1,4 +1,4 @@
-/** SHA-256 (RFC 6234), for the password hashes of ACL rules. A digest has 32 bytes. */
+/** SHA-256 (RFC 6234), for ACL passwords and the automatic idempotent IDs of stream entries. A digest has 32 bytes. */
 
 const BLOCK_BYTES = 64;
 const LENGTH_BYTES = 8;

@@ -7,7 +7,7 @@ import { millisecondsOf, type StreamId, sequenceOf } from './stream-id.js';
 
 export interface StreamEntry {
   readonly id: StreamId;
-  /** The node's own `masterFields` array if the field names are the same, which saves space. */
+  /** The field names. If they equal the node's `masterFields`, this is that same array, which saves space. */
   readonly fields: readonly string[];
   readonly values: readonly string[];
   isDeleted: boolean;

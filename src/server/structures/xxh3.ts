@@ -1,5 +1,5 @@
 /**
- * The 64-bit XXH3 hash without a seed, for the DIGEST command.
+ * The 64-bit XXH3 hash without a seed, for the string digests that DIGEST returns.
  * https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md
  */
 
