@@ -2,7 +2,7 @@
 import type { Since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 
-/** Command flags; COMMAND INFO prints most of them. `protected` needs enable-debug-command or enable-module-command. */
+/** Command flags. COMMAND INFO omits some, such as `protected`, which needs enable-debug-command or enable-module-command. */
 export type CommandFlag =
   | 'write'
   | 'readonly'

@@ -10,7 +10,7 @@ import { wordAt } from './word-at.js';
 
 const NONE: readonly number[] = [];
 
-/** Returns the positions of keys and shard channels in argv; none if the arguments are malformed. */
+/** Returns the positions of keys and shard channels in argv. Malformed arguments may give none. */
 export type KeyFinder = (argv: readonly ByteString[]) => readonly number[];
 
 export function keyFinderOf({ keyPositions, channelPositions, keySpecs = [] }: CommandFacts): KeyFinder {
@@ -103,7 +103,10 @@ export function positionsOfSpec(spec: KeySpec, argv: readonly ByteString[]): rea
   return addPositions(spec, argv, positions) ? positions : null;
 }
 
-/** Finds keys by the key specs alone. Redis 8.6 routes that way even if a command has its own getkeys function. */
+/**
+ * Finds keys by the key specs alone. Since Redis 8.6, some commands are routed that way although they have their own getkeys
+ * function.
+ */
 export function positionsOfSpecs(
   specs: readonly KeySpec[],
 ): (argv: readonly ByteString[]) => readonly number[] {

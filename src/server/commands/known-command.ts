@@ -40,7 +40,7 @@ export interface KnownCommand extends CommandTraits {
   readonly keyStep: number;
   /** True when `count` arguments (the name included) fit the arity. */
   acceptsArgumentCount(count: number): boolean;
-  /** Positions of the keys (or shard channels) in argv; empty when there are none or the arguments are malformed. */
+  /** Positions in argv of the keys (or shard channels) for routing. Malformed arguments may give none. */
   keyPositions(argv: readonly ByteString[]): readonly number[];
 }
 

@@ -19,7 +19,7 @@ export interface Transaction {
   aborted: boolean;
   /** The bytes that the queued commands use. */
   bytes: number;
-  /** During EXEC: the hash slot of the transaction's keys, which also applies to its scripts. */
+  /** During EXEC: the hash slot that the transaction's scripts must share, once one has used a key. */
   slot?: number;
   /** The database that the last queued SELECT names. */
   dbIndex?: number;
@@ -64,7 +64,7 @@ export interface Session {
   isImportSource?: boolean;
   /** MULTI or WATCH was sent at some time. */
   hasUsedTransactions?: boolean;
-  /** Whether the client uses Valkey's shared query buffer, as it does while it sends one request at a time. */
+  /** Whether the client uses Valkey's shared query buffer, as it does while it sends one whole request at a time. */
   readonly sharesInput?: boolean;
   /** The number of commands executed. */
   commandCount?: number;
@@ -142,7 +142,7 @@ export function isObeyed({ kind }: Session): boolean {
 export interface ClientTracking {
   /** The id of the client that gets the invalidations; 0 for this one. */
   redirectTo: number;
-  /** Whether the client that gets the invalidations has disconnected. */
+  /** Set when an invalidation is due, but the `redirectTo` client has disconnected. */
   redirectionBroken: boolean;
   broadcast: boolean;
   optIn: boolean;

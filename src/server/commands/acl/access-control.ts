@@ -43,7 +43,7 @@ export class AccessControl {
   readonly log = new AclLog();
   /** The user of connections that have not logged in. Never replaced, because sessions refer to it. */
   readonly defaultUser: User;
-  /** Passwords that AUTH accepts without an error while the default user has none. Only the test kit adds any. */
+  /** Passwords that AUTH accepts without an error while the default user has none. Real servers have no such passwords. */
   readonly optionalPasswords = new Set<ByteString>();
   /** The rules of the users that the test kit has added for the application. Their clients stay logged in through reset(). */
   readonly providedUsers = new Map<ByteString, readonly ByteString[]>();
@@ -73,7 +73,7 @@ export class AccessControl {
     this.#loadAtStart();
   }
 
-  /** True when a connection has to log in before it may do anything. */
+  /** True when a new connection has to log in. */
   get authRequired(): boolean {
     return !this.defaultUser.noPassword || !this.defaultUser.enabled;
   }
@@ -277,7 +277,6 @@ export class AccessControl {
     }
   }
 
-  /** Logs the reasons, and fails the start. */
   #refuseStart(...reasons: readonly [string, ...string[]]): never {
     for (const reason of reasons) this.#host.log('warning', reason);
     throw new ConfigError(reasons[0]);

@@ -8,7 +8,7 @@ import type { DeniedReason } from './permission.js';
 export interface AclLogEvent {
   readonly reason: DeniedReason | 'auth' | 'tls-cert';
   readonly context: 'toplevel' | 'multi' | 'lua' | 'module';
-  /** The denied command, key or channel. For a login, the command name as sent. */
+  /** The denied command, key, channel or database. For a failed AUTH or HELLO, the command name as sent. */
   readonly object: ByteString;
   readonly userName: ByteString;
   /** The client's CLIENT INFO line. */

@@ -17,5 +17,5 @@ export const RULE_ERRORS = {
 export type RuleError = keyof typeof RULE_ERRORS;
 
 export const DUPLICATE_USER = 'Duplicate user found. A user can only be defined once in config files';
-/** The fallback for errors without a specific message. */
+/** The error for an unmatched parenthesis in a `user` directive. */
 export const WRONG_FORMAT = 'Wrong format';

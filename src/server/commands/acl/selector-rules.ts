@@ -1,4 +1,7 @@
-/** The rules of ACL SETUSER about commands, keys and channels (ACLSetSelector of acl.c). https://redis.io/docs/latest/commands/acl-setuser/ */
+/**
+ * The rules of ACL SETUSER about commands, keys, channels and databases (ACLSetSelector of acl.c).
+ * https://redis.io/docs/latest/commands/acl-setuser/
+ */
 
 import { since } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';

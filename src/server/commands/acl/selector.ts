@@ -77,7 +77,6 @@ export class Selector {
     for (const subcommand of command.subcommands.values()) this.#set(subcommand, allowed);
   }
 
-  /** @param commands all known commands. */
   setCategory(commands: readonly KnownCommand[], category: AclCategory, allowed: boolean): void {
     for (const command of commands) {
       if (command.aclCategories.has(category)) this.setCommand(command, allowed);

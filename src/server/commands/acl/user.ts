@@ -3,7 +3,7 @@ import { type ByteString, byteStringToBytes } from '../../resp/byte-string.js';
 import { sha256 } from '../../structures/sha256.js';
 import { Selector } from './selector.js';
 
-/** The name under which the nodes of a cluster log in to each other. No ACL user can have it, because of the space. */
+/** The name under which a node's modules log in to other nodes of this process. No ACL user can have it, because of the space. */
 export const INTERNAL_USER = 'internal connection';
 
 export const DEFAULT_USER = 'default';
@@ -13,7 +13,7 @@ export class User {
   enabled = false;
   /** `nopass`: any password is accepted. */
   noPassword = false;
-  /** The flag `skip-sanitize-payload` or `sanitize-payload`, for RESTORE; null if the user has neither. */
+  /** The flag `skip-sanitize-payload` or `sanitize-payload`; null for neither. RESTORE ignores it here. */
   sanitizing: 'skip' | 'sanitize' | null;
   /** The passwords' SHA-256 hashes, in hex. */
   passwords: readonly string[] = [];

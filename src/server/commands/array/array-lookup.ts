@@ -32,7 +32,6 @@ export function arrayForWrite(context: CommandContext, key: ByteString): ArrayVa
   return asArray(context.db.lookupWrite(key));
 }
 
-/** Creates the array if the key is missing. */
 export function arrayForInsert(context: CommandContext, key: ByteString): ArrayValue | ErrorReply {
   const found = arrayForWrite(context, key);
   if (found !== null) return found;

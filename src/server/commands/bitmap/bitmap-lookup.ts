@@ -67,7 +67,6 @@ export function parseBitOffset(
   return offset < 0n || isTooFar ? BIT_OFFSET_OUT_OF_RANGE : Number(offset);
 }
 
-/** BIT or BYTE; null for anything else. */
 export function parseUnit(text: ByteString): 'bit' | 'byte' | null {
   const unit = toLowerAscii(asCString(text));
   return unit === 'bit' || unit === 'byte' ? unit : null;

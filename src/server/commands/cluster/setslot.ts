@@ -170,7 +170,7 @@ function otherMasterOrError(cluster: ClusterStateMachine, id: ByteString): Clust
   return node === myself && !takesMyself(version) ? SETSLOT_TARGET_IS_MYSELF : node;
 }
 
-/** Refuses only replicas, so a node in handshake, which has no role yet, is accepted. */
+/** Refuses only unknown nodes and replicas, so a node in handshake, which has no role yet, is accepted. */
 function masterOrError(
   cluster: ClusterStateMachine,
   id: ByteString,

@@ -32,7 +32,7 @@ type Measure = (scope: Scope, slot: number) => number;
 
 interface Metric {
   readonly name: string;
-  /** The value of cluster-slot-stats-enabled that enables this metric. */
+  /** The word in cluster-slot-stats-enabled that enables this metric; `yes` enables all. */
   readonly word: string;
   readonly since?: Since;
   readonly measure: Measure;

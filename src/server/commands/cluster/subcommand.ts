@@ -40,17 +40,15 @@ export function audienceOf({ node, session }: CommandContext): ClusterAudience {
   };
 }
 
-/** The node with that id, or the error for an unknown node. */
 export function nodeOrError(cluster: ClusterStateMachine, id: ByteString): ClusterNode | ErrorReply {
   return cluster.state.nodes.get(id) ?? unknownNode(id);
 }
 
-/** Parses a slot number. */
 export function slotOrError(argument: ByteString): number | ErrorReply {
   return parseIntegerInRange(argument, 0, SLOT_COUNT - 1) ?? INVALID_OR_OUT_OF_RANGE_SLOT;
 }
 
-/** The error for a known subcommand with too many arguments. */
+/** The error for a known subcommand with wrong or too many arguments. */
 export function tooManyArguments(argv: readonly ByteString[]): ErrorReply {
   return unknownSubcommandOrArity(argv[0]!, argv[1]!);
 }

@@ -1,4 +1,4 @@
-/** TRIMSLOTS: deletes the keys of slots that other nodes serve, such as those left by an atomic slot migration. */
+/** TRIMSLOTS: deletes the keys of slots that this shard does not serve, such as those left by an atomic slot migration. */
 import { SLOT_COUNT } from '../../cluster/constants.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
 import { CLUSTER_DISABLED, INVALID_OR_OUT_OF_RANGE_SLOT, NOT_AN_INTEGER } from '../../resp/errors/index.js';

@@ -4,7 +4,10 @@ import type { ByteString } from '../../resp/byte-string.js';
 import type { Int64 } from '../../structures/int64.js';
 import type { CommandContext } from '../context.js';
 
-/** Whether the expiry is in the past. Always false on a replica, which keeps the key until its master deletes it. */
+/**
+ * Whether the expiry is now or in the past. Always false during an AOF replay or slot import, with import-mode, and on a
+ * replica, which keeps the key until its master deletes it.
+ */
 export function hasPassed(context: CommandContext, atMs: Int64): boolean {
   return atMs <= context.nowMs && !context.node.keyspace.host.isReplica();
 }

@@ -1,4 +1,4 @@
-/** Publishes the keyspace events for an overwritten key. They follow the command's own event. */
+/** Publishes the keyspace events for a key that RENAME, COPY or RESTORE has overwritten, after the command's own event. */
 import type { ByteString } from '../../resp/byte-string.js';
 import type { CommandContext } from '../context.js';
 

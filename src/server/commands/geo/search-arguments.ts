@@ -26,7 +26,7 @@ const INT_MAX = 0x7fffffff;
 
 /** How the GEOSEARCH and GEORADIUS variants differ. */
 export interface SearchForm {
-  /** How the center is given: as a fixed argument (GEORADIUS, GEORADIUSBYMEMBER) or by an option (GEOSEARCH). */
+  /** How the center and the radius are given: as fixed arguments (GEORADIUS, GEORADIUSBYMEMBER) or by options (GEOSEARCH). */
   readonly center: 'position' | 'member' | 'option';
   /** Where the destination is: after STORE or STOREDIST (`option`), or in the first key (`destination`). */
   readonly stores: 'never' | 'option' | 'destination';

@@ -27,7 +27,7 @@ export interface FieldRange {
   readonly end: number;
 }
 
-/** Parses `FIELDS numfields field ...` from argv[at] to the end, for Redis's HTTL, HPERSIST and HGETDEL. */
+/** Parses `FIELDS numfields field ...` from argv[at] to the end, as for Redis's HTTL and HPERSIST. */
 export function parseOnlyFields(argv: readonly ByteString[], at = 2): FieldRange | ErrorReply {
   if (wordAt(argv, at) !== 'fields') return errors.FIELDS_MISPLACED;
   const count = parseCount(argv[at + 1]!);

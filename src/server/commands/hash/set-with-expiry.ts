@@ -92,7 +92,7 @@ function withoutConditions(argv: readonly ByteString[], start: number): ByteStri
   );
 }
 
-/** The TTL is in the past, so the fields are deleted instead of set. */
+/** The expiry is now or in the past, so the fields are deleted instead of set. */
 function deleteFields(
   context: CommandContext,
   argv: readonly ByteString[],

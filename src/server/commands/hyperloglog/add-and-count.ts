@@ -139,7 +139,7 @@ export const pfmerge = {
   flags: ['write', 'denyoom'],
   aclCategories: ['hyperloglog'],
   keySpecs: MERGED_KEYS,
-  // Redis 8.6 routes by key specs. Without source keys the second spec fails, so it finds no keys at all.
+  // Redis 8.6 routes by key specs. Without source keys the second spec fails, so PFMERGE has no keys at all.
   variants: [
     [
       allOf(since({ redis: '8.6.0' }), until({ redis: '8.8.0' })),

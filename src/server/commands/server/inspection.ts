@@ -1,4 +1,4 @@
-/** The commands of the server group that inspect a server. */
+/** The server commands that load on demand. Most inspect a server. */
 import { acl } from '../acl/index.js';
 import { trimslots } from '../cluster/trimslots.js';
 import type { CommandGroupTable } from '../command.js';

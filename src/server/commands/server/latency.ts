@@ -1,6 +1,6 @@
 /**
- * LATENCY: latency spikes and command durations. The clock stands still during a command, so only deliberate delays such as DEBUG
- * SLEEP take time. https://redis.io/docs/latest/commands/latency-histogram/
+ * LATENCY: latency spikes and command durations. The clock stands still during a command, so only delays such as DEBUG SLEEP
+ * add to its duration. https://redis.io/docs/latest/commands/latency-histogram/
  */
 import { since, until } from '../../releases/since.js';
 import { type ByteString, toLowerAscii } from '../../resp/byte-string.js';

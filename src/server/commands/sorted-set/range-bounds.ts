@@ -7,7 +7,6 @@ import { MIN_OR_MAX_NOT_A_FLOAT, MIN_OR_MAX_NOT_A_STRING_RANGE } from '../../res
 import type { ErrorReply } from '../../resp/reply.js';
 import type { EntryTest } from '../../structures/ranked-tree.js';
 
-/** A range between a minimum and a maximum. */
 export interface Bounds {
   /** Whether an entry satisfies the minimum. */
   readonly isFromMin: EntryTest;

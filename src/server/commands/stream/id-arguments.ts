@@ -65,7 +65,6 @@ export function parseIntervalEnd(text: ByteString): StreamId | ErrorReply {
   return id === MIN_STREAM_ID ? INVALID_INTERVAL_END : id - 1n;
 }
 
-/** Parses all IDs; returns an error if any is invalid. */
 export function parseStreamIds(texts: readonly ByteString[]): StreamId[] | ErrorReply {
   const ids: StreamId[] = [];
   for (const text of texts) {
@@ -76,7 +75,7 @@ export function parseStreamIds(texts: readonly ByteString[]): StreamId[] | Error
   return ids;
 }
 
-/** Parses COUNT. A negative value counts as 0; a non-integer gives null. */
+/** Parses COUNT or min-idle-time. A negative value counts as 0; a non-integer gives null. */
 export function parseCount(text: ByteString): bigint | number | null {
   const count = parseInteger(text);
   return count !== null && count < 0 ? 0 : count;

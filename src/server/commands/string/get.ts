@@ -11,7 +11,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { allKeys, oneKey } from '../key-specs.js';
 
-/** Runs GET. GETDEL, GETEX, GETSET and SET ... GET also use it to read the value. */
+/** Runs GET. Other commands, such as GETDEL, also use it. */
 export function runGet(context: CommandContext, argv: readonly ByteString[]): Reply {
   const value = context.db.lookupRead(argv[1]!);
   if (value === undefined) return null;

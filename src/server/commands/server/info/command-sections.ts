@@ -5,7 +5,7 @@ import { hasFlatTable } from '../../table-before-70.js';
 import type { InfoLines } from './section.js';
 
 export function commandStatsSection({ node }: CommandContext): InfoLines {
-  // A command that is still blocked in its first call has no line yet.
+  // Since 7.2, a command that is still blocked in its first call has no line yet.
   const counted = [
     ...(hasFlatTable(node.version) ? byContainer(node.stats.commands) : node.stats.commands),
   ].filter(([, { calls, rejected, failed }]) => calls + rejected + failed > 0);
