@@ -10,8 +10,7 @@ import { type ModuleName, modulesOf } from './index.js';
 const tables = new Map<string, CommandTable>();
 
 /**
- * The command table for a version and its modules. Nodes with the same version and modules share it, unless they rename
- * commands.
+ * Nodes with the same version and modules share one table, unless they rename commands.
  * @throws ConfigError for a `rename-command` that a server would not start with.
  */
 export function commandTableOf(

@@ -1,4 +1,4 @@
-/** The list of modules. A new one is a folder beside this file and one line here. */
+/** The list of modules. A new one needs a folder beside this file and an entry here. */
 import { hasCommand } from '../commands/known-module.js';
 import type { RedisModule } from '../commands/redis-module.js';
 import type { RedisVersion } from '../releases/releases.js';

@@ -15,7 +15,10 @@ import { requestPieces } from '../resp/request-encoder.js';
  */
 export type Answer = { readonly reply: Reply } | { readonly lost: 'refused' | 'closed' };
 
-/** The idle connections kept for each address. A burst of queries opens more, and closes them afterwards. */
+/**
+ * The limit on idle connections for each address and protocol. A burst of queries opens more, and closes them
+ * afterwards.
+ */
 const MAX_IDLE_LINKS = 4;
 
 const REPLIES: ReplyBuilder<Reply> = {

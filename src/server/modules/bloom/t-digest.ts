@@ -125,7 +125,7 @@ export class TDigest extends ModuleValue {
     return this.max;
   }
 
-  /** The weight below the value, plus half the weight at it. */
+  /** The estimated weight below the value, plus half the weight at it. */
   weightBelow(value: number): number {
     const total = this.compress().observations;
     if (this.merged.length === 0) return Number.NaN;

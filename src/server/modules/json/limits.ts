@@ -2,7 +2,7 @@
 
 /** The nesting limit for arrays and objects in a document, and for filters and parentheses in a path. */
 export const MAX_DEPTH = 128;
-/** The maximum length of one JSON text. */
+/** The maximum length of JSON text to parse. */
 export const MAX_TEXT_BYTES = 64 * 2 ** 20;
 /** The limit on the estimated memory of a document, and of all values in one reply. */
 export const MAX_DOCUMENT_BYTES = 256 * 2 ** 20;

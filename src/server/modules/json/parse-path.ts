@@ -37,7 +37,7 @@ const WORDS: readonly (readonly [string, Json])[] = [
   ['null', null],
 ];
 
-/** Whether the path has the legacy syntax, which yields at most one value. JSONPath yields a list of matches. */
+/** Whether the path has the legacy syntax, whose replies have one value instead of a list of matches. */
 export const isLegacy = (path: ByteString): boolean => !/^\$($|[.[])/.test(path);
 export const isRoot = (path: ByteString): boolean => path === '$' || path === '.';
 

@@ -8,7 +8,7 @@ import { isRoot } from './parse-path.js';
 import { isPacked, type Match, outermost } from './select.js';
 import { Container, isArray, isNumber, isObject, type Json } from './tree.js';
 
-/** Removes the matches. @returns how many, not counting those inside another removed value. */
+/** @returns how many were removed, not counting those inside another removed value. */
 function removeMatches(matches: readonly Match[]): number {
   const keysByContainer = new Map<Json, (ByteString | number)[]>();
   for (const { parent, key } of outermost(matches)) {

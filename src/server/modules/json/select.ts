@@ -146,7 +146,7 @@ function compare(left: Json, operator: Exclude<Operator, '=~'>, right: Json): bo
   return order === 0 ? operator.endsWith('=') : operator.startsWith(order < 0 ? '<' : '>');
 }
 
-/** Compares two values; null if they cannot be ordered. */
+/** Null if the values cannot be ordered. */
 function orderOf(left: Json, right: Json): number | null {
   if (left === null || right === null) return left === right ? 0 : null;
   if (left instanceof Container || right instanceof Container) return null;

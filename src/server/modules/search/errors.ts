@@ -11,7 +11,7 @@ export const MAX_QUERY_BYTES = 1024 * 1024;
 export const MAX_DEPTH = 256;
 export const MAX_EXPRESSION_TOKENS = 4096;
 export const MAX_STEPS = 1024;
-/** The maximum length of a string that an expression builds. */
+/** The maximum total length of the values that format() inserts. */
 export const MAX_STRING_BYTES = 1024 * 1024;
 /** The maximum total length of the tags that HIGHLIGHT adds to one field. */
 export const MAX_HIGHLIGHTED_BYTES = 16 * 1024 * 1024;

@@ -12,7 +12,6 @@ export class Highlight {
   readonly #schema: Schema;
   readonly #tags: readonly [open: ByteString, close: ByteString] = ['<b>', '</b>'];
 
-  /** Parses the options after HIGHLIGHT. */
   constructor(args: Arguments, schema: Schema) {
     this.#schema = schema;
     this.names = new Set(args.accept('FIELDS') ? args.list('HIGHLIGHT') : []);

@@ -44,7 +44,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'ft.tagvals': 'index field',
 };
 
-/** The position of the argument that names an existing index or alias; 0 if there is none. */
+/** The position of the index name or alias whose ACL access is checked; 0 for none. */
 function indexPositionOf(name: string): number {
   if (/ALIAS(ADD|UPDATE)|^(READ|DEL)$/.test(name)) return 2;
   return /ALTER|DROPINDEX|ALIASDEL|SEARCH|AGGREGATE|HYBRID|INFO|TAGVALS/.test(name) ? 1 : 0;

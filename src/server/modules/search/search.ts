@@ -31,7 +31,7 @@ export class Search implements ShardedRead<Part> {
   #sort: { readonly name: ByteString; readonly isDescending: boolean } | null = null;
   /** The paths of RETURN, by their names in the reply; null to return all fields. */
   #returned: Map<ByteString, ByteString> | null = null;
-  /** Each field's position. All hits list their fields in the order of first appearance in the reply. */
+  /** Each field's position in the reply, so that all hits list their fields in the same order; see #ordered(). */
   readonly #fieldOrder = new Map<ByteString, number>();
   readonly #flags = new Set<string>();
   readonly #filters: PendingFilter[] = [];

@@ -4,7 +4,7 @@ import type { ModulePart } from '../../commands/modules-port.js';
 import { type Shard, shardOf, slotOwners } from '../ask-shards.js';
 
 export class KnownShards implements ModulePart {
-  /** The known masters; null until timeseries.REFRESHCLUSTER. Until then, queries by label see only this node's keys. */
+  /** Null until timeseries.REFRESHCLUSTER. Until then, queries by label see only this node's keys. */
   list: readonly Shard[] | null = null;
   readonly #node: NodeContext;
 

@@ -19,7 +19,7 @@ class Side {
     this.#isBefore = isBefore;
   }
 
-  /** The nearest sample that is not NaN, at `time` or beyond it in this direction. */
+  /** The nearest sample that is not NaN, at `time` or beyond it in this direction; NO_SAMPLE if there is none. */
   nearest(time: bigint): Sample {
     const isBeyond = (a: bigint, b: bigint): boolean => (this.#isBefore ? a < b : a > b);
     const last = this.#searchedFrom;

@@ -13,7 +13,7 @@ import {
 } from './directives.js';
 import { type Label, Series, type Settings } from './series.js';
 
-/** Parses the settings. The result has only those that the arguments give. */
+/** Returns only the settings that the arguments give. */
 export function settingsIn(args: Words): Partial<Settings> {
   const [labels, retention, chunkSize] = [
     args.after('labels'),

@@ -1,4 +1,4 @@
-/** The arguments of the vector set commands, for COMMAND DOCS; the notation is that of notation.ts. */
+/** The arguments for COMMAND DOCS, in the notation of commands/arguments/notation.ts. */
 export const vectorSetArguments: Readonly<Record<string, string>> = {
   vadd: 'key:key#0 REDUCE>reduce(dim:int)? format(!FP32 | !VALUES) vector element !CAS? quant_type(!NOQUANT | !BIN | !Q8)? EF>build-exploration-factor:int? SETATTR>attributes? M>numlinks:int?',
   vcard: 'key:key#0',

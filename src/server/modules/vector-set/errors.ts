@@ -23,7 +23,6 @@ export const RANGE_SIGNS_MISPLACED = new ErrorReply(
   "ERR '-' can only be used as first argument, '+' only as second",
 );
 
-/** @param option such as `EF`. */
 export function invalidVectorOption(option: string): ErrorReply {
   return new ErrorReply(`ERR invalid ${option}`);
 }

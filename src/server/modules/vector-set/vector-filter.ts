@@ -98,7 +98,7 @@ function leavesOneValue(program: readonly Token[]): boolean {
   return values === 1;
 }
 
-/** Evaluates the filter. A missing attribute makes the result null, which excludes the element. */
+/** Evaluates the filter. An attribute that is missing or an object makes the result null, which excludes the element. */
 function run(program: readonly Token[], fields: Fields): FilterValue {
   const stack: FilterValue[] = [];
   for (const token of program) {

@@ -31,7 +31,7 @@ export function storedVectorOf(given: Float32Array, quantization: Quantization):
   return { values: bytes, range, length };
 }
 
-/** Reconstructs the input vector as closely as the quantization allows, for VEMB. */
+/** Reconstructs the vector as closely as the quantization allows. */
 export function originalOf(
   { values, range, length }: StoredVector,
   quantization: Quantization,

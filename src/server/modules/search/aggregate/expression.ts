@@ -68,8 +68,8 @@ const STRING_FUNCTIONS = ['lower', 'upper', 'strlen', 'startswith', 'contains', 
 export const VALUE_NOT_FOUND = 'SEARCH_VALUE_NOT_FOUND';
 
 /**
- * @param isStored the text may come from an RDB file or AOF of redis-test-cluster 0.3.0. That version also accepted
- * `@n+1` and `1 < 2 < 3`.
+ * @param isStored parses the FILTER that an index keeps. It may come from an RDB file or AOF of redis-test-cluster
+ * 0.3.0, which also accepted `@n+1` and `1 < 2 < 3`.
  */
 export function parseExpression(text: ByteString, isStored = false): Expression {
   if (text.length > MAX_QUERY_BYTES) overLimit('The length of the expression', MAX_QUERY_BYTES);

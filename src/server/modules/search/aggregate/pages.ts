@@ -55,7 +55,6 @@ export class Pages {
   }
 }
 
-/** Formats a page as the reply of FT.AGGREGATE. */
 export function pageReply({ total, rows, warnings }: Omit<RowPage, 'isLast'>, protocol: number): Reply {
   if (protocol === 2) return [total, ...rows];
   const maps = rows.map((row) => record({ extra_attributes: row, values: [] }));

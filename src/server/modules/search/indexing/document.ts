@@ -82,7 +82,7 @@ export function readDocument(schema: Schema, key: ByteString, source: Source): D
   return document;
 }
 
-/** @returns the position of the document's last word. */
+/** @returns the position of the last word so far. */
 function addField(
   document: Document,
   schema: Schema,

@@ -39,7 +39,7 @@ export function checkLanguage(language: ByteString): boolean {
   return lowerCase(language) === 'english';
 }
 
-/** @param argv what follows the name of the index. */
+/** @param argv the arguments after the index name. */
 export function parseSchema(argv: readonly ByteString[]): Schema {
   const args = new Arguments(argv);
   const schema: Schema = {

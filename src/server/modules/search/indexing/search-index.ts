@@ -106,7 +106,7 @@ export class SearchIndex {
     return value === undefined ? undefined : [value];
   }
 
-  /** Indexes a key again. @param value undefined if the key was deleted. */
+  /** @param value undefined if the key was deleted. */
   update(key: ByteString, value: StoredValue | PackedValue | undefined): void {
     const old = this.#byKey.get(key);
     if (old !== undefined) this.#remove(old);

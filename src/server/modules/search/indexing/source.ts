@@ -69,7 +69,10 @@ export function loadValue(source: Source, path: ByteString, isNumeric: boolean):
   return first === undefined ? undefined : jsonValueOf(first);
 }
 
-/** What RETURN and LOAD give in dialect 3. Sorting, grouping and expressions use the first match, or its first element. */
+/**
+ * A JSON path's matches, for RETURN and LOAD in dialect 3. Sorting, grouping and expressions use the first match, or
+ * its first element.
+ */
 export function loadMatches(source: JsonValue, path: ByteString): Cell | undefined {
   const matches = path.startsWith('$') ? matchesOf(source, path) : [];
   const [first] = matches;

@@ -73,7 +73,7 @@ export class Clauses {
     return this.tokens.fail(field === undefined ? 'Unknown field' : `Expected a ${type} field`, token);
   }
 
-  /** The value of a parameter, or the text without its escapes. */
+  /** The value of a parameter, or the text without its escapes. A wildcard pattern keeps them. */
   textOf({ kind, text, isParam }: Token): ByteString {
     if (kind !== 'param' && isParam !== true) return kind === 'wildcard' ? text : unescaped(text);
     const value = this.#params.get(text);

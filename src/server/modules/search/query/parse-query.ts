@@ -93,7 +93,7 @@ class Parser {
     return true;
   }
 
-  /** @param isText inside `@field:(...)` in dialect 2, where no clause may name a field. */
+  /** @param isText true where no clause may name a field, such as inside `@field:(...)` in dialect 2. */
   #expression(isText: boolean): Part {
     return this.#isSecond ? this.#alternatives(isText) : this.#firstDialectExpression();
   }
@@ -160,7 +160,10 @@ class Parser {
     return tokens.is('field') && !(tokens.peek(1).kind === ':' && ['{', '['].includes(tokens.peek(2).kind));
   }
 
-  /** Parses a run of words in dialect 1. A stop word cannot be among its first two words, nor its last before `|`. */
+  /**
+   * Parses a run of words in dialect 1, or else a single part of any kind. A stop word cannot be among the first two
+   * words of a run, nor its last before `|`.
+   */
   #wordsOrUnit(): Part {
     const tokens = this.#tokens;
     const units: Part[] = [];
