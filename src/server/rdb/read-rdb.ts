@@ -34,7 +34,6 @@ export function beginsAsRdb(file: Uint8Array): boolean {
 /** A key's LRU idle time or LFU counter, if the file has one. */
 export interface KeyUse {
   readonly idleSeconds?: number;
-  /** The LFU counter. */
   readonly frequency?: number;
 }
 
@@ -95,7 +94,7 @@ export interface RdbInfo {
   readonly bytes: number;
   /** The number of empty collections, which Redis does not load. */
   readonly emptyKeysSkipped: number;
-  /** From the AUX fields repl-stream-db, repl-id and repl-offset; null if missing. */
+  /** From the AUX fields repl-stream-db, repl-id and repl-offset; null if missing or invalid. */
   readonly streamDbIndex: number | null;
   readonly replicationId: string | null;
   readonly replicationOffset: number | null;

@@ -26,7 +26,7 @@ export interface ValueSize {
    * collection other than a stream.
    */
   readonly elements: number;
-  /** The number of a stream's groups, consumers, pending entries and idempotent ids. */
+  /** The number of a stream's groups, consumers, pending entries, idempotent producers and their ids. */
   readonly records: number;
   /** The length of all strings and compact encodings, without compression. */
   readonly bytes: number;

@@ -1,6 +1,6 @@
 /**
- * The interface that encodes a value type for RDB and DUMP. A new type needs a file in codecs/ and a line in
- * value-codecs.ts.
+ * The interface that encodes a value type for RDB and DUMP. A new type needs a file in codecs/, and entries in
+ * value-codecs.ts and skip-value.ts.
  */
 
 import type { HashLimits } from '../keyspace/values/hash-value.js';

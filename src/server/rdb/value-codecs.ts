@@ -16,10 +16,7 @@ import type { RdbReader } from './rdb-reader.js';
 import type { RdbWriter } from './rdb-writer.js';
 import { RDB_TYPE, type RdbValueCodec, type ValueLimits } from './value-codec.js';
 
-/**
- * The build loads code on first use. Inside a function, these codecs load only with the first value that is not a
- * string.
- */
+/** The build loads code on first use, so this function delays these codecs until the first value that is not a string. */
 const collectionCodecs = (): readonly RdbValueCodec[] => [
   listCodec,
   setCodec,

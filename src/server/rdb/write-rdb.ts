@@ -28,7 +28,6 @@ export interface WriteRdbOptions {
   readonly family?: 'redis' | 'valkey';
   readonly nowMs: number;
   readonly usedMemoryBytes: number;
-  /** The replication ID and offset to record, if any. */
   readonly replication?: ReplicationPoint | undefined;
   readonly isAofBase?: boolean;
   /** The master's migrating and importing slots; see cluster/slots/open-slots-text.ts. */
