@@ -205,7 +205,7 @@ function refuse(lua: LuaState, text: ByteString): number {
   return 2;
 }
 
-/** Raises the error on top of the stack, prefixing a string with the caller's position. */
+/** Raises the error on top of the stack, prefixing a string or number with the caller's position. */
 function raisePlaced(lua: LuaState, place: ByteString | null = null): never {
   const type = lua.type(-1);
   if (type === LuaType.string || type === LuaType.number)

@@ -20,7 +20,6 @@ export interface HostEnvironment {
   readonly registered: Map<ByteString, LibraryFunction> | null;
   /** Records an error to report after the library has run. */
   refuseAtEnd(error: LibraryError): void;
-  /** Implements redis.log(). */
   log(level: LogLevel, text: ByteString): void;
   readonly chain: ThreadChain;
   /** Whether the running script was killed, or is being ended because it ran too long without yielding. */

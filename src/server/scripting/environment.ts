@@ -38,7 +38,7 @@ export interface EnvironmentOptions {
 }
 
 export interface ScriptCall {
-  /** The reference to the compiled script; see load(). */
+  /** The reference to a script from load(), or to a registered function. */
   readonly script: number;
   /** The script's SHA1 or the function's name, for error messages. */
   readonly name: string;
@@ -55,7 +55,6 @@ export class ScriptEnvironment implements HostEnvironment {
   readonly version: RedisVersion;
   readonly random: Random48;
   readonly lua: LuaState;
-  /** The functions registered so far by the library being loaded; null if none is loading. */
   registered: Map<ByteString, LibraryFunction> | null = null;
   /** Reference to the table of globals. */
   protected readonly globals: number;

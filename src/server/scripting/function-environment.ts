@@ -14,7 +14,10 @@ const INTERRUPT_INTERVAL = 100_000;
 const CHUNK_NAME = '@user_function';
 
 export interface LibraryLoad {
-  /** Whether the library comes from a dump. Other nodes and later tests may restore it too, so its bytecode is cached. */
+  /**
+   * True for FUNCTION RESTORE and trial loads. Other nodes and later tests may restore the library too, so its bytecode
+   * is cached.
+   */
   readonly isRestored: boolean;
   /** Polled during the load. @returns true if it has taken too long. */
   isTimedOut(): boolean;

@@ -76,8 +76,8 @@ export class FunctionLibraries {
   }
 
   /**
-   * Adds all libraries of `others`, or none. Throws LibraryError if a function name is taken, or a library name without
-   * `replaces`. @returns the replaced libraries.
+   * Adds all libraries of `others`, or none. Throws LibraryError if a function name is taken, or if a library name is
+   * taken and `replaces` is false. @returns the replaced libraries.
    */
   join(others: FunctionLibraries, replaces: boolean): FunctionLibrary[] {
     const replaced: FunctionLibrary[] = [];

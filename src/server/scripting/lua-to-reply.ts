@@ -43,7 +43,7 @@ export function popReply(lua: LuaState, style: ReturnStyle): Reply {
   return new ReplyReader(lua, style).pop();
 }
 
-/** Converts a double as C does: truncated, and INT64_MIN if out of range. */
+/** Converts a double as C does on x86: truncated, and INT64_MIN if out of range. */
 function toInteger(value: number): number | bigint {
   const whole = Math.trunc(value);
   if (Number.isSafeInteger(whole)) return whole + 0;
