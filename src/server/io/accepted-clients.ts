@@ -1,4 +1,7 @@
-/** The open connections that the nodes of this thread have accepted, for code that outlives their test file. */
+/**
+ * The open connections that the nodes of this thread have accepted. The list is kept per thread, for code
+ * that outlives the test file that started the nodes.
+ */
 import type { Socket } from 'node:net';
 import { perThread } from '../../runtime/thread.js';
 import type { ClientHost, ClientInput } from '../virtual-network/client-link.js';
@@ -8,7 +11,10 @@ export interface AcceptedClient {
   readonly link: ClientInput;
   /** The node's end of the connection. With TLS, it is the socket that carries RESP. */
   readonly socket: Socket;
-  /** Returns the client's socket if that keeps the process alive. Only a connection in memory has this. */
+  /**
+   * Returns the client's socket if it keeps the Node.js process alive. Only in-memory connections have this
+   * function.
+   */
   readonly holdingSocket: (() => Socket | undefined) | undefined;
 }
 

@@ -5,7 +5,10 @@ import { choosePort, giveBackPort } from './port-range.js';
 
 const ATTEMPTS = 50;
 
-/** Tries free ports until `bind` succeeds, or only the wanted one. @throws RedisTestClusterError PORT_IN_USE, START_FAILED. */
+/**
+ * Tries free ports until `bind` succeeds. If `wanted` is given, only that port is tried.
+ * @throws RedisTestClusterError PORT_IN_USE, START_FAILED.
+ */
 export async function bindPort<Bound>(
   host: string,
   wanted: number | null,

@@ -11,7 +11,6 @@ import type { TlsSettings } from './tls-settings.js';
 /** Extra time for the worker beyond a step's timeout, mainly for its start. */
 const GRACE_MS = 2000;
 
-/** Where to connect to, and how long to wait for that. */
 export interface BlockingTarget {
   readonly host: string;
   readonly port: number;
@@ -38,7 +37,10 @@ type Request =
 
 type Answer = 'connected' | ConnectFailure | 'written' | 'closed' | { readonly line: ByteString };
 
-/** Source of the thread, in CommonJS, because it has to work from every build and bundle. It answers each request once. */
+/**
+ * The worker thread's source. It is a CommonJS string, so that it works in every build and bundle of this
+ * package. The worker answers each request once.
+ */
 const THREAD = `
 const { workerData: { port, turn } } = require('node:worker_threads');
 const net = require('node:net');
@@ -154,8 +156,8 @@ export class BlockingSockets {
     const port = this.#port ?? this.#start();
     const before = Atomics.load(this.#turn, 0);
     port.postMessage(request);
-    // The worker increments the counter and then notifies, so a late notification for the previous answer must not end this
-    // wait.
+    // The worker increments the counter before it notifies. So the notification for the previous answer can
+    // come late, and must not end this wait.
     while (Atomics.wait(this.#turn, 0, before, request.timeoutMs + GRACE_MS) === 'ok');
     const message = receiveMessageOnPort(port);
     if (message === undefined || Atomics.load(this.#turn, 0) === before) {

@@ -19,7 +19,7 @@ export class BusListener {
     );
     // A failed TLS handshake is ignored, because the peer tries again.
     server.on('tlsClientError', () => {});
-    // Failures to accept, such as too many open files: the peer tries again, as it does with Redis.
+    // A failed accept, as with too many open files, is ignored. The peer tries again, as it does with Redis.
     server.on('error', () => {});
     server.unref();
   }

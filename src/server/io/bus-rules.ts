@@ -1,4 +1,4 @@
-/** Applies fault rules to bus messages that arrive over sockets, keeping each link's order. */
+/** Applies injected faults to bus messages that arrive over sockets, keeping each link's order. */
 import type { BusMessage } from '../cluster/bus/message.js';
 import { Lane } from '../virtual-network/lane.js';
 import type { FrameInfo, Network } from '../virtual-network/network.js';
@@ -34,7 +34,7 @@ export class BusRules {
     if (passes) this.#deliver(link, frame);
   }
 
-  /** Drops the held messages of a closed link. */
+  /** Drops a closed link's held messages. */
   forget(link: BusTcpLink): void {
     this.#lanes.get(link)?.clear();
     this.#lanes.delete(link);

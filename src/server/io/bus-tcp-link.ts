@@ -54,7 +54,7 @@ export class BusTcpLink implements BusLink {
   #connected = false;
   #closed = false;
   #error: Error | null = null;
-  /** Slots of the last message; most messages repeat them. */
+  /** The slot bitmap of the last message, kept because most messages repeat it. */
   #lastSlots = SlotSet.EMPTY;
 
   /** @param socket an accepted socket, or one that is connecting to `peerIp`. */
@@ -178,7 +178,10 @@ export function connectBusLink(
   }
 }
 
-/** False for wildcard addresses and for addresses of the other family, which a connecting socket cannot be bound to. */
+/**
+ * Whether a socket that connects to `ip` can be bound to `localIp`. Wildcard addresses and addresses of the
+ * other IP family do not work.
+ */
 function canReach(localIp: string, ip: string): boolean {
   const family = isIP(localIp);
   if (family === 0 || localIp === '0.0.0.0' || localIp === '::') return false;

@@ -3,7 +3,7 @@ import { warnOnce } from '../../runtime/warn-once.js';
 import { readVersion, servedByNotice, servingVersion } from '../releases/read-version.js';
 import type { RedisVersion } from '../releases/releases.js';
 
-/** Resolves the user's version, and warns once if an older release stands in for it. */
+/** Resolves the user's version, and warns once if an older release is imitated instead. */
 export function chooseVersion(input: unknown): RedisVersion | undefined {
   const version = servingVersion(input);
   if (version !== undefined && readVersion(input) === undefined)

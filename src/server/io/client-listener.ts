@@ -41,7 +41,7 @@ export interface InMemory {
   wrap(secure: () => void): void;
   /** Whether the client has sent its FIN. */
   hasEnded(): boolean;
-  /** Returns the client's socket, if that keeps the process alive. */
+  /** Returns the client's socket if it keeps the Node.js process alive. */
   readonly holdingSocket: () => Socket | undefined;
 }
 
@@ -56,20 +56,29 @@ export class ClientListener {
    * The open sockets, each with the node's `machine` (its count of reschedule() calls) when it was accepted.
    */
   readonly #sockets = new Map<Socket, number | undefined>();
-  /** The links by the socket that carries RESP. With TLS, that is not the socket in #sockets. */
+  /**
+   * The client connections, by the socket that carries RESP. With TLS, that socket is not the socket in
+   * #sockets.
+   */
   readonly #links = new Map<Socket, ClientInput>();
-  /** Sockets that outlive their node, because a partition hides its end from their clients. */
+  /**
+   * Sockets that stay open after their node has stopped. A partition keeps the clients from noticing that the
+   * node is gone.
+   */
   readonly #cutOff = new Set<Socket>();
   /**
-   * The addresses of peers that have sent their FIN. A fault may keep our socket open, although most such peers have closed
-   * theirs.
+   * The addresses of peers that have sent their FIN. Most of them have closed their socket, but an injected
+   * fault may keep the node's socket open.
    */
   readonly #leaving = new Set<string>();
-  /** The connections in memory by peer address, which a TLS socket shares with its underlying socket. */
+  /**
+   * The in-memory connections. The key is the peer's address, because a TLS socket and its underlying socket
+   * have the same one.
+   */
   readonly #inMemory = new Map<string, InMemory>();
   /**
-   * Sockets whose TLS handshake or rejection waits for a frozen or unreachable node. The function tells whether the client is cut
-   * off.
+   * Sockets whose TLS handshake or rejection waits for a frozen or unreachable node. Each socket's function
+   * tells whether the node is unreachable.
    */
   readonly #waiting = new Map<Socket, () => boolean>();
   /** The TCP sockets below TLS, by the address of the peer. */
@@ -108,7 +117,10 @@ export class ClientListener {
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
-  /** Takes no port, and serves only the connections of adopt(). @param tls null for plain TCP. */
+  /**
+   * Listens on no port, and serves only the connections that are passed to adopt().
+   * @param tls null for plain TCP.
+   */
   openWithoutPort(tls: TlsSettings | null): void {
     this.#server = tls === null ? this.#plainServer() : this.#tlsServer(tls);
   }
@@ -118,7 +130,10 @@ export class ClientListener {
     this.#server = server.on('connection', this.#acceptPlain);
   }
 
-  /** Serves a connection from another port or in memory. Resets it if this listener is closed. */
+  /**
+   * Serves an in-memory connection, or one that another port has accepted. Resets it if this listener is
+   * closed.
+   */
   adopt(socket: Socket, inMemory?: InMemory): void {
     if (inMemory !== undefined) {
       const peer = peerOf(socket);
@@ -135,7 +150,10 @@ export class ClientListener {
     this.#server = null;
   }
 
-  /** The number of connected clients, without other nodes and connections that only a fault keeps open. */
+  /**
+   * The number of connected clients. Other nodes do not count. Neither do connections that only an injected
+   * fault keeps open.
+   */
   get connectionCount(): number {
     let count = 0;
     for (const socket of this.#sockets.keys()) {
@@ -146,7 +164,10 @@ export class ClientListener {
     return count;
   }
 
-  /** Refuses new connections and breaks the open ones. Those behind a partition break when it heals, or in closeCutOff(). */
+  /**
+   * Refuses new connections and breaks the open ones. Connections behind a partition break when the partition
+   * heals, or in closeCutOff().
+   */
   async close(): Promise<void> {
     const server = this.#server;
     this.#server = null;
@@ -155,7 +176,8 @@ export class ClientListener {
     );
     for (const socket of this.#sockets.keys()) {
       const isLinkCutOff = cutOff.size > 0 && cutOff.has(peerOf(socket));
-      // A stalled connection or unfinished TLS handshake has no session to tell its client that the node has ended.
+      // A stalled connection or unfinished TLS handshake has no session to tell its client that the node has
+      // stopped.
       if (!isLinkCutOff && !this.#waiting.has(socket) && this.#missesEnd(socket))
         this.#whenHeard(socket, () => socket.destroy());
       if (this.#waiting.get(socket)?.() ?? isLinkCutOff) this.#cutOff.add(socket);
@@ -218,7 +240,7 @@ export class ClientListener {
       this.#handshakes.delete(peerOf(socket));
       const wire = this.#wires.get(peerOf(socket));
       if (wire !== undefined) noteSecured(wire, socket);
-      // The process that began this handshake has ended.
+      // The node has stopped since this handshake began.
       if (wire !== undefined && this.#cutOff.has(wire)) socket.on('error', () => undefined);
       else if (tls.isWelcome(socket)) this.#accept(socket, true, 'accept');
       else socket.destroy();
@@ -271,17 +293,21 @@ export class ClientListener {
     return welcome;
   }
 
-  /** Waits for the client's first message of the handshake, because a fault may begin before that arrives. */
+  /**
+   * Waits for the client's first message of the handshake, because an injected fault may begin before that
+   * message arrives.
+   */
   #whenGreeted(socket: Socket, shakeHands: () => void): void {
-    // Only Node.js is known to give TLS the bytes that a socket has already read, so elsewhere the handshake
-    // starts at once.
+    // Only Node.js is known to pass bytes that a socket has already read on to TLS. In other runtimes, the
+    // handshake starts at once.
     if (wireStateOf(socket) === null && !this.#inMemory.has(peerOf(socket))) {
       shakeHands();
       return;
     }
     const answer = (): void => {
       const greeting = socket.read() as Buffer | null;
-      // OpenSSL gives up after the header of a record, and closing with unread data resets the connection.
+      // If the client does not speak TLS, OpenSSL gives up after the record header. Closing with unread data
+      // then resets the connection.
       if (greeting !== null && greeting[0] !== TLS_HANDSHAKE_RECORD) socket.resetAndDestroy();
       else if (greeting === null || this.#inMemory.get(peerOf(socket))?.hasEnded() === true)
         socket.end(UNEXPECTED_END_ALERT, () => socket.destroy());
@@ -332,7 +358,7 @@ export class ClientListener {
   #track(socket: Socket): void {
     this.#sockets.set(socket, this.process?.machine);
     watchForDrop(this.#pump, socket);
-    // A client's own socket keeps the process alive while it waits. Ours must not.
+    // A client's own socket keeps the process alive while it waits. The node's end must not keep it alive.
     socket.unref();
     const isReal = wireStateOf(socket) !== null;
     if (isReal) this.#pump.socketTurns.realClients++;
@@ -350,8 +376,8 @@ export class ClientListener {
       return;
     }
     const order = socketOrderOf(this.#pump);
-    // advance() with `suspend` holds back the clients' data, so the directive `timeout` would close a new
-    // connection. It is therefore accepted afterwards.
+    // While a test calls advance() with `suspend`, the clients' data is held back. A new connection would
+    // look idle, and the directive `timeout` would close it. So it is accepted after that call.
     if (order.isSuspended) {
       socket.on('error', () => undefined);
       order.onData(socket, () => socket.readable && this.#accept(socket, tls, welcome));
@@ -390,7 +416,8 @@ export class ClientListener {
   }
 
   /**
-   * Holds the rest of a large reply while the node is frozen or unreachable, and forever after reschedule().
+   * Holds back the rest of a large reply while the node is frozen or unreachable. If reschedule() has moved
+   * the node to another machine, the rest is never sent.
    */
   #outputGateOf(socket: Socket, process: ClientHost): (goOn: () => void) => void {
     const { network, machine } = process;

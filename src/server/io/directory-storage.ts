@@ -1,6 +1,6 @@
 /**
- * The storage of the `server` command: real files. After a crash, write() leaves either the old or the new
- * content.
+ * Stores a node's data in real files, for the `server` command of this package's CLI. After a crash, write()
+ * leaves either the old or the new content.
  */
 import {
   closeSync,
@@ -34,7 +34,10 @@ export class DirectoryStorage implements NodeStorage {
   readonly #later: (run: () => void) => void;
   readonly #umask: number | undefined;
 
-  /** @param directory an absolute path. @param later runs completion callbacks in order with the node's other inputs. */
+  /**
+   * @param directory an absolute path.
+   * @param later runs completion callbacks in order with the node's other events.
+   */
   constructor(directory: string, later: (run: () => void) => void, umask?: number) {
     this.#umask = umask;
     this.#directory = directory;
@@ -167,7 +170,6 @@ export class DirectoryStorage implements NodeStorage {
     return true;
   }
 
-  /** Closes all files and releases the locks. */
   close(): void {
     for (const descriptor of this.#open.values()) closeSync(descriptor);
     this.#open.clear();

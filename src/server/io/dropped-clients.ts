@@ -1,4 +1,6 @@
-/** Remembers that a deployment has closed the real socket of a client, which may now be waiting to reconnect. */
+/**
+ * Remembers that a node has closed the real socket of a client. That client may now be waiting to reconnect.
+ */
 import type { Socket } from 'node:net';
 import { wireStateOf } from '../../runtime/internals/sockets.js';
 import { realMonotonicMs } from '../../runtime/natives.js';

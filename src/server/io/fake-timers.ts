@@ -19,7 +19,10 @@ export function assertSocketsCanWork(call: string): void {
   );
 }
 
-/** Like assertSocketsCanWork(), for running nodes. Jest fakes nextTick only on a copy of `process`, which sockets do not use. */
+/**
+ * Like assertSocketsCanWork(), for running nodes. The check is skipped in Jest, which fakes nextTick only on
+ * a copy of `process`, which sockets do not use.
+ */
 export function assertOpenSocketsCanWork(call: string): void {
   if (process === threadGlobals.process) assertSocketsCanWork(call);
 }
@@ -36,7 +39,7 @@ export function runningFakeTicks<Result>(work: Promise<Result>): Promise<Result>
   return holdProcessFor(work).finally(() => timer.cancel());
 }
 
-/** The clock object that fake-timers attaches to the functions it replaces. */
+/** The clock object that the package @sinonjs/fake-timers attaches to the functions it replaces. */
 export interface FakeClock {
   readonly now?: number;
   /** The waiting callbacks of process.nextTick. */
@@ -102,7 +105,10 @@ export class TimersInStep {
     return earliest === Number.POSITIVE_INFINITY ? null : Math.max(0, earliest - clock.now);
   }
 
-  /** Whether this is Jest without useFakeTimers(). It then prints a warning for every step, and one is enough. */
+  /**
+   * Whether this is Jest without useFakeTimers(). Jest then warns each time its timers are advanced, and one
+   * warning is enough.
+   */
   #isJestWithRealTimers(): boolean {
     return 'isolateModules' in this.#timers && this.#clock() === undefined && !this.#isLegacyJest();
   }
@@ -126,7 +132,8 @@ export class TimersInStep {
 
 /** Whether the fake timers of sinon, Jest or vitest are on. A fake Date alone does not count. */
 export function areTimeoutsFaked(): boolean {
-  // Fake timers can delete a global that has had a spy, and its bare name would then throw a ReferenceError.
+  // Read the timers from globalThis. Fake timers can delete a global that a test has spied on, and the bare
+  // name would then throw a ReferenceError.
   const { setTimeout, setInterval } = globalThis;
   return Object(setTimeout).clock !== undefined || Object(setInterval).clock !== undefined;
 }

@@ -1,12 +1,13 @@
 /**
- * Explains a timeout under fake timers. It is separate so that it need not load with fake-timers.ts, which is
- * always loaded.
+ * Explains a timeout under fake timers. This is a separate file so that it can load on demand. fake-timers.ts
+ * is always loaded.
  */
 import { EXCLUDE_NEXT_TICK, type FakeClock, timersOf } from './fake-timers.js';
 
 /**
- * The remedy for a timeout while fake timers keep back a callback of process.nextTick or setImmediate. A spy
- * and the legacy timers of Jest replace those functions too, but they still run the callbacks.
+ * Advice for the error message of a timeout, if fake timers keep back a callback of process.nextTick or
+ * setImmediate. A spy and the legacy timers of Jest replace those functions too, but they still run the
+ * callbacks.
  */
 export function remediesForFakedTicks(): string[] {
   const { clock } = process.nextTick as { readonly clock?: FakeClock };

@@ -1,6 +1,6 @@
 /**
- * An exclusive lock on a file. Redis uses flock(), which Node.js lacks, so a `.lock` file names the owner, and locks of a
- * real redis-server are looked up in /proc/locks.
+ * An exclusive lock on a file. Redis uses flock(), which Node.js lacks. So a `.lock` file names the owning
+ * process instead. The locks of a real redis-server are looked up in /proc/locks.
  */
 import { closeSync, openSync, readFileSync, statSync, unlinkSync, writeSync } from 'node:fs';
 

@@ -1,6 +1,6 @@
 /**
- * Wraps get-port, whose 15 s timer would keep a finished test file's sandbox in memory. So this file is loaded outside the
- * sandboxes.
+ * Wraps the package get-port. Test runners give each test file a sandbox, which get-port's 15 s timer would
+ * keep in memory. So this file is loaded outside the sandboxes.
  */
 import getPort, { type Options } from 'get-port';
 

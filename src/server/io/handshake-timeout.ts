@@ -1,4 +1,4 @@
-/** The directive `timeout` for a connection whose TLS handshake is not complete, and which therefore has no session yet. */
+/** Applies the directive `timeout` during a TLS handshake, when the connection has no client session yet. */
 import { type ClientHost, isBlackholed } from '../virtual-network/client-link.js';
 
 /** Checks every second, because CONFIG SET applies to open connections too. @returns a function that stops the checks. */

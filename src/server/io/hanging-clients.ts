@@ -1,4 +1,7 @@
-/** Warns once when a client hangs because the test faked setImmediate, which node-redis needs to send. */
+/**
+ * Warns once when a client hangs because the test faked setImmediate, which node-redis needs for sending
+ * commands.
+ */
 import type { Socket } from 'node:net';
 import {
   isSetImmediateFaked,
@@ -61,8 +64,8 @@ function isAnyHanging(): boolean {
   return silent.some(({ socket, libraryOf }) => {
     const library = libraryOf();
     if (socket.bytesRead === 0) return true;
-    // Some fakes expose their pending callbacks. With the others, only the library name shows that the client needs
-    // setImmediate.
+    // Some fake timers expose their pending callbacks. With the others, only the client's library name shows
+    // that the client needs setImmediate.
     return stays === undefined
       ? library.startsWith(SENDS_BY_IMMEDIATE)
       : stays && (library === '' || library.startsWith(SENDS_BY_IMMEDIATE));

@@ -34,7 +34,6 @@ export class JsonLinesServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Stops listening and closes all connections. */
   close(): Promise<void> {
     for (const socket of this.#sockets) socket.destroy();
     return new Promise((resolve) => {

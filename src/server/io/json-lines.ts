@@ -1,4 +1,7 @@
-/** The transport of the control protocol: one JSON message per line, over a local socket. */
+/**
+ * The transport through which other processes control a cluster. It sends one JSON message per line over a
+ * local socket.
+ */
 
 import { connect, type Socket } from 'node:net';
 import { StringDecoder } from 'node:string_decoder';
@@ -41,7 +44,10 @@ export class JsonLines {
     this.#socket.once('close', onClosed);
   }
 
-  /** When the other end closes, this end stays open until `finish` has settled, so that the other end can wait for that. */
+  /**
+   * When the other end closes, this end stays open until `finish` has settled. The other end can thus wait
+   * for `finish`.
+   */
   closeAfter(finish: () => Promise<void>): void {
     const close = (): void => this.close();
     this.#socket.allowHalfOpen = true;
@@ -78,7 +84,7 @@ export class JsonLines {
     this.#socket.destroy();
   }
 
-  /** Whether an open connection keeps the process alive. */
+  /** Sets whether the connection keeps the process alive. */
   keepAlive(yes: boolean): void {
     if (yes) this.#socket.ref();
     else this.#socket.unref();

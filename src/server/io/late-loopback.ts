@@ -1,6 +1,7 @@
 /**
  * Decides whether the loopback interface may deliver packets late, as on macOS. Only then is
- * loopback-marker.ts needed, which waits for their arrival. The build loads it on first use.
+ * loopback-marker.ts needed, which waits for the packets to arrive. The built package loads that file on
+ * first use.
  */
 import { readSwitch } from '../../base/environment.js';
 import { LoopbackMarker } from './loopback-marker.js';

@@ -68,7 +68,6 @@ export class LocalHttpServer {
     return `http://${HOST}:${this.port}/?token=${this.#token}`;
   }
 
-  /** Stops listening and ends all connections. */
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());

@@ -10,7 +10,10 @@ import { LuaEngine } from '../lua/engine.js';
 import type { ScriptingHost } from '../node/ports.js';
 import type { RealTimePump } from './real-time-pump.js';
 
-/** The Lua engine and scheduling for nodes. @param pump runs the next slice of a long script like any other input. */
+/**
+ * Gives nodes the Lua engine. A long script runs in slices, one per turn of the event loop.
+ * @param pump drives the clock, and runs each slice as it runs a client's request.
+ */
 export function scriptingHostOf(pump: RealTimePump): ScriptingHost {
   return {
     engine: luaEngine,
@@ -19,7 +22,10 @@ export function scriptingHostOf(pump: RealTimePump): ScriptingHost {
   };
 }
 
-/** Saved, because the first script may run in a test that has stubbed fs.readFileSync(). */
+/**
+ * The original function is saved, because the first script may run in a test that has stubbed
+ * fs.readFileSync().
+ */
 const readFile = readFileSync;
 const unstubbed = unstubbedFs(createRequire('/')('node:fs'));
 
@@ -36,8 +42,8 @@ export function readInterpreter(): Uint8Array {
 }
 
 /**
- * The build copies the interpreter, because a dependency on its package would add global types to the user's project and can
- * break `tsc`.
+ * Finds the WebAssembly file, which the build copies into this package. A dependency on wasmoon-lua5.1 would
+ * add global types to the user's project, and can break `tsc`.
  */
 function interpreterPath(): string {
   const require = createRequire(ownFileName());

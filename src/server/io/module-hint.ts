@@ -11,7 +11,7 @@ export function hintAtModule(
   loaded: readonly ModuleName[] = [],
 ): void {
   const name = hasHinted ? undefined : moduleWithCommand(command);
-  // Give no hint for a loaded module, whose command may be unknown because of rename-command.
+  // Give no hint if the module is loaded. Its command may then be unknown because of rename-command.
   if (name === undefined || loaded.includes(name)) return;
   hasHinted = true;
   const release = modulesProblem([name], version) === null ? '' : ', on Redis 7.2 or later';

@@ -1,7 +1,7 @@
 /**
- * Connects a node in memory, as a client, to a node of another deployment of the same test file or `run`
- * command. Each step of the connection is a timer on the receiver's clock, so a jump of virtual time cannot
- * overtake it as it would a socket.
+ * Connects a node in memory, as a client, to a node of another cluster or server. Both belong to the same
+ * test file or `redis-test-cluster run` command. Each step of the connection is a timer on the receiver's
+ * clock. So virtual time cannot jump past data in flight, as it could with a socket.
  */
 import { shakeHands } from '../virtual-network/client-handshake.js';
 import { type ClientInput, ClientLink } from '../virtual-network/client-link.js';
@@ -77,7 +77,9 @@ export function neighbourWire(from: WireEnd, to: Neighbour): OpenWire {
   };
 }
 
-/** A node may be in the middle of a command, so the step waits in the queue of its clock. */
+/**
+ * Runs a step of the connection from a timer, because the receiving node may be in the middle of a command.
+ */
 function deliver({ pump }: WireEnd, step: () => void): void {
   pump.input(() => pump.clock.schedule(pump.clock.nowMs(), step));
 }

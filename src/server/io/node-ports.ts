@@ -37,9 +37,9 @@ export class NodePorts {
   /** Serializes opening and closing. */
   #work: Promise<void> = Promise.resolve();
   #isOpen = true;
-  /** The number of active faults that keep the client port closed. */
+  /** The number of injected faults that keep the client port closed. */
   #refusals = 0;
-  /** False for an in-memory address. */
+  /** Whether the node has real ports; false if it can be reached only in memory. */
   readonly hasSockets: boolean;
 
   private constructor(
@@ -60,7 +60,7 @@ export class NodePorts {
     this.hasSockets = hasSockets;
   }
 
-  /** An address without sockets: for nodes that nobody but this process talks to. */
+  /** Creates an address without sockets, for a node that only this process talks to. */
   static inMemory(pump: RealTimePump, bus: BusPorts | null, host: string, port: number): NodePorts {
     return new NodePorts(
       host,
@@ -81,8 +81,8 @@ export class NodePorts {
   }
 
   /**
-   * Binds a client port and its bus port, port + 10000. If that is unavailable for a fixed client port, any
-   * other is used.
+   * Binds a client port and its bus port, port + 10000. If the client port is fixed and that bus port is
+   * unavailable, any free bus port is used.
    * @param bus null for no bus port.
    * @param wanted a fixed client port, or null for any that is free.
    * @param tls null for plain TCP.
@@ -119,7 +119,10 @@ export class NodePorts {
     this.#client.process = process;
   }
 
-  /** Serves a client that came through the primary endpoint, or in memory. */
+  /**
+   * Serves a client that connected in memory, or through the primary endpoint (a port that follows the
+   * master).
+   */
   adopt(socket: Socket, inMemory?: InMemory): void {
     this.onRefused();
     this.#client.adopt(socket, inMemory);
@@ -130,7 +133,7 @@ export class NodePorts {
     return this.#refusals > 0;
   }
 
-  /** Counts an in-process client as a hit of the fault that has closed the port, if any. */
+  /** If an injected fault has closed the port, tells that fault that an in-process client was refused. */
   onRefused(): void {
     if (this.isRefusing) this.#client.process?.interceptor?.onPortClosed();
   }
@@ -202,7 +205,7 @@ export class NodePorts {
     });
   }
 
-  /** Closes the ports and releases them for other deployments. */
+  /** Closes the ports and releases them for other nodes. */
   async giveBack(): Promise<void> {
     await this.close();
     this.#client.closeCutOff();

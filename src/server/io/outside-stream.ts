@@ -1,10 +1,15 @@
-/** A node's stream to a server outside its deployment. The faults of the node's own machine apply to it, whatever carries the bytes. */
+/**
+ * A node's connection to a server that was not started together with it. Faults injected on the node's own
+ * machine apply to it, whether the bytes travel over a socket or in memory.
+ */
 import type { ByteStream, ByteStreamHandlers } from '../replication/ports.js';
 import { isBlackholed } from '../virtual-network/client-link.js';
 import type { NodeProcess } from '../virtual-network/node-process.js';
 import type { RealTimePump } from './real-time-pump.js';
 
-/** Opens a socket or a connection in memory. It calls no handler before it has returned. */
+/**
+ * Opens a socket or a connection in memory. The handlers are called only after this function has returned.
+ */
 export type OpenWire = (handlers: ByteStreamHandlers) => ByteStream;
 
 /** @param streams holds the stream and its process until the stream ends. */
@@ -44,8 +49,8 @@ export function openOutsideStream(
     },
   });
   /**
-   * Whether the node has lost this connection because reschedule() moved it to another machine. As within a
-   * deployment, only a node with its own IP address does.
+   * Whether the node has lost this connection because reschedule() moved it to another machine. As with links
+   * inside a cluster, this happens only to a node with its own IP address.
    */
   const isLost = (): boolean => process.ownIp !== null && process.machine !== machine;
   const stream: ByteStream = {

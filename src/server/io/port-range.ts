@@ -1,7 +1,8 @@
 /**
- * Chooses ports for nodes that ask for none. Nobody listens on the ports of a stopped node, so another test process, or the system,
- * could take them. They are therefore below the system's ephemeral range (32768 on Linux), and that space is divided into parts.
- * A thread reserves as many parts as it needs, by listening on the first port of each. get-port finds free ports within a part.
+ * Chooses ports for nodes that have no fixed port. Nobody listens on the ports of a stopped node, so another
+ * test process or the system could take them. The ports are therefore below the system's ephemeral range
+ * (32768 on Linux), in a range that is divided into parts. A thread reserves as many parts as it needs, by
+ * listening on the first port of each. The package get-port finds free ports within a part.
  */
 import { createServer, type Server } from 'node:net';
 import { threadId } from 'node:worker_threads';
@@ -39,7 +40,10 @@ interface Range {
   readonly size: number;
   /** A listener that tells other threads that the range is reserved; null if it is not. */
   readonly guard: Server | null;
-  /** Where the search continues. A released port is reused as late as possible, because its clients may still reconnect. */
+  /**
+   * Where the search for a free port continues. A released port is reused as late as possible, because its
+   * clients may still reconnect.
+   */
   next: number;
 }
 
@@ -52,10 +56,13 @@ interface Part {
 /** The parts of the port range that this thread uses. */
 const parts = new Set<Part>();
 
-/** Client ports of the deployments of this thread, also of stopped nodes. */
+/** The client ports that this thread's nodes hold, including stopped nodes. */
 const held = new Map<number, Part>();
 
-/** This generator is separate from the cluster's seed, because runs must not depend on free ports. */
+/**
+ * This generator is separate from the cluster's seed, because a seeded run must not depend on which ports are
+ * free.
+ */
 const choice = new Random(realNowMs() * 1000 + process.pid * 7919 + threadId * 104_729);
 
 /**
@@ -74,8 +81,8 @@ export async function choosePort(attempt: number, host: string = HOST, probes = 
     const found = probes
       ? await withRealTimers(() => findFreePort({ host, port: ports })).catch(() => null)
       : ports.next().value;
-    // If get-port took none of the offered ports, all were in use or recently returned, or the host is no address of this
-    // machine.
+    // If get-port took none of the offered ports, all were in use or recently returned, or `host` is not an
+    // address of this machine.
     const port = offered.at(-1);
     if (port === undefined) {
       await leavePart(part);
@@ -94,7 +101,8 @@ export async function choosePort(attempt: number, host: string = HOST, probes = 
 
 /**
  * Whether a program listens on this port of all addresses. macOS and Windows let a node bind 127.0.0.1 beside
- * such a listener, and the node then gets that program's clients. Linux refuses, so it needs no check.
+ * such a listener, and the node then gets that program's clients. Linux refuses such a bind, so it needs no
+ * check.
  */
 function hasWildcardListener(port: number): boolean {
   if (process.platform === 'linux') return false;
@@ -102,7 +110,10 @@ function hasWildcardListener(port: number): boolean {
   return ['0.0.0.0', '::'].some((address) => isPortInUse(address, port, { avoidsListening: true }));
 }
 
-/** Whether listening fails with EADDRINUSE. The caller meets other errors when it listens itself. */
+/**
+ * Whether listening fails with EADDRINUSE. Other errors are ignored here, because the caller gets them when
+ * it listens.
+ */
 async function isInUse(host: string, port: number): Promise<boolean> {
   const probe = createServer((socket) => void socket.destroy()).unref();
   try {
@@ -124,7 +135,10 @@ export async function giveBackPort(port: number): Promise<void> {
   if (part !== undefined) await leavePart(part);
 }
 
-/** Yields ports that this thread does not hold, and holds the latest one. @param offered collects the yielded ports. */
+/**
+ * Yields candidate ports that this thread does not use yet. The latest candidate is marked as held.
+ * @param offered collects the yielded ports.
+ */
 function* offer(part: Part, range: Range, offered: number[]): Generator<number, void> {
   for (let step = 0; step < range.size && offered.length < OFFERED; step++) {
     const port = range.first + (range.next++ % range.size);
@@ -136,7 +150,10 @@ function* offer(part: Part, range: Range, offered: number[]): Generator<number, 
   }
 }
 
-/** @param skipped how many parts with room to pass over. */
+/**
+ * Picks a part of the port range that has room, or reserves a new one.
+ * @param skipped how many parts with room to pass over.
+ */
 function joinPart(skipped: number): Part {
   const withRoom = [...parts].filter(({ users }) => users < PORTS_PER_PART);
   const part = withRoom[skipped] ?? { range: reserveRange(), users: 0 };

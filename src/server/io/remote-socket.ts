@@ -1,4 +1,4 @@
-/** Presents the socket of a client in another process or thread to the simulated TCP connection. */
+/** Lets the simulated TCP connection see the socket of a client in another process or thread. */
 import type { Socket } from 'node:net';
 import type { ClientHost } from '../virtual-network/client-link.js';
 import type { ClientSocket, FindSocket } from '../virtual-network/client-tcp.js';
@@ -57,7 +57,7 @@ class RemoteSocket implements ClientSocket {
     const { socket, pump } = this.#carrier;
     if (state !== 'closed' && unacknowledgedBytes > MAX_UNACKNOWLEDGED_BYTES) socket.pause();
     else if (socket.isPaused()) {
-      // New traffic ends a running jump of the clock.
+      // Report activity, so that the clock stops jumping ahead.
       pump.traffic++;
       socket.resume();
     }

@@ -10,12 +10,12 @@ const LOWER_CASE_BIT = 0x20;
 const LONGEST_NAME = 32;
 const MAX_REMEMBERED = 4096;
 
-/** Known names by a hash of their bytes, so a repeated name allocates no string. */
+/** The command names seen so far, by a hash of their bytes, so that a repeated name allocates no string. */
 const remembered = new Map<number, string>();
 
 /**
- * The distinct names, in lower case. They are only a hint: a chunk that starts inside a request can yield words that are no
- * commands, and miss some that are.
+ * Returns the distinct command names, in lower case. They are only a hint. If the chunk starts inside a
+ * request, the result can include other words and miss commands.
  */
 export function commandNamesIn(chunk: Uint8Array): Set<string> {
   const names = new Set<string>();

@@ -1,4 +1,4 @@
-/** A port that is bound before its node exists. Binding is the only step of a start that has to be awaited. */
+/** A port that is bound before its node exists. Binding is the only asynchronous step in starting a node. */
 import { createServer, type Server } from 'node:net';
 import { bindPort } from './bind-port.js';
 import { runningFakeTicks } from './fake-timers.js';
@@ -15,8 +15,8 @@ export interface ReservedPort {
 /** @throws RedisTestClusterError PORT_IN_USE, START_FAILED. */
 export function reservePort(host: string): Promise<ReservedPort> {
   const bind = async (port: number): Promise<ReservedPort> => {
-    // This 'connection' handler is never removed, because that fails once zone.js has replaced the methods of
-    // EventEmitter.
+    // This 'connection' handler is never removed, because removing it fails once zone.js has replaced the
+    // methods of EventEmitter.
     const server: Server = createServer({ noDelay: true }, (socket) => {
       if (server.listenerCount('connection') === 1) socket.destroy();
     }).unref();

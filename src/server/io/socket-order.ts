@@ -1,24 +1,25 @@
 /**
- * Restores the order in which clients acted on their sockets. Node.js reports the end of a socket one turn of the event loop
- * after its last data, even if both had arrived together. In between, another client's command would meet a connection that
- * is already closed, and a blocked one would take its job. So data that closely follows another socket's data waits for that
- * turn. A single client never waits, except while advance() with `suspend` keeps all data waiting.
+ * Restores the order in which clients acted on their sockets. Node.js reports the end of a socket one turn of
+ * the event loop after its last data, even if both had arrived together. In between, a closed client still
+ * looks connected. If it was blocked, as in BLPOP, it would take the element that another client pushes. So
+ * data that closely follows another socket's data waits for one turn. A single client never waits, except
+ * while advance() with `suspend` keeps all data waiting.
  */
 import { nextTurn } from '../../runtime/natives.js';
 import type { RealTimePump } from './real-time-pump.js';
 
 interface Input {
   readonly socket: object;
-  /** The event loop turn in which the input was read. */
+  /** The turn of the event loop in which the data was read. */
   readonly turn: number;
   readonly run: () => void;
-  /** Handles the socket's end, if that was read while this input waited. */
+  /** Handles the socket's end, if the socket ended while this data was waiting. */
   end: (() => void) | null;
 }
 
 /**
- * How many turns of the event loop other sockets wait after one socket's data: the rest of that turn, and the
- * next, which reads that socket's end.
+ * After one socket's data, other sockets wait this many turns of the event loop. These are the rest of the
+ * current turn, and the next turn, in which the first socket's end would be read.
  */
 const TURNS_AFTER_DATA = 2;
 /**
@@ -28,7 +29,10 @@ const TURNS_AFTER_ACCEPT = 3;
 
 const orders = new WeakMap<RealTimePump, SocketOrder>();
 
-/** All listeners of a deployment share one SocketOrder, because a command on one node can affect another's clients. */
+/**
+ * Nodes that were started together share one SocketOrder, because a command on one node can affect another
+ * node's clients.
+ */
 export function socketOrderOf(pump: RealTimePump): SocketOrder {
   const order = orders.get(pump) ?? new SocketOrder(pump);
   orders.set(pump, order);
@@ -39,7 +43,7 @@ class SocketOrder {
   readonly #pump: RealTimePump;
   #waiting: Input[] = [];
   readonly #lastWaiting = new Map<object, Input>();
-  /** The last input that ran, while its socket may still turn out to be closed. */
+  /** The data that was handled last. It is kept while its socket may still turn out to be closed. */
   #unconfirmed: Input | null = null;
   /** The event loop turn in which each new socket was accepted, oldest first. */
   readonly #accepted = new Map<object, number>();
@@ -90,7 +94,10 @@ class SocketOrder {
     this.#countTurns();
   }
 
-  /** The client closed, half-closed or reset its connection. `run` directly follows the socket's last data. */
+  /**
+   * Called when a client has closed, half-closed or reset its connection. Calls `run` now or, if data from
+   * this socket is still waiting, right after that data is handled.
+   */
   onEnd(socket: object, run: () => void): void {
     const last = this.#lastWaiting.get(socket);
     if (last === undefined) {
@@ -104,18 +111,22 @@ class SocketOrder {
     };
     const acceptedIn = this.#accepted.get(socket);
     if (acceptedIn === undefined) return;
-    // The order of a new socket's data is unknown. Since the socket is closed already, its data is taken to be older.
+    // It is unknown whether a new socket's data was sent before that of other sockets. This socket has
+    // already closed, so assume that its data came first.
     const rank = (input: Input): number => (input.turn < acceptedIn ? 0 : input.socket === socket ? 1 : 2);
     this.#waiting.sort((a, b) => rank(a) - rank(b));
   }
 
-  /** Like onEnd(), for a socket in memory. Its end is never reported late, so it must not overtake what was read before it. */
+  /**
+   * Like onEnd(), for an in-memory socket. Such a socket reports its end without delay, so data that was read
+   * earlier from other sockets is handled first.
+   */
   onTimelyEnd(socket: object, run: () => void): void {
     if (this.#waiting.length > 0 && !this.#lastWaiting.has(socket)) this.flush();
     this.onEnd(socket, run);
   }
 
-  /** Runs all waiting inputs now, because something that was read after them must not overtake them. */
+  /** Handles all waiting client data now, so that an event that was read later does not overtake it. */
   flush(): void {
     if (this.#waiting.length === 0 || this.isSuspended) return;
     const waiting = this.#waiting;
@@ -159,7 +170,7 @@ class SocketOrder {
   }
 
   #release(): void {
-    // advance() waits for as long as there is traffic.
+    // Report activity, so that advance() keeps waiting for this data.
     this.#pump.traffic++;
     let released = 0;
     for (const input of this.#waiting) {

@@ -11,8 +11,8 @@ import type { PiecedOutput } from './pieced-output.js';
 import type { RealTimePump } from './real-time-pump.js';
 
 /**
- * TLS takes a turn of the event loop for each write. A reset waits up to this many turns for earlier replies,
- * so a client that does not read cannot hold it up.
+ * TLS takes a turn of the event loop for each write. A reset waits up to this many turns for earlier replies
+ * to be written. The limit keeps a client that does not read from delaying the reset forever.
  */
 const TURNS_TO_ENCRYPT = 8;
 
@@ -58,7 +58,10 @@ export class SocketTransport implements ClientTransport {
     this.#output.write(bytes);
   }
 
-  /** Closes both directions, as close() does, so that a client that keeps sending notices. */
+  /**
+   * Closes both directions, as the close() system call does. A client that keeps sending then notices that
+   * the connection is closed.
+   */
   end(): void {
     this.#pump.traffic++;
     this.#output.end();

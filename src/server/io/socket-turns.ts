@@ -1,4 +1,4 @@
-/** Turns of the event loop that deliver what was sent over the loopback interface, on any system. */
+/** Waits until data sent over the loopback interface has arrived, on any operating system. */
 import { nextLoopTurn } from '../../runtime/natives.js';
 import { acquireMarkerIfLate } from './late-loopback.js';
 import type { LoopbackMarker } from './loopback-marker.js';
@@ -8,7 +8,7 @@ interface Pump {
   traffic: number;
 }
 
-/** Lets a deployment wait for turns of the event loop in which its sockets have received what was sent. */
+/** Waits for turns of the event loop until the nodes' sockets have received what was sent to them. */
 export class SocketTurns {
   /** The number of clients that are connected to the nodes through the operating system, and not in memory. */
   realClients = 0;
@@ -38,7 +38,8 @@ export class SocketTurns {
    */
   async deliverClose(close: () => Promise<unknown>, turns: number): Promise<void> {
     const marker = this.#neededMarker();
-    // `close` stops the RealTimePump, which calls disable(). That must not release the marker yet.
+    // `close` stops the RealTimePump, which calls disable(). Hide the LoopbackMarker from that call, because
+    // the waits below still need it.
     const acquired = this.#marker;
     this.#marker = null;
     try {
@@ -56,7 +57,8 @@ export class SocketTurns {
   }
 
   #neededMarker(): LoopbackMarker | null {
-    // Clients in virtual time connect in memory, and their seeded runs must be the same on every system.
+    // Under inVirtualTime(), clients connect in memory, so they need no wait for the loopback interface.
+    // Their seeded runs must be the same on every system.
     if (this.#pump.hasOwner && this.realClients === 0) return null;
     if (this.#marker === undefined) this.#marker = acquireMarkerIfLate();
     return this.#marker;

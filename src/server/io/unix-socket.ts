@@ -1,4 +1,4 @@
-/** The `unixsocket` of a test node. It outlives the node's ports, which change with its address. */
+/** The `unixsocket` of a test node. It stays when the node changes its address and gets new TCP ports. */
 import { chmodSync, lstatSync, unlinkSync } from 'node:fs';
 import { connect } from 'node:net';
 import { RedisTestClusterError } from '../../base/error.js';
@@ -74,8 +74,8 @@ export class UnixSocket {
 }
 
 /**
- * Whether the path is a socket without a listener. Redis removes anything there, but a test must not delete a
- * file or take another server's socket.
+ * Whether the path is a socket without a listener. Redis removes whatever is at the path, but a test node
+ * must not delete a file or take another server's socket.
  */
 async function isStaleSocket(path: string): Promise<boolean> {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() !== true) return false;

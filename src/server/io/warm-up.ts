@@ -1,6 +1,6 @@
 /**
- * Loads the code that a request needs before the clock is read for it. A command computes TTLs from its start time, so
- * loading code during it would shorten them.
+ * Loads the code that a request needs before its start time is taken. A command computes TTLs from that time,
+ * so loading code during the command would shorten the TTLs.
  */
 
 import { realNowMs } from '../../runtime/natives.js';
@@ -18,7 +18,9 @@ import { luaEngine } from './lua-interpreter.js';
 import type { RealTimePump } from './real-time-pump.js';
 import { commandNamesIn } from './request-names.js';
 
-/** Commands that make lazily loaded code load. They run once in a process, on a scratch node. */
+/**
+ * Commands that are run only to load the code that they need. They run once per process, on a temporary node.
+ */
 type Rehearsal = readonly (readonly string[])[];
 
 const words = (lines: string): Rehearsal => lines.split('; ').map((line) => line.split(' '));
@@ -72,19 +74,28 @@ const HAS_SOURCE = new Set(['eval', 'eval_ro', 'script', 'function']);
 
 const rehearsed = new Set<Rehearsal>();
 
-/** The `warmUp` of NodeProcessOptions. A manual clock needs none, since it stands still while code loads. */
+/**
+ * Creates the callback that loads a request's code before the request runs. It does nothing with a manual
+ * clock, which stands still while code loads.
+ */
 export function warmUpOf(pump: RealTimePump): (request: Uint8Array, node: Node) => void {
   return (request, node) => {
     if (pump.mode !== 'manual') attempt(() => loadFor(request, node));
   };
 }
 
-/** Loads everything, for a process that exists only to serve. @param nodes the nodes that get Lua states. */
+/**
+ * Loads all code in advance, for a process that does nothing but run nodes.
+ * @param nodes the nodes that get Lua states.
+ */
 export function warmUpFully(version: RedisVersion, nodes: readonly Node[] = []): void {
   warmUpWith([SCRIPTS, FUNCTIONS, PAYLOADS, FLOATS, EVERYDAY, ALL_GROUPS], version, nodes);
 }
 
-/** Loads only what most suites use, at less than half the cost. The nodes need warmUpOf() for the rest. */
+/**
+ * Loads only the code that most test suites use, at less than half the cost of warmUpFully(). The nodes load
+ * the rest on demand, through warmUpOf().
+ */
 export function warmUpForSuite(version: RedisVersion, nodes: readonly Node[]): void {
   warmUpWith([SCRIPTS, FLOATS, EVERYDAY], version, nodes);
 }
