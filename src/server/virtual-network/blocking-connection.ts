@@ -8,7 +8,6 @@ import type { Network } from './network.js';
 import { BUFFER_BYTES, sendBufferBytes } from './socket-buffers.js';
 import { ORPHAN_LIMIT_MS } from './tcp-timeouts.js';
 
-/** The route between the two nodes. */
 export interface BlockingRoute {
   readonly from: HostId;
   readonly fromIp: string;
@@ -17,15 +16,15 @@ export interface BlockingRoute {
   readonly network: Network;
   /** Whether the other node has left the dialed address, which now drops all packets. */
   readonly isLost?: () => boolean;
-  /** Runs an input on the other node. By default, the input is called directly. */
+  /** Runs a callback as an event of the other node. By default, the callback is called directly. */
   readonly enter?: (run: () => void) => void;
   /** Advances the waiting node's time. */
   readonly spend: (durationMs: number) => void;
 }
 
 /**
- * Opens an in-process connection. It times out if a fault holds or drops the traffic. If the other node is paused, a
- * later read or write does.
+ * Opens an in-process connection. It times out if an injected fault holds or drops the traffic. If the other
+ * node is paused, a later read or write times out instead.
  */
 export function connectBlocking(
   route: BlockingRoute,
@@ -43,8 +42,8 @@ export function connectBlocking(
 type Travelling = Pick<FrameInfo, 'from' | 'to' | 'step' | 'payload'>;
 
 /**
- * Lets the node wait for the frame's delay.
- * @returns false if that exceeds the timeout, or the frame never arrives.
+ * Lets the node wait while a packet travels.
+ * @returns false if the delay exceeds the timeout, or the packet never arrives.
  */
 function mayTravel({ network, spend, isLost }: BlockingRoute, frame: Travelling, timeoutMs: number): boolean {
   const verdict: CombinedVerdict = network.hasRules
@@ -70,11 +69,14 @@ class WaitingEnd implements BlockingConnection {
   /** This side closed. */
   #left = false;
   /**
-   * Bytes that did not arrive within the timeout. As long as the kernel's buffer takes them, it is the next read that
-   * fails.
+   * Bytes that did not arrive within the timeout. While they fit in the kernel's buffer, the write succeeds
+   * and the next read fails.
    */
   #stuck: ByteString = '';
-  /** The bytes that a node has sent to itself. It reads them after its command has failed. */
+  /**
+   * The bytes that a node has sent to its own port. The node reads them after its blocking command has
+   * failed.
+   */
   #toItself: ByteString = '';
   /** The bytes delivered to the peer since the last readLine(), and the largest such count. */
   #burst = 0;
@@ -168,8 +170,8 @@ class WaitingEnd implements BlockingConnection {
       if (!this.#isBroken && isLost?.() !== true) this.#enter(() => this.#handlers?.onData(frame.payload));
       this.#closeFarEnd();
     });
-    // The last retransmission is due exactly at ORPHAN_LIMIT_MS, so nodes that wait for retransmissions give up 1 ms
-    // later.
+    // The last retransmission is due exactly at ORPHAN_LIMIT_MS. Where nodes wait for retransmissions, the
+    // limit is 1 ms later, so that the last one still happens.
     const limit = network.clock.scheduleAfter(ORPHAN_LIMIT_MS + (network.hasOwnHosts ? 1 : 0), () => {
       lane.clear();
       this.#closeFarEnd();
@@ -201,7 +203,7 @@ class WaitingEnd implements BlockingConnection {
     return this.#closed || this.#closedUnseen || network.listenerAt(ip, port) !== this.#listener;
   }
 
-  /** The accepting side of the connection. */
+  /** Creates the end of the connection that the accepting node uses. */
   #farEnd(): ConnectionEnd {
     const { fromIp, ip, port, from } = this.#route;
     let undeliveredBytes = 0;

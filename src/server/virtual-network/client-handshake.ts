@@ -1,4 +1,7 @@
-/** The TCP handshake of a client without a real socket, which may be another node. A partition keeps it from completing. */
+/**
+ * Simulates the TCP handshake of a client that has no real socket. The client may be another node. A
+ * partition keeps the handshake from completing.
+ */
 
 import { CLIENTS, type FrameInfo, type HostId } from './frames.js';
 import { Lane, type LaneNetwork } from './lane.js';
@@ -10,11 +13,11 @@ export const CONNECT_TIMEOUT_MS = 127_000;
 export const SYN_RETRIES_MS = [1000, 2000, 3000, 4000, 5000, 7000, 11_000, 19_000, 35_000, 67_000];
 
 /**
- * Calls `done` when packets have passed in both directions, which is at once without a fault, or when the attempt has
- * timed out. The caller must then check whether anything listens on the host.
+ * Calls `done` when packets have passed in both directions, or when the attempt has timed out. Without an
+ * injected fault, they pass at once. The caller must then check whether anything listens on the host.
  * @param hasMoved whether the node has left the dialed machine, so that healing the partition does not help.
- * @param retries if given, the attempt succeeds only with its next SYN after the heal. Until then, this set has a
- * function that sends one.
+ * @param retries if given, the attempt succeeds only with its next SYN after the heal. Until then, this set
+ * holds a function that sends the SYN.
  * @returns a function that gives up, for a client that closes its socket first.
  */
 export function shakeHands(

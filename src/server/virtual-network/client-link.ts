@@ -52,51 +52,54 @@ export interface ClientInterceptor extends CommandInterceptor {
   onAccepted(): void;
 }
 
-/** The server end of client connections: a node's process, or the relay in front of a real server. */
+/** The server end of client connections: a node's process, or our proxy in front of a real server. */
 export interface ClientHost {
   /** `host:port` */
   readonly name: string;
   readonly network: Network;
   readonly isRunning: boolean;
   /**
-   * Whether the process is frozen, so that deliver() queues its inputs. The relay in front of a real server lacks this,
-   * because it keeps running.
+   * Whether the process is frozen, so that deliver() queues its callbacks. Our proxy in front of a real
+   * server lacks this field, because the proxy keeps running.
    */
   readonly isSuspended?: boolean;
-  /** Identifies the node's machine. When it changes, the node's open connections then lose all packets. */
+  /**
+   * Identifies the node's simulated machine. When the value changes, the node's open connections lose all
+   * packets.
+   */
   readonly machine?: number;
   readonly interceptor: ClientInterceptor | null;
   readonly connectionInterceptor?: ConnectionInterceptor | undefined;
   readonly node: {
     readonly config: Pick<Config, 'values'>;
     /**
-     * The node's room for more clients. The relay in front of a real server lacks this, and leaves `maxclients` to its
-     * server.
+     * How many more clients the node accepts. Our proxy in front of a real server lacks this field, because
+     * that server enforces `maxclients`.
      */
     readonly clients?: { readonly room: number; countRejection(): void };
   };
   /** Whether this address belongs to another node rather than a client. */
   isPeer(address: string): boolean;
   /**
-   * For the relay in front of a real server: the name of the server at the other end of each replication or Sentinel
-   * link.
+   * Set by our proxy in front of a real server. It holds the name of the server at the other end of each
+   * replication or Sentinel link.
    */
   readonly peerNames?: WeakMap<ClientSession, string>;
   acceptClient(connection: ClientConnection): ClientSession;
   /**
-   * Loads the code that a request needs. Call it before RealTimePump.input(), so that loading is over when that reads
-   * the clock.
+   * Loads the code that a request needs. Call it before RealTimePump.input() reads the clock, so that the
+   * loading time does not count as part of the command.
    */
   warmUp?(request: Uint8Array): void;
-  /** Runs an input now, or when the node resumes. */
+  /** Runs the handler of an event, such as received data, now or when the node resumes. */
   deliver(run: () => void, source?: ClientSession | null, bytes?: number): void;
 }
 
-/** Receives what a client does. */
+/** The methods that are called when a client sends data or closes its connection. */
 export type ClientInput = Pick<ClientLink, 'library' | 'receive' | 'onHalfClose' | 'onClosed'> &
   Partial<Pick<ClientLink, 'isCutOff' | 'session' | 'pendingBytes' | 'undeliveredBytes'>>;
 
-/** Intercepts the bytes of each new client connection. It reaches the node through `connect`. */
+/** Intercepts the bytes of each new client connection. The interceptor calls `connect` to reach the node. */
 export type ConnectionInterceptor = (
   client: ClientTransport,
   connect: (transport: ClientTransport) => ClientInput,
@@ -107,7 +110,10 @@ export function isBlackholed({ network, name }: Pick<ClientHost, 'network' | 'na
   return network.dropsClientPackets(CLIENTS, name) || network.dropsClientPackets(name, CLIENTS);
 }
 
-/** Decides how the active faults treat a new connection. Call it once per connection, inside RealTimePump.input(). */
+/**
+ * Decides whether the faults that a test has injected let a new connection in, reset it or leave it
+ * unanswered. Call it once per connection, inside RealTimePump.input().
+ */
 export function welcomeOf(process: ClientHost, address: string): Welcome {
   if (!process.isRunning) return 'reset';
   return process.isPeer(address) ? 'accept' : (process.interceptor?.onConnect(address) ?? 'accept');
@@ -130,7 +136,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
   /** The size of the largest write that has reached the client. */
   #largestWrite = 0;
   #isClientGone = false;
-  /** The transport has ended. */
+  /** Whether the client's socket or in-memory stream has closed. */
   #isClosed = false;
   /** The client's FIN is on its way, or waits for a frozen process. */
   #isHalfClosed = false;
@@ -167,7 +173,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
     if (this.#session === null) process.network.unansweredClients.add(this);
   }
 
-  /** The peer is another server of the cluster. This may become known only during its handshake. */
+  /** Whether the peer is another server of the cluster. This may become known only during its handshake. */
   get isOurs(): boolean {
     return this.#process.isPeer(this.remoteAddress);
   }
@@ -177,7 +183,8 @@ export class ClientLink implements ClientConnection, TcpOwner {
   }
 
   /**
-   * The node's unsent bytes. These include held replies, and what a partition blocks beyond the kernel's send buffer.
+   * The bytes that the node has not sent yet. They include replies that a test holds back, and bytes behind a
+   * partition that do not fit in the kernel's send buffer.
    */
   get pendingBytes(): number {
     const { pendingBytes } = this.#transport;
@@ -185,14 +192,17 @@ export class ClientLink implements ClientConnection, TcpOwner {
     return pendingBytes + (this.#held?.heldBytes ?? 0) + Math.max(0, this.#tcp.node.queuedBytes - inKernel);
   }
 
-  /** The written bytes that the client has not received: held or lost by a fault, or sent after the client closed. */
+  /**
+   * The written bytes that the client has not received. An injected fault held or lost them, or they were
+   * sent after the client closed.
+   */
   get undeliveredBytes(): number {
     return this.#undeliveredBytes;
   }
 
   /**
-   * Whether the node has left the machine of this connection, or has closed it while a fault hides that from the
-   * client.
+   * Whether the connection is dead without the client knowing. Either the node has moved to another machine,
+   * or an injected fault hides the node's close.
    */
   get isCutOff(): boolean {
     if (this.isLost || (this.#tcp.isDisturbed && this.#tcp.node.state !== 'open')) return true;
@@ -302,7 +312,10 @@ export class ClientLink implements ClientConnection, TcpOwner {
     return this.#session?.isStalled ?? true;
   }
 
-  /** Whether a fault delays the client's FIN or the node's answer to it. Replies that the test holds do not count. */
+  /**
+   * Whether an injected fault delays the client's FIN or the node's answer to it. Replies that a test holds
+   * back do not count.
+   */
   get #answersLate(): boolean {
     if (this.isOurs) return false;
     const isReleased = this.#held?.isEmpty === false && this.#held.heldBytes === 0;
@@ -319,19 +332,27 @@ export class ClientLink implements ClientConnection, TcpOwner {
     if (!this.#holdsCloseForPeer(how) && !this.#holds('close', how)) this.#tcp.closeByNode(how);
   }
 
-  /** Holds a marked reply, and all output after it, as long as the rules say. @returns false if it can be sent now. */
+  /**
+   * Queues a reply that a fault has marked to be held back, and all output after it, until the fault's rule
+   * lets it pass.
+   * @returns false if the output can be sent now.
+   */
   #holds(step: 'data' | 'close', payload: ByteString | Uint8Array, mark?: object): boolean {
     if ((mark === undefined && this.#held?.isEmpty !== false) || this.isOurs) return false;
     const { network, name } = this.#process;
     const bytes = step === 'data' ? payload.length : 0;
-    // A held reply has not left the node, so its frame goes from the node to itself and crosses no partition.
+    // A held reply has not left the node, so no partition must apply to it. It is therefore addressed from
+    // the node to itself.
     const frame: FrameInfo = { from: name, to: name, traffic: 'clients', step, payload, bytes, mark };
     return !Lane.admits(network, this.#held, frame, (verdict) =>
       this.#lane.push(frame, network.clock.nowMs(), verdict),
     );
   }
 
-  /** Holds back the close while a partition separates two real servers, so that the peer does not notice it. */
+  /**
+   * Holds back the close while a partition separates two real servers, so that the peer still sees an open
+   * connection.
+   */
   #holdsCloseForPeer(payload: Closing): boolean {
     const { network, name: from, peerNames } = this.#process;
     const to = this.#session === null ? undefined : peerNames?.get(this.#session);
@@ -350,7 +371,10 @@ export class ClientLink implements ClientConnection, TcpOwner {
     return this.#held;
   }
 
-  /** Answers the client's FIN. The node sends its replies, except those that the test holds, and then its own FIN. */
+  /**
+   * Answers the client's FIN. The node sends its replies, except those that a test holds back, and then its
+   * own FIN.
+   */
   #answerHalfClose(): void {
     if (this.#session?.onHalfClose?.() === true) return;
     const isStalled = this.#isStalled;

@@ -1,6 +1,7 @@
 /**
- * Models the TCP stacks at both ends of a client's connection. Both run beside the node, and the client's socket only
- * carries what the client's end reads and writes. A healthy connection bypasses them, and has no timer.
+ * Simulates the TCP stacks at both ends of a client's connection. Both stacks run in the node's process. The
+ * client's socket only carries what the client's stack reads and writes. A healthy connection bypasses the
+ * stacks, and has no timer.
  */
 import type { Timer } from '../time/clock.js';
 import { CLIENTS, type HostId } from './frames.js';
@@ -19,17 +20,20 @@ export interface ClientSocket {
   readonly allowsHalfOpen?: boolean;
   /** The client's largest write, from which the node's receive window is computed. */
   readonly largestWrite?: number;
-  /** When the client last read data, on the steady clock. It is set only if replies take time to arrive. */
+  /** When the client last read data, in monotonic time. It is set only if replies take time to arrive. */
   readonly readAtMs?: number;
   /** Ends the socket with ETIMEDOUT. */
   timeOut(): void;
-  /** Called when the client's data may have been acknowledged, or may have begun to wait. */
+  /**
+   * Called when the client's data may have been acknowledged, or may have begun to wait for an
+   * acknowledgement.
+   */
   onProgress(client: TcpEnd): void;
 }
 
 /**
- * Finds the client's socket; undefined for a real one whose state this library cannot see. The socket may call
- * `tcp.update()` when it changes.
+ * Finds the client's socket. Returns undefined for a real socket whose state this library cannot see. The
+ * socket may call `tcp.update()` when it changes.
  */
 export type FindSocket = (tcp: ClientTcp) => ClientSocket | undefined;
 
@@ -37,7 +41,9 @@ export type Closing = 'end' | 'destroy' | 'reset';
 
 /** The client and the node, as the TCP model sees them. */
 export interface TcpOwner {
-  /** Whether the peer is another server, to which partitions between node and clients do not apply. */
+  /**
+   * Whether the peer is another server. Partitions between a node and its clients do not apply to servers.
+   */
   readonly isOurs: boolean;
   /** The node has left the machine that the connection was made to. */
   readonly isLost: boolean;
@@ -59,15 +65,17 @@ interface TcpHost {
 export class ClientTcp {
   readonly client: TcpEnd;
   readonly node: TcpEnd;
-  /** Whether segments pass through the TCP model, because a fault is active or its effects remain. */
+  /**
+   * Whether segments pass through the TCP model, because an injected fault is active or its effects remain.
+   */
   isDisturbed = false;
   readonly #host: TcpHost;
   readonly #owner: TcpOwner;
   readonly #findSocket: FindSocket | undefined;
   readonly #keepAliveOfNode: KeepAlive | null;
   /**
-   * The first lost segment of each end. It counts as a hit of the partition fault, and fixes the order in which ends
-   * retransmit after the heal.
+   * The first segment that each end has lost in a partition. It is counted as a hit of that fault. It also
+   * fixes the order in which the ends retransmit when the partition heals.
    */
   readonly #lost = new Map<TcpEnd, Lane>();
   #socket: ClientSocket | undefined;
@@ -75,8 +83,8 @@ export class ClientTcp {
   #hasClientEnded = false;
   #isCarrierClosed = false;
   /**
-   * Whether the node has accepted the connection. Only then does it turn on keep-alive, so a frozen node has none for
-   * new connections.
+   * Whether the node has accepted the connection. Keep-alive starts only then, so a new connection to a
+   * frozen node gets no probes from it.
    */
   #isAccepted = false;
   /** The node has closed, but the client keeps its socket half open. Only the client's keep-alive still runs. */
@@ -120,7 +128,8 @@ export class ClientTcp {
   }
 
   /**
-   * Updates which directions are cut. Call it when a fault begins or ends, and when the client's socket has changed.
+   * Updates which directions lose their packets. Call it when an injected fault begins or ends, and when the
+   * client's socket has changed.
    */
   readonly update = (): void => {
     if (this.#isOutlived && this.socket?.closure) this.#stop();
@@ -145,7 +154,7 @@ export class ClientTcp {
   };
 
   fromClient(segment: Segment): void {
-    // The relay in front of a real server may have learnt only since the accept that its peer is another server.
+    // Our proxy in front of a real server may learn only after the accept that its peer is another server.
     if (this.isDisturbed && this.#owner.isOurs) this.update();
     if (segment === null) this.#hasClientEnded = true;
     if (this.isDisturbed || (!this.#isOver && (segment?.length ?? 0) > this.#roomOfNode))
@@ -198,7 +207,7 @@ export class ClientTcp {
       });
   }
 
-  /** Closes a connection that one end has given up without the other learning of it. */
+  /** Closes the connection if one end has given it up and the other end does not know. */
   endIfHalfOpen(): void {
     this.#act(() => {
       if (!this.client.hasGivenUp && (!this.node.hasGivenUp || this.#owner.isLost)) return;
@@ -209,8 +218,8 @@ export class ClientTcp {
   }
 
   /**
-   * Retransmits at both ends now. A closed node goes first, because the client's segment would cause a reset that
-   * discards its data.
+   * Retransmits at both ends now. If the node has closed its socket, it goes first. Otherwise the client's
+   * segment would cause a reset, which discards the node's data.
    */
   retransmitNow(): void {
     const { client, node } = this;
@@ -252,8 +261,8 @@ export class ClientTcp {
     this.#setDisturbed(true);
     const { client, node, socket } = this;
     if (wasHealthy && socket?.readAtMs !== undefined) client.onHeard(socket.readAtMs);
-    // If the client's socket is unknown, so is its keep-alive, and it might never notice the node's close. Then neither
-    // end gives up.
+    // If we cannot see the client's socket, its keep-alive settings are unknown, and the client might never
+    // notice that the node gave up. So both ends keep retransmitting.
     client.givesUp = node.givesUp = socket !== undefined;
     if (socket !== undefined) {
       client.catchUp();

@@ -1,4 +1,7 @@
-/** One in-memory connection with two ends. Like TCP it keeps frames in order, also when fault rules hold some back. */
+/**
+ * One in-memory connection with two ends. Like TCP, it keeps its frames (simulated packets) in order, even
+ * when an injected fault holds some back.
+ */
 
 import { type FrameInfo, type HostId, hasFleetingNews, type Traffic } from './frames.js';
 import { Lane, type LaneNetwork } from './lane.js';
@@ -9,7 +12,10 @@ import { BUFFER_BYTES, sendBufferBytes } from './socket-buffers.js';
  * The events of one end of a connection. Payloads are not encoded: they are bus messages, byte strings or byte arrays.
  */
 export interface ConnectionHandlers {
-  /** Connecting takes only the latency, without MIN_CONNECT_MS. It is for ends that never reconnect by themselves. */
+  /**
+   * If true, connecting takes only the network latency, even if that is below MIN_CONNECT_MS. This is for
+   * callers that never reconnect by themselves.
+   */
   readonly connectsAtOnce?: boolean;
   /** The connection carries a module's queries or an atomic slot migration, and no replication stream. */
   readonly isBetweenShards?: boolean;
@@ -17,9 +23,9 @@ export interface ConnectionHandlers {
   onData(payload: unknown): void;
   /** The other end closed, or the connection was refused. Not called for a close of our own. */
   onClosed(): void;
-  /** Delivered bytes that would not fit the socket buffer of a paused process. Default: none. */
+  /** The delivered bytes that would not fit in the socket buffer of a paused process. The default is 0. */
   readonly excessBytes?: number;
-  /** The peer closed the connection, so the excess bytes are lost. */
+  /** The peer closed the connection, so its bytes that did not fit in the socket buffer are lost. */
   dropExcess?(): void;
 }
 
@@ -29,11 +35,11 @@ export interface ConnectionEnd {
   readonly localPort: number;
   readonly peerPort: number;
   readonly peerHost: HostId;
-  /** Sends a frame, or queues it until the connection is open. Does nothing on a closed end. */
+  /** Sends data, or queues it until the connection is open. Does nothing on a closed end. */
   send(payload: unknown, bytes: number): void;
   /**
-   * Bytes sent that have not left because the connection is not open yet, is held or is lost, or because a paused
-   * peer's buffer is full.
+   * The bytes that are still with the sender. They stay there while the connection is not open yet, while a
+   * fault holds or loses them, or while a paused peer's buffer is full.
    */
   readonly pendingBytes: number;
   /** The reply bytes that were sent after the peer's MIGRATE had given up. */
@@ -50,7 +56,6 @@ export interface Listener {
   accept(end: ConnectionEnd): ConnectionHandlers | null;
 }
 
-/** What a connection needs from the network. */
 export interface ConnectionNetwork extends LaneNetwork {
   readonly hasOwnHosts: boolean;
   readonly latencyMs: number;
@@ -80,7 +85,8 @@ const CONNECT: Frame = { step: 'connect', payload: undefined, bytes: 0 };
 const ACCEPT: Frame = { step: 'accept', payload: undefined, bytes: 0 };
 const CLOSE: Frame = { step: 'close', payload: undefined, bytes: 0 };
 
-// A thousand nodes have a million connections, so this has few fields and creates its lists on first use.
+// A thousand nodes have a million connections, so this class has few fields and creates its lists on first
+// use.
 export class Connection {
   readonly network: ConnectionNetwork;
   readonly traffic: Traffic;
@@ -93,7 +99,7 @@ export class Connection {
   readonly client: End;
   /** The connection's sequence number, in the order of opening. */
   number = 0;
-  /** Indexes in the connection lists of both hosts; -1 if not listed. */
+  /** This connection's index in the connection list of each of its two hosts; -1 if it is not listed. */
   clientPlace = -1;
   serverPlace = -1;
   #server: End | null = null;
@@ -122,7 +128,10 @@ export class Connection {
     this.client.push(CONNECT);
   }
 
-  /** Opens both ends without exchanging frames. @returns the listener's end. */
+  /**
+   * Opens both ends without a handshake.
+   * @returns the listener's end.
+   */
   join(handlers: ConnectionHandlers): ConnectionEnd {
     const end = new End(this, false, handlers);
     this.#server = end;
@@ -136,7 +145,7 @@ export class Connection {
     return this.network.hasOwnHosts && this.clientIp === LOOPBACK_IP ? LOOPBACK_IP : this.serverIp;
   }
 
-  /** Whether the connect frame has yet to reach the server's host. */
+  /** Whether the connection request has yet to reach the server's host. */
   get isUnanswered(): boolean {
     return this.#server === null;
   }
@@ -166,17 +175,15 @@ export class Connection {
     if (this.client.closed && (this.#server === null || this.#server.closed)) this.network.forget(this);
   }
 
-  /** The handlers of the opposite end, or null. */
   opposite(isClient: boolean): ConnectionHandlers | null {
     return (isClient ? this.#server : this.client)?.handlers ?? null;
   }
 
-  /** Whether a fault holds or delays something on its way to this end. */
+  /** Whether an injected fault holds or delays something on its way to this end. */
   hasFramesFor(isClient: boolean): boolean {
     return (isClient ? this.#server : this.client)?.hasWaitingFrames === true;
   }
 
-  /** Delivers a frame to the other end. */
   deliver(fromClient: boolean, frame: Frame, info: FrameInfo | null): void {
     if (this.isLost) return;
     if (info !== null) this.network.tell(info, 'delivered');
@@ -213,9 +220,9 @@ class End implements ConnectionEnd {
   closed = false;
   /** The frames that were sent before the connection was open. */
   #early: Frame[] | null = null;
-  /** Frames that the rules hold or delay, and those behind them. */
+  /** The queue of frames that injected faults hold or delay, and of the frames sent after those. */
   #lane: Lane | null = null;
-  /** When the latest frame is due, on the steady clock. */
+  /** When the frame that was sent last will arrive, in monotonic time. */
   #lastDueMs = 0;
   /** The size of this end's largest write that has arrived. */
   largestWrite = 0;
@@ -272,9 +279,9 @@ class End implements ConnectionEnd {
   }
 
   /**
-   * Closes this end. A node that closes a bus link during a partition opens a new one. After the heal, the new link
-   * usually arrives before the kernel's next retransmission, and makes the peer close the old link. So the Pub/Sub
-   * messages and the news of CLUSTER FORGET on the old link are lost.
+   * Closes this end. A node that closes a bus link during a partition opens a new one. After the heal, the
+   * new link usually arrives before the kernel's next retransmission, and makes the peer close the old link.
+   * So the Pub/Sub messages and the CLUSTER FORGET notices on the old link are lost.
    */
   close(): void {
     const { traffic, network } = this.#connection;
@@ -295,15 +302,17 @@ class End implements ConnectionEnd {
     this.#connection.onEndClosed();
   }
 
-  /** Removes the connection from the network without closing it, when lazy-links.ts releases a bus link. */
+  /**
+   * Removes the connection from the network without closing it, when lazy-links.ts frees an idle bus link.
+   */
   forget(): void {
     this.#connection.network.forget(this.#connection);
   }
 
   /**
-   * Closes this end because its process has died. Stream data that a lag or hold fault kept from leaving is lost. The
-   * kernel keeps retransmitting data that only a partition holds. Delayed bus messages count as packets in flight, and
-   * also arrive.
+   * Closes this end because its process has died. Replication or MIGRATE data is lost if an injected lag or
+   * hold has kept it from leaving. The kernel keeps retransmitting data that only a partition holds. Delayed
+   * bus messages count as packets in flight, and also arrive.
    */
   abort(): void {
     const { traffic, network } = this.#connection;
@@ -355,7 +364,7 @@ class End implements ConnectionEnd {
     this.#handlers?.onData(frame.payload);
   }
 
-  /** Puts a frame on the way to the other end, behind those that wait. */
+  /** Sends a frame to the other end, after any earlier frames that are still waiting. */
   push(frame: Frame): void {
     const { network } = this.#connection;
     if (!network.isWatched && this.#lane === null) {
@@ -399,12 +408,13 @@ class End implements ConnectionEnd {
     const dueMs = this.#earliestOf(frame);
     const { clock } = this.#connection.network;
     const deliver = (): void => this.#connection.deliver(this.#isClient, frame, info);
-    // Connection attempts count as heartbeats, so that idle time can be skipped while nodes keep dialing a dead one.
+    // A connection attempt is scheduled as a heartbeat. The clock can then skip idle time while nodes keep
+    // dialing a dead node.
     if (frame.step === 'connect') clock.scheduleHeartbeat(dueMs, deliver);
     else clock.schedule(dueMs, deliver);
   }
 
-  /** When a frame arrives if no rule delays it. */
+  /** The time at which a frame arrives if no injected fault delays it. */
   #earliestOf(frame: Frame): number {
     const { clock, latencyMs } = this.#connection.network;
     const isSlow = frame.step === 'connect' && this.handlers?.connectsAtOnce !== true;

@@ -1,11 +1,16 @@
-/** The frames that travel between hosts, and the rules that hold, delay or drop them. */
+/**
+ * Frames are the simulated packets that travel between hosts. Injected faults add rules that hold, delay or
+ * drop them.
+ */
 import type { BusMessage } from '../cluster/bus/message.js';
 import { HELLO_CHANNEL } from '../replication/primary-side.js';
 
-/** Identifies a host on the network, usually by the name of a node's process, which survives its restarts. */
+/** Identifies a host on the network, usually by the name of a node's process. The name survives restarts. */
 export type HostId = string;
 
-/** What a connection carries, so that rules can select it. 'migration' is the traffic of MIGRATE. */
+/**
+ * What a connection carries, so that an injected fault can select it. 'migration' is the traffic of MIGRATE.
+ */
 export type Traffic = 'bus' | 'replication' | 'migration' | 'clients';
 
 /** The one host that stands for all clients. */
@@ -22,11 +27,14 @@ export interface FrameInfo {
   /** The bus message or the bytes; undefined for other steps. */
   readonly payload: unknown;
   readonly bytes: number;
-  /** The token by which rules recognize a particular reply to a client. */
+  /** Identifies one reply to a client, so that an injected fault can hold that reply back. */
   readonly mark?: object | undefined;
 }
 
-/** The first bytes of a frame. Null if there are none, or if it is a bus message, which cannot be split. */
+/**
+ * Cuts a frame down to its first bytes. Returns null if no bytes are left, or for a bus message, which cannot
+ * be split.
+ */
 export function headOf(frame: FrameInfo, bytes: number): FrameInfo | null {
   const { payload } = frame;
   const isStream = typeof payload === 'string' || payload instanceof Uint8Array;
@@ -53,23 +61,27 @@ export function hasFleetingNews({ traffic, payload }: FrameInfo): boolean {
 }
 
 /**
- * What a rule does with a frame. `hold` keeps it and all later frames in that direction until the rules change, like a
- * cut cable on which TCP keeps retrying.
+ * What a fault's rule does with a frame. `hold` keeps back the frame and all later frames in that direction
+ * until the rules change, like a cut cable on which TCP keeps retrying.
  */
 export type Verdict = 'pass' | 'drop' | 'hold' | { readonly delayMs: number };
 
 /**
- * Decides the fate of each frame. For a held frame it is called again, with the same object, whenever the rules change.
+ * The rule of an injected fault decides whether a frame passes, waits or is dropped. For a held frame, the
+ * rule is called again with the same object whenever the rules change.
  */
 export type Rule = (frame: FrameInfo) => Verdict;
 
-/** A delay, which applies as long as its rule is in force. */
+/** A delay that an injected fault adds to a frame. It applies as long as the fault's rule is in force. */
 export interface DelayingRule {
   readonly rule: Rule;
   readonly delayMs: number;
 }
 
-/** The verdicts of all rules together: any rule can hold or drop a frame, and delays add up. */
+/**
+ * What the rules of all injected faults together do with a frame. Any rule can hold or drop a frame, and
+ * delays add up.
+ */
 export type CombinedVerdict = 'pass' | 'drop' | 'hold' | readonly DelayingRule[];
 
 /** Called when a frame is delivered or dropped. @returns false if the listener does not match the frame. */

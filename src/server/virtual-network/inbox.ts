@@ -1,12 +1,13 @@
 /**
- * Input that arrived while a process was paused, in the order in which its event loop handles it on resume (aeProcessEvents
- * in ae.c): data on existing connections and accepts, then timers, and data on new connections in the next turn. So a client
- * that wrote to a replaced master gets its reply before the master learns of the failover.
+ * Queues the inputs (data, new connections and due timers) of a paused process. On resume, they run in the
+ * order of Redis's event loop (aeProcessEvents in ae.c). Accepts and data on existing connections come first,
+ * then timers, and then data on new connections. So a client that wrote to a replaced master gets its reply
+ * before the master learns of the failover.
  */
 
 import { Deque } from '../structures/deque.js';
 
-/** Identifies the connection of an input. */
+/** Identifies the connection on which queued data has arrived. */
 export type Source = object;
 
 export interface Input {
@@ -46,7 +47,7 @@ export class Inbox {
     this.#count(input, 1);
   }
 
-  /** Queues inputs that run before all others. */
+  /** Puts events at the front of the queue. */
   putFirst(inputs: readonly Input[]): void {
     for (const input of inputs.toReversed()) {
       this.#inputs.pushHead(input);
@@ -85,7 +86,7 @@ export class Inbox {
     this.#bytes.set(source, Math.min(bytes, SOCKET_BYTES));
   }
 
-  /** Orders the inputs when the process resumes. */
+  /** Sorts the queued events into the order in which Redis would handle them after a pause. */
   arrange(): void {
     if (this.#inputs.length < 2) {
       this.#fresh.clear();

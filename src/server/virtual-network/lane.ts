@@ -1,6 +1,6 @@
 /**
- * The queue for one direction of a connection on which rules hold or delay frames. As in TCP, no frame overtakes
- * another.
+ * A lane is the queue for one direction of a connection. It keeps the frames (simulated packets) that
+ * injected faults hold or delay. As in TCP, no frame overtakes another.
  */
 import type { Clock, Timer } from '../time/clock.js';
 import {
@@ -13,7 +13,6 @@ import {
 } from './frames.js';
 import { nextRetransmissionMs, ORPHAN_LIMIT_MS } from './tcp-timeouts.js';
 
-/** What a lane needs from the network. */
 export interface LaneNetwork {
   readonly clock: Clock;
   readonly waitingLanes: Set<Lane>;
@@ -25,11 +24,11 @@ export interface LaneNetwork {
   tell(frame: FrameInfo, fate: 'delivered' | 'dropped'): void;
 }
 
-/** A frame in flight: held by a rule, queued behind a held frame, or delayed. */
+/** A frame in flight. An injected fault holds or delays it, or it waits behind such a frame. */
 export interface WaitingFrame {
   readonly frame: FrameInfo;
   readonly sentAtMs: number;
-  /** Virtual time of its arrival; null while it is held. */
+  /** The virtual time at which the frame arrives; null while it is held. */
   readonly dueAtMs: number | null;
   /** Delivers the frame now, after all earlier frames of its connection. Does nothing if it is no longer in flight. */
   deliver(): void;
@@ -38,8 +37,8 @@ export interface WaitingFrame {
 }
 
 /**
- * The frames form a linked list, so that adding or unlinking one costs the same however many wait. The frames with a
- * due time come first.
+ * The waiting frames form a linked list, so adding or removing one takes constant time. Frames with a known
+ * arrival time come before the held ones.
  */
 export class Lane {
   readonly #network: LaneNetwork;
@@ -52,7 +51,10 @@ export class Lane {
   #timer: Timer | null = null;
   #waitsForHeartbeat = false;
   #draining = false;
-  /** When the kernel gives up the data of a socket that was closed behind a partition, on the steady clock. */
+  /**
+   * When the kernel stops retransmitting the data of a socket that was closed during a partition, in
+   * monotonic time.
+   */
   #givesUpAtMs: number | null = null;
   #hasPeerSent: (() => boolean) | undefined;
   /** The timer for the next retransmission of a closed socket's data, after the partition has healed. */
@@ -64,9 +66,10 @@ export class Lane {
   }
 
   /**
-   * Applies the rules to a new frame. It passes, is dropped, or waits: because a rule says so, or behind frames that already do.
-   * @param lane null while nothing has ever waited in this direction, since most connections never need one.
-   * @param enqueue pushes the frame to the lane, which it creates if necessary.
+   * Applies the rules of injected faults to a new frame. The frame passes, is dropped, or waits. It waits if
+   * a rule says so, or if earlier frames are waiting.
+   * @param lane the queue of this direction; null if no frame has had to wait yet, as on most connections.
+   * @param enqueue adds the frame to the queue, and creates the queue if necessary.
    * @returns true if the caller should deliver the frame.
    */
   static admits(
@@ -99,7 +102,7 @@ export class Lane {
   /**
    * Adds a frame behind the others.
    * @param earliestMs when it arrives if nothing delays it.
-   * @param verdict the rules' verdict, if they were already asked.
+   * @param verdict what the fault rules do with the frame, if that is already known.
    */
   push(frame: FrameInfo, earliestMs: number, verdict: CombinedVerdict | null = null): void {
     const entry = new Entry(this, frame, this.#network.clock.nowMs(), earliestMs);
@@ -111,7 +114,8 @@ export class Lane {
     this.#last = entry;
     this.#heldBytes += frame.bytes;
     if (frame.mark !== undefined) this.#network.lanesOfMarks.set(frame.mark, this);
-    // A frame behind a held one is judged later, because the rules may change before its turn.
+    // The fault rules are applied later to a frame behind a held one, because they may change before it can
+    // move.
     if (this.#firstHeld === null) {
       this.#firstHeld = entry;
       this.#judge(entry, verdict);
@@ -119,14 +123,17 @@ export class Lane {
     this.#arm();
   }
 
-  /** The rules changed: held frames are judged again, and delays of removed rules end. */
+  /**
+   * Called when the fault rules have changed. Checks the held frames again, and ends the delays of removed
+   * rules.
+   */
   release(): void {
     this.#expireOrphan();
     for (const entry of entriesFrom(this.#first, this.#firstHeld)) entry.dueAtMs = this.#dueOf(entry);
     this.releaseHeld();
   }
 
-  /** Judges the held frames again, up to the first that stays held. */
+  /** Applies the fault rules to the held frames again, up to the first frame that stays held. */
   releaseHeld(): void {
     for (let entry = this.#firstHeld; entry !== null; entry = this.#firstHeld) {
       entry.earliestMs = this.#network.clock.nowMs() + entry.latencyMs;
@@ -145,25 +152,30 @@ export class Lane {
     }
   }
 
-  /** When the last frame arrives, if the first one is a Sentinel's hello; otherwise 0. */
+  /**
+   * The arrival time of the last queued frame, if the first queued frame is a Sentinel's hello message;
+   * otherwise 0.
+   */
   get heartbeatsArriveAtMs(): number {
     return this.#timer !== null && this.#waitsForHeartbeat ? (this.#last?.dueAtMs ?? 0) : 0;
   }
 
-  /** Moves the frames' times after a skip of idle time, if the skip has postponed their timer as a heartbeat. */
+  /**
+   * Called when the clock has skipped idle time. A skip postpones heartbeat timers, so frames that wait for
+   * such a timer are postponed too.
+   */
   onSkipped(durationMs: number): void {
     if (this.#timer !== null && this.#waitsForHeartbeat) this.shiftTime(durationMs);
   }
 
-  /** Discards all waiting frames. */
   clear(): void {
     for (const entry of entriesFrom(this.#first)) this.#remove(entry);
     this.#arm();
   }
 
   /**
-   * Drops the first data frame that `isUnsent` selects, and all data after it. A close frame and forced frames still
-   * arrive.
+   * Drops the first data frame that `isUnsent` selects, and all data after it. A close frame still arrives,
+   * and so do frames on which a test has called deliver().
    */
   dropData(isUnsent: (frame: FrameInfo) => boolean): void {
     const data = [...entriesFrom(this.#first)].filter(
@@ -197,10 +209,11 @@ export class Lane {
   }
 
   /**
-   * The sender has closed its socket behind a partition, so its kernel retransmits the data only for a while. The close
-   * frame arrives even after that, and stands for the reset that answers the peer's next heartbeat.
-   * @param hasPeerSent whether the peer has blocked data too, which resets a closed socket. If it is omitted, the data
-   * arrives at the heal.
+   * The sender has closed its socket behind a partition, so its kernel retransmits the data only for a while.
+   * The close frame arrives even after that time. It stands for the reset that answers the peer's next
+   * heartbeat.
+   * @param hasPeerSent whether the partition also blocks data from the peer. Such data resets a closed
+   * socket. If this is omitted, the sender's data arrives as soon as the partition heals.
    */
   orphan(hasPeerSent?: () => boolean): void {
     if (this.#first === null) return;
@@ -210,8 +223,8 @@ export class Lane {
   }
 
   /**
-   * Decides whether a closed socket's data is dropped or retransmitted. This needs no timer, because nothing can arrive
-   * before the rules change.
+   * Decides whether a closed socket's data is dropped or retransmitted. This needs no timer, because nothing
+   * can arrive before the fault rules change.
    */
   #expireOrphan(): void {
     if (this.#givesUpAtMs === null || this.#first === null) return;
@@ -237,7 +250,7 @@ export class Lane {
     this.#retransmission = clock.scheduleAfter(delayMs, send);
   }
 
-  /** Lets a frame, and what was sent before it, arrive whatever the rules say. */
+  /** Delivers a frame and all earlier frames, even if an injected fault holds or delays them. */
   force(entry: Entry): void {
     if (!entry.isWaiting) return;
     for (const early of entriesFrom(this.#first, entry.next)) {
@@ -257,12 +270,12 @@ export class Lane {
     return true;
   }
 
-  /** Applies the rules to `entry`, which must be the first held frame. */
+  /** Applies the fault rules to `entry`, which must be the first held frame. */
   #judge(entry: Entry, given: CombinedVerdict | null): void {
     if (this.#retransmission !== null) return;
     const verdict = given ?? this.#network.judge(entry.frame);
-    // Check `#firstHeld` again: a rule can call the test's code, which may end a fault and so have this frame judged
-    // already.
+    // Check `#firstHeld` again, because a fault's rule can call back into the user's test. If that callback
+    // ends a fault, this frame may have been handled already.
     if (verdict === 'hold' || this.#firstHeld !== entry) return;
     if (verdict === 'drop') {
       this.#remove(entry);
@@ -345,8 +358,8 @@ export class Lane {
       this.#timer = null;
       this.#drain();
     };
-    // A Sentinel's hello counts as a heartbeat. With a lag of a second or more, one is always in flight, and would end
-    // every skip of idle time.
+    // A Sentinel's hello message is scheduled as a heartbeat. With a lag of a second or more, a hello is
+    // always in flight. An ordinary timer for it would keep the clock from skipping idle time.
     this.#waitsForHeartbeat = isSentinelHello((this.#first as Entry).frame);
     this.#timer = this.#waitsForHeartbeat
       ? clock.scheduleHeartbeat(dueAtMs, run)
@@ -369,9 +382,12 @@ class Entry implements WaitingFrame {
   frame: FrameInfo;
   sentAtMs: number;
   readonly latencyMs: number;
-  /** When the frame arrives if nothing delays it. For a held frame, this is computed again on release. */
+  /** When the frame arrives if nothing delays it. This is computed again when a held frame is released. */
   earliestMs: number;
-  /** The test delivered the frame explicitly. */
+  /**
+   * Whether the user's test has called deliver() on this frame or a later one. Injected faults then no longer
+   * stop it.
+   */
   forced = false;
   delays: readonly DelayingRule[] = NO_DELAYS;
   dueAtMs: number | null = null;

@@ -1,4 +1,7 @@
-/** The bus links of nodes that start out connected. Each is created when it is needed: a thousand nodes have a million of them. */
+/**
+ * The bus links of nodes that start out connected. Each link is created only when it is needed, because a
+ * thousand nodes have a million links.
+ */
 
 import type { ClusterState } from '../cluster/cluster-state.js';
 import type { ClusterNode } from '../cluster/membership/cluster-node.js';
@@ -14,11 +17,11 @@ export interface Member {
 type LinkEnds = readonly [outbound: ProcessBusLink, inbound: ProcessBusLink];
 
 /**
- * Clusters of up to this many nodes keep their links. Larger ones release a link after use unless a fault is active,
- * because links would take most of their memory.
+ * Clusters of up to this many nodes keep their links. In larger clusters, links would take most of the
+ * memory, so a link is freed after use unless an injected fault is active.
  */
 const FEW_NODES = 64;
-/** The timer rank that runs before all cron ticks of the same millisecond. */
+/** A timer with this rank runs before all cron ticks of the same millisecond. */
 const BEFORE_ALL_TICKS = -1;
 
 /** Links all members with each other, in both directions. They must be running and know each other. */
@@ -40,8 +43,8 @@ export function joinMembers(members: readonly Member[]): void {
 }
 
 /**
- * Creates the link from `from` to `to`. `subject` is the entry for `to` in the table of `from`, and `caller` the
- * reverse.
+ * Creates the link from `from` to `to`. `subject` is the entry for `to` in the node table of `from`. `caller`
+ * is the entry for `from` in the node table of `to`.
  */
 function makeLink(from: Member, to: Member, subject: ClusterNode, caller: ClusterNode): LinkEnds | null {
   const ends = from.process.joinBus(to.process);
@@ -52,8 +55,8 @@ function makeLink(from: Member, to: Member, subject: ClusterNode, caller: Cluste
 }
 
 /**
- * @returns a function that releases a link in the next millisecond, if everything sent on it has been handled by then,
- * and the network is faultless and unchanged.
+ * @returns a function that frees a link in the next millisecond. The link stays if a message on it is still
+ * unhandled, if the network has a fault or latency, or if the network changes meanwhile.
  */
 function releaserFor(network: Network): (ends: LinkEnds) => void {
   const made: LinkEnds[] = [];

@@ -12,7 +12,7 @@ interface StoredFile {
   durableSize: number;
 }
 
-/** A copy of a disk. Lazy files that nobody has read yet remain functions. */
+/** A copy of a disk. A file whose content is produced on first read stays a function until then. */
 export interface DiskSnapshot {
   readonly directory: string;
   readonly files: ReadonlyMap<string, FileContent>;
@@ -115,7 +115,7 @@ export class MemoryStorage implements NodeStorage {
     return true;
   }
 
-  /** Removes one file, or all of them. */
+  /** Removes one file, or all files. */
   erase(file?: string): void {
     if (file === undefined) this.#files.clear();
     else this.remove(file);
@@ -126,7 +126,6 @@ export class MemoryStorage implements NodeStorage {
     for (const path of this.#files.keys()) this.truncate(path, this.#stored(path)?.durableSize ?? 0);
   }
 
-  /** Captures all files. */
   snapshot(): DiskSnapshot {
     const files = new Map(
       [...this.#files].map(([path, { late }]) => [path, late ?? this.read(path) ?? new Uint8Array()]),

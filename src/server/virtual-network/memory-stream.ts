@@ -1,6 +1,6 @@
 /**
- * Byte streams between nodes of one process, such as a replica's link to its master, carried as the byte strings that
- * TCP would carry.
+ * Byte streams between nodes of one process, such as a replica's link to its master. They carry the same
+ * bytes as TCP would.
  */
 
 import type { ClientSession } from '../node/clients/client-session.js';
@@ -12,7 +12,6 @@ import type { HostId } from './frames.js';
 import type { Source } from './inbox.js';
 import type { Network } from './network.js';
 
-/** What a stream needs from the process at one of its ends. */
 interface StreamProcess {
   readonly network: Network;
   readonly name: HostId;

@@ -1,6 +1,7 @@
 /**
- * The in-memory network between nodes: listeners by address, connections, and the fault rules that judge each frame. It
- * uses no real IO or time, only the cluster's clock. See "Faults" in src/DESIGN.md.
+ * The in-memory network between nodes. It has listeners, connections, and the rules of injected faults, which
+ * hold, delay or drop frames (simulated packets). It uses no real IO or time, only the cluster's clock. See
+ * "Faults" in src/DESIGN.md.
  */
 
 import type { Strict } from '../../base/strict.js';
@@ -50,63 +51,79 @@ export class Network implements ConnectionNetwork {
   readonly processes = new Set<NetworkProcess>();
   /** Incremented whenever reachability may have changed. */
   changes = 0;
-  /** The deployment is being stopped. That is no fault, so its clients get no reset. */
+  /**
+   * Whether all nodes are being stopped for good. That is not a simulated crash, so clients get no TCP reset.
+   */
   isStopping = false;
   #latencyMs = 0;
   #ranks = 0;
   /**
-   * Counts the frames that a listener or a rule matched, which keep idle time from being skipped. Rules that treat all
-   * frames alike, such as a partition, count none.
+   * Counts the frames that a frame listener or a fault rule has matched. While the count grows, the clock
+   * does not skip idle time. Rules that treat all frames alike, such as a partition, are not counted.
    */
   notable = 0;
-  /** For each command or reply that a fault delays in virtual time, when the delay ends (Unix ms). */
+  /**
+   * For each command or reply that an injected fault delays in virtual time, when the delay ends (Unix ms).
+   */
   readonly heldUntil = new Map<object, number>();
-  /** The commands and replies that a fault delays in real time. */
+  /** The commands and replies that an injected fault delays in real time. */
   readonly heldInRealTime = new Set<object>();
-  /** The lanes that have waiting frames. */
+  /** The connection queues in which frames are held or delayed. */
   readonly waitingLanes = new Set<Lane>();
   /**
-   * For each lag or hold fault, a test for the frames that it applies to. Those count as not having left their sender.
+   * For each injected fault that lags or holds traffic, a predicate that selects its frames. Those frames
+   * count as not having left their sender.
    */
   readonly backlogs = new Set<(frame: FrameInfo) => boolean>();
   /** The queue in which each held reply waits, by its `FrameInfo.mark`. */
   readonly lanesOfMarks = new WeakMap<object, Lane>();
-  /** Open client connections that a fault has kept from their node. */
+  /** Open client connections that no node will answer, because of an injected fault. */
   readonly unansweredClients = new Set<{ destroy(): void }>();
-  /** Client connections on which a fault is active, or its effects remain. */
+  /** Client connections on which an injected fault is active, or its effects remain. */
   readonly disturbedClients = new Set<DisturbedClient>();
-  /** The option `strict`: a client's lost data wait for their retransmission after a heal, and nodes scramble their hash tables. */
+  /**
+   * The option `strict`. If it is on, data lost on a client's connection waits for its TCP retransmission
+   * after a partition heals. Nodes also scramble the order of their hash tables.
+   */
   strict: Strict = false;
-  /** All nodes scan in the same order, even with `strict: 'latest'`. */
+  /** If true, SCAN has the same order on all nodes, even with `strict: 'latest'`. */
   keepsCommonScanOrder = false;
-  /** Resolves hostnames and made-up IP addresses; null if nodes know only real addresses. */
+  /** Resolves the hostnames and simulated IP addresses of nodes; null if nodes know only real addresses. */
   resolver: Resolver | null = null;
   /**
-   * The hooks of `redis-test-cluster/setup` or `redis-test-cluster run`; null unless one redirects addresses to these
-   * nodes.
+   * The hooks of `redis-test-cluster/setup` or `redis-test-cluster run`; null unless one of them redirects an
+   * application's addresses to these nodes.
    */
   surroundings: Surroundings | null = null;
   /** Open connections to an address that drops all packets. Nothing arrives on them, not even a close. */
   readonly lost = new Set<Connection>();
-  /** For each partition, a test for whether a frame crosses it. Calling one does not count as a hit of the fault. */
+  /**
+   * For each partition, a predicate that tells whether a frame crosses it. Calling the predicate does not
+   * raise the fault's hit count.
+   */
   readonly partitions = new Set<(frame: FrameInfo) => boolean>();
-  /** Callbacks for when packet loss may have begun or ended, or a pause or a process has ended. */
+  /**
+   * Callbacks that run when packet loss may have begun or ended. They also run when a process resumes or
+   * exits.
+   */
   readonly lossWatchers = new Set<() => void>();
-  /** For each socket that waits to retransmit a SYN, or its data after a close, a function that does so now. */
+  /**
+   * Functions that each retransmit now, for a socket that waits to resend its SYN, or its data after a close.
+   */
   readonly retransmissions = new Set<() => void>();
   /**
-   * Whether each node has its own machine. If so, lost SYNs and the data of closed sockets wait for a retransmission,
-   * and a restarting node refuses pending connects. Otherwise nodes connect as soon as they can, which the seeds of
-   * released versions rely on.
+   * Whether each node has its own machine. If so, lost SYNs and the data of closed sockets wait for a
+   * retransmission, and a restarting node refuses pending connects. Otherwise nodes connect as soon as they
+   * can. Seeds from earlier versions of this package rely on that.
    */
   hasOwnHosts = false;
   /** For each connection between nodes whose SYN is lost, a function that ends the attempt. */
   readonly #handshakes = new Map<Connection, () => void>();
-  /** The made-up IP addresses to which open connections were made. */
+  /** For each open connection to a node's simulated IP address, the address that was dialed. */
   readonly #dialed = new Map<Connection, string>();
   /**
-   * The rules of partitions and of held replies. They are checked first, because other rules do not apply to a held
-   * frame.
+   * The rules of partitions and of held replies. They are checked first, because other fault rules do not
+   * apply to a frame that these hold.
    */
   readonly #cuts = new Set<Rule>();
   readonly #rules = new Set<Rule>();
@@ -164,7 +181,10 @@ export class Network implements ConnectionNetwork {
     );
   }
 
-  /** Reachability may have changed, and with it the deadlines of sleeping crons. */
+  /**
+   * Call this when reachability may have changed. It wakes the nodes' crons, whose deadlines may have changed
+   * too.
+   */
   onChanged(): void {
     this.changes++;
     this.wakeCrons();
@@ -181,7 +201,7 @@ export class Network implements ConnectionNetwork {
     return [...this.partitions].some((crosses) => crosses(frame));
   }
 
-  /** Sends what waits for a retransmission, so that the wait does not last into the next test. */
+  /** Runs the pending TCP retransmissions now, so that they do not reach into the user's next test. */
   retransmitNow(): void {
     for (const retry of [...this.retransmissions]) retry();
     for (const client of [...this.disturbedClients]) client.retransmitNow();
@@ -255,7 +275,7 @@ export class Network implements ConnectionNetwork {
     return this.#listeners.get(ip, port)?.host ?? this.#reserved.get(ip, port) ?? `${ip}:${port}`;
   }
 
-  /** True if the address is reserved, has a listener, or is a made-up one. */
+  /** True if the address is reserved, has a listener, or is a node's simulated IP address. */
   isOwn(ip: string, port: number): boolean {
     return (
       this.#reserved.get(ip, port) !== undefined ||
@@ -264,12 +284,18 @@ export class Network implements ConnectionNetwork {
     );
   }
 
-  /** Registers a function that creates the bus links of a host that lazy-links.ts has put off. */
+  /**
+   * Registers a function that creates a host's remaining bus links. lazy-links.ts creates links only on
+   * demand.
+   */
   connectLazily(host: HostId, make: () => void): void {
     this.#late.set(host, make);
   }
 
-  /** Creates the bus links of a host that lazy-links.ts has put off, so that the other ends notice when they close. */
+  /**
+   * Creates the bus links of a host that were not needed so far (lazy-links.ts). Its peers can then notice
+   * when the links close.
+   */
   makeLazyConnections(host: HostId): void {
     const make = this.#late.get(host);
     this.#late.delete(host);
@@ -297,7 +323,10 @@ export class Network implements ConnectionNetwork {
     return connection.client;
   }
 
-  /** Connects two hosts without exchanging frames. @returns both ends, the connecting one first. */
+  /**
+   * Connects two hosts without a handshake.
+   * @returns both ends, the connecting one first.
+   */
   join(
     from: HostId,
     localIp: string,
@@ -327,13 +356,19 @@ export class Network implements ConnectionNetwork {
     }
   }
 
-  /** Drops a host's data that a partition has blocked. Its machine has vanished, so no kernel retransmits it. */
+  /**
+   * Drops a host's data that a partition has blocked. The host's machine has vanished, so no kernel
+   * retransmits the data.
+   */
   dropBlockedOf(host: HostId): void {
     if (this.waitingLanes.size === 0) return;
     for (const connection of this.#connectionsOf(host)) connection.dropBlockedOf(host);
   }
 
-  /** Marks the connections to a made-up IP address as lost, because it now drops all packets. */
+  /**
+   * Marks the connections to a node's simulated IP address as lost, because that address now drops all
+   * packets.
+   */
   loseConnectionsTo(ip: string): void {
     for (const [connection, dialed] of this.#dialed) if (dialed === ip) this.lost.add(connection);
     this.onChanged();
@@ -341,7 +376,7 @@ export class Network implements ConnectionNetwork {
 
   /**
    * The host's machine has vanished, so nothing arrives on the connections that it has opened or accepted.
-   * @returns the timer that closes them for the peers that have no earlier timeout of their own.
+   * @returns the timer that closes the connections when TCP gives up. A peer may time out earlier by itself.
    */
   loseConnectionsOf(host: HostId): Timer {
     this.makeLazyConnections(host);
@@ -377,12 +412,18 @@ export class Network implements ConnectionNetwork {
     this.#connectionCount = 0;
   }
 
-  /** Adds a rule. @returns a function that removes it and releases the frames that only it held or delayed. */
+  /**
+   * Adds the rule of an injected fault.
+   * @returns a function that removes the rule, and releases the frames that no other rule holds or delays.
+   */
   addRule(rule: Rule): () => void {
     return this.#add(this.#rules, rule);
   }
 
-  /** Adds a rule that only holds or passes frames. It is checked again when a delayed frame arrives. */
+  /**
+   * Adds a rule that only holds or passes frames, as for a partition. The rule is checked again when a
+   * delayed frame arrives.
+   */
   addCut(rule: Rule): () => void {
     return this.#add(this.#cuts, rule);
   }
@@ -396,19 +437,19 @@ export class Network implements ConnectionNetwork {
     };
   }
 
-  /** Judges the waiting frames again. Call it when a rule's verdict may have changed. */
+  /** Applies the fault rules to the waiting frames again. Call it when a rule may now decide differently. */
   rulesChanged(): void {
     this.onChanged();
     for (const lane of [...this.waitingLanes]) lane.release();
   }
 
-  /** As rulesChanged(), if only the verdict on the reply with this mark has changed. */
+  /** Like rulesChanged(), but checks only the queue of the held reply that `mark` identifies. */
   releaseMarked(mark: object): void {
     this.onChanged();
     this.lanesOfMarks.get(mark)?.releaseHeld();
   }
 
-  /** True if a rule or a listener needs to see frames. */
+  /** True if a fault rule or a listener needs to see frames. */
   get isWatched(): boolean {
     return this.hasRules || this.#frameListeners.size > 0;
   }
@@ -421,7 +462,7 @@ export class Network implements ConnectionNetwork {
     return this.#rules.has(rule);
   }
 
-  /** Combines the verdicts of all rules on a frame. Partitions come first. */
+  /** Decides what the injected faults together do with a frame. Partitions come first. */
   judge(frame: FrameInfo): CombinedVerdict {
     if (this.isCut(frame)) return 'hold';
     let delays: DelayingRule[] | null = null;
@@ -447,7 +488,7 @@ export class Network implements ConnectionNetwork {
       if (frameListener(frame, fate) !== false) this.notable++;
   }
 
-  /** All held or delayed frames, lane by lane. */
+  /** All frames that injected faults hold or delay, grouped by connection and direction. */
   get waiting(): WaitingFrame[] {
     return [...this.waitingLanes].flatMap((lane) => [...lane.waiting]);
   }
@@ -525,7 +566,10 @@ export class Network implements ConnectionNetwork {
 /** The field that stores a connection's index in the list of its client's or its server's host. */
 type Place = 'clientPlace' | 'serverPlace';
 
-/** The connections of a host, with cheap insertion and removal. There are thousands, and they are rarely listed. */
+/**
+ * The connections of a host, with cheap insertion and removal. A host can have thousands, and they are rarely
+ * iterated.
+ */
 class ConnectionList {
   readonly #place: Place;
   readonly #all: Connection[] = [];

@@ -91,8 +91,8 @@ export interface ProcessObserver {
 export type ProcessState = 'running' | 'paused' | 'stopped';
 
 /**
- * For each disk, the RDB file that saveData() has replaced for one start. The key is the disk because changeAddress()
- * starts another process on it.
+ * For each disk, the RDB file that saveData() has replaced until after the next start. The key is the disk,
+ * because changeAddress() starts another process on the same disk.
  */
 const formerRdbs = new WeakMap<
   object,
@@ -109,7 +109,7 @@ export class NodeProcess implements NodeHost {
   outside: OutsideConnector | null = null;
   /** For each redirected `host:port`, the real port that this node last connected to. */
   readonly redirectedPorts = new Map<string, number>();
-  /** Applies faults to this process's clients. It is kept across restarts. */
+  /** Applies injected faults to this process's clients. It is kept across restarts. */
   interceptor: ClientInterceptor | null = null;
   /** Sees the bytes of client connections before the node does. It is kept across restarts. */
   connectionInterceptor: ConnectionInterceptor | undefined;
@@ -123,10 +123,14 @@ export class NodeProcess implements NodeHost {
    */
   machine = 0;
   /**
-   * The made-up IP address that the process connects from and, from its next start, listens at; null if it has none.
+   * The node's own simulated IP address; null if it has none. The process connects from this address, and
+   * listens on it from its next start.
    */
   ownIp: string | null = null;
-  /** The RDB file that saveData() wrote for this start alone. It is no longer on the disk. */
+  /**
+   * The content of the RDB file that saveData() wrote only for this start. The file was taken off the disk
+   * after loading.
+   */
   keptRdb: Uint8Array | null = null;
   readonly #observer: ProcessObserver;
   #clock: ProcessClock;
@@ -136,7 +140,10 @@ export class NodeProcess implements NodeHost {
   #hasRun = false;
   /** The node of the previous run, whose memory can still be saved. */
   #ended: Node | null = null;
-  /** Replaced at each start, so that nothing queued for one run reaches the next. */
+  /**
+   * Hands data and timers to the node. It is replaced at each start, so that nothing queued for one run
+   * reaches the next.
+   */
   #inputs: ProcessInputs | null = null;
   #stopListening: (() => void)[] = [];
   #isEnding = false;
@@ -192,8 +199,8 @@ export class NodeProcess implements NodeHost {
   }
 
   /**
-   * Whether the process is not reading its sockets: during pause(), up to the end of resume(), and while a command such
-   * as DEBUG SLEEP blocks it.
+   * Whether the process has stopped reading its sockets. That is so from pause() to the end of resume(), and
+   * while a command such as DEBUG SLEEP blocks the process.
    */
   get isSuspended(): boolean {
     return this.#inputs?.isSuspended === true;
@@ -216,8 +223,8 @@ export class NodeProcess implements NodeHost {
   }
 
   /**
-   * Restores an earlier skew. If the clock goes back, the node's timestamps move too, because future ones would keep
-   * its timeouts from firing.
+   * Restores an earlier clock skew. If the clock goes back, the node's timestamps move too, because
+   * timestamps in the future would delay its timeouts.
    */
   restoreSkew(skewMs: number): void {
     const byMs = skewMs - this.#clockAheadMs;
@@ -229,8 +236,8 @@ export class NodeProcess implements NodeHost {
       this.#clock.slew(byMs);
       this.shiftTime(byMs);
     }
-    // Renew the times of last contact: some are from before the skew and some from during it, so no single shift fits
-    // all.
+    // Renew the times of the last contact with other nodes. Some are from before the clock skew and some from
+    // during it, so no single shift fits all.
     if (this.#node !== null) renewContacts(this.#node);
   }
 
@@ -257,7 +264,10 @@ export class NodeProcess implements NodeHost {
     this.#node?.cron.wake();
   }
 
-  /** From now on the process's timing depends only on the seed. @param startedAtMs when its links count as opened. */
+  /**
+   * Restarts the process's timing, so that it depends only on the seed from now on.
+   * @param startedAtMs the time at which its bus links count as opened.
+   */
   beginRun(startedAtMs: number): void {
     if (this.#inputs === null) return;
     this.#inputs.startedAtMs = startedAtMs;
@@ -281,7 +291,9 @@ export class NodeProcess implements NodeHost {
     return this.#node;
   }
 
-  /** Until when a blocking call, as in MIGRATE or DEBUG SLEEP, freezes the process; 0 if none has. */
+  /**
+   * Until when a blocking call, as in MIGRATE or DEBUG SLEEP, freezes the process; 0 if it was never frozen.
+   */
   get frozenUntilMs(): number {
     return this.#inputs?.frozenUntilMs ?? 0;
   }
@@ -380,13 +392,14 @@ export class NodeProcess implements NodeHost {
   }
 
   /**
-   * Stops the node, together with all its peers, so that the next start() is like the first.
-   * @param keepsClients keeps its ports open and its clients connected. Call start() before anything else can arrive.
+   * Stops the node so that the next start() is like the first. The caller discards all its peers too.
+   * @param keepsClients keeps its ports open and its clients connected. Call start() before anything else can
+   * arrive.
    */
   discard(keepsClients: boolean): void {
     this.#sendWaitingMigration?.();
     if (keepsClients) this.#keptClients = detachClients(this.node);
-    // No peer is left to see links break, so those that were never used need not be created.
+    // No peer is left to see links break, so the unused bus links need not be created.
     this.network.connectLazily(this.name, () => undefined);
     this.kill();
     this.#ended = null;
@@ -394,7 +407,7 @@ export class NodeProcess implements NodeHost {
     this.#preconfigured = this.options.preconfigured ?? null;
   }
 
-  /** Serves no client until releaseClients(), even if it is started anew. */
+  /** Stops serving clients until releaseClients(), even across a restart of the node. */
   holdClients(): void {
     this.#heldWaiters ??= this.#node === null ? [] : holdClients(this.#node);
   }
@@ -414,9 +427,10 @@ export class NodeProcess implements NodeHost {
   }
 
   /**
-   * Writes the data that the process has, or had when it ended, to its disk, as if it had just saved them.
-   * @param isForOneStart restores the former RDB file after the next start has loaded this one, unless the node has
-   * save points.
+   * Writes the node's data to its disk, as if the node had just saved. For a stopped process, this is the
+   * data that it had when it ended.
+   * @param isForOneStart puts the former RDB file back after the next start has loaded the new one, unless
+   * the node has save points.
    */
   saveData(isForOneStart = false): void {
     const node = this.#node ?? this.#ended;
@@ -429,7 +443,10 @@ export class NodeProcess implements NodeHost {
     if (aof.state === 'wait-rewrite') rewriter.writeForNextStart();
   }
 
-  /** Deletes nodes.conf, or a Sentinel's rewritten file, so that it restarts as a new node. The process must be stopped. */
+  /**
+   * Deletes nodes.conf, or a Sentinel's rewritten configuration file, so that the process restarts as a new
+   * node. The process must be stopped.
+   */
   loseIdentity(): void {
     const saved = this.options.sentinel === undefined ? undefined : this.configFile?.path;
     this.storage.remove(saved ?? readConfig(this.options).values['cluster-config-file']);
@@ -441,22 +458,23 @@ export class NodeProcess implements NodeHost {
     this.#inputs?.pause();
   }
 
-  /** Resumes the process as SIGCONT does, and handles the queued inputs. */
+  /** Resumes the process as SIGCONT does, and handles the data and timers that have waited. */
   resume(): void {
     this.network.onChanged();
     this.#inputs?.resume(false);
     this.network.onLossChanged();
   }
 
-  /** The process counts as running again, but only queues its inputs until resume(). */
+  /** Marks the process as running again. Its data and timers still wait until resume(). */
   beginResume(): void {
     this.#inputs?.resume(true);
   }
 
   /**
-   * Handles an input now or when the process resumes, and drops it if the process is stopped.
-   * @param source its connection, for ordering on resume.
-   * @param bytes its size in socket buffers until then.
+   * Handles an event, such as received data, now or when the process resumes. A stopped process drops the
+   * event.
+   * @param source the event's connection, for ordering on resume.
+   * @param bytes the room that the event takes in socket buffers while it waits.
    */
   deliver(run: () => void, source: Source | null = null, bytes = 0): void {
     this.#inputs?.take({ run, kind: 'data', source, bytes });

@@ -4,8 +4,8 @@ export const LOOPBACK_IP = '127.0.0.1';
 const EVERY_IPV4 = ['*', '0.0.0.0'];
 
 /**
- * Whether a connection to this host stays on the machine that makes it. Beyond 127.0.x.x, 127.0.0.0/8 holds the made-up
- * addresses of nodes.
+ * Whether a connection to this host stays on the machine that makes it. Of 127.0.0.0/8, only 127.0.x.x
+ * counts, because the simulated IP addresses of nodes come from the rest.
  */
 export function isLoopback(host: string): boolean {
   return /^(localhost\.?|(::ffff:)?127\.0\.\d+\.\d+|0\.0\.0\.0|::1?)$/i.test(host);

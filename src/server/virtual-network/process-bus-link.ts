@@ -1,6 +1,6 @@
 /**
- * A bus link of one process. Messages are sent after the node has handled its input, as in Redis, so that a vote is on disk
- * before it is sent.
+ * A bus link of one process. As in Redis, messages are sent after the node has handled the current event, so
+ * that a failover vote is on disk before it is sent.
  */
 
 import type { BusLink } from '../cluster/bus/bus-link.js';
@@ -17,7 +17,7 @@ export interface BusTransport {
   readonly localIp: string;
   /** The sent bytes that have not left yet. */
   readonly pendingBytes: number;
-  /** Sends a message. `bytes` is its approximate size on the wire. */
+  /** Sends a message. `bytes` is its approximate encoded size. */
   send(message: BusMessage, bytes: number): void;
   /** Closes without a call of onClosed. */
   close(): void;
@@ -42,23 +42,20 @@ export interface BusTransportHandlers {
 const HEADER_BYTES = 2256;
 const GOSSIP_ENTRY_BYTES = 104;
 
-/** What a link needs of the process it belongs to. */
 export interface LinkOwner {
   /** The process is running, and has handled everything that has arrived. */
   readonly isCaughtUp: boolean;
   /** When the process started, by its own clock. */
   readonly startedAtMs: number;
-  /**
-   * The node's cluster state machine; null without cluster mode, and once the run in which the link was created has
-   * ended.
-   */
+  /** The node's cluster state machine; null without cluster mode, or after the process has exited. */
   readonly machine: ClusterStateMachine | null;
   /** Passes a received message through the bus filter; null if that drops it. */
   hear(message: BusMessage): BusMessage | null;
-  /** The link has messages to flush after the current input. */
+  /** Called when the link has messages to send after the node has handled the current event. */
   onQueued(link: ProcessBusLink): void;
   /**
-   * Handles an input now, or when the process wakes. Only an input with a `message` takes room in the socket buffer.
+   * Handles an event of the link now, or when the process resumes. Only an event with a `message` takes room
+   * in the socket buffer.
    */
   deliver(input: () => void, link: ProcessBusLink, message: BusMessage | null): void;
   /** The link's incoming bytes that do not fit in the socket buffer of the paused process. */
@@ -140,7 +137,7 @@ export class ProcessBusLink implements BusLink, BusTransportHandlers, Connection
     return !this.#closed && this.#queue === null && this.#owner.isCaughtUp;
   }
 
-  /** Releases this link, which is created again when it is needed (lazy-links.ts). */
+  /** Frees this idle link, which is created again when it is needed (lazy-links.ts). */
   release(): void {
     this.node?.releaseLazyLink(this);
     this.#transport?.forget?.();
@@ -202,7 +199,7 @@ export class ProcessBusLink implements BusLink, BusTransportHandlers, Connection
   }
 }
 
-/** The approximate size of a message on the wire. */
+/** The approximate size of an encoded bus message. */
 export function messageBytes(message: BusMessage): number {
   if ('gossip' in message) return HEADER_BYTES + GOSSIP_ENTRY_BYTES * message.gossip.length;
   if ('payload' in message) return HEADER_BYTES + message.payload.length;

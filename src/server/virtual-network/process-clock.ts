@@ -9,7 +9,7 @@ export class ProcessClock implements Clock {
   readonly #deliver: (run: () => void) => void;
   /** How far this clock is ahead of the cluster's. */
   #aheadMs: number;
-  /** The timers that are due at a wall-clock time, with that time. */
+  /** Maps each timer that is set for a wall-clock time to its due time. */
   readonly #byTimeOfDay = new Map<ProcessTimer, number>();
   /** The latest time that the clock has shown before a jump; 0 if it has not jumped. */
   #latestMs = 0;
@@ -103,7 +103,7 @@ export class ProcessClock implements Clock {
 /** A timer that can be cancelled until it runs, even if it is already due in a paused process. */
 class ProcessTimer implements Timer {
   readonly #deliver: (run: () => void) => void;
-  /** The map of wall-clock timers, which has this one until it is due; null for other timers. */
+  /** The map that lists this timer until it is due; null if this is not a wall-clock timer. */
   readonly #list: Map<ProcessTimer, number> | null;
   #timer: Timer | null = null;
   /** The callback; null once the timer is cancelled. */
@@ -124,7 +124,7 @@ class ProcessTimer implements Timer {
     return this.#timer?.dueAtMs ?? 0;
   }
 
-  /** Waits for this timer of the cluster's clock, and cancels the previous one. */
+  /** Waits for the given timer of the cluster's clock, and cancels the timer that was given before. */
   waitFor(timer: Timer): this {
     this.#timer?.cancel();
     this.#timer = timer;

@@ -1,6 +1,6 @@
 /**
- * Hands inputs to a running node, and queues those that must wait while it is paused, frozen, loading or running a
- * script.
+ * Hands inputs to a running node. An input is received data, a new connection or a due timer. Inputs that
+ * must wait are queued while the node is paused, frozen, loading or running a script.
  */
 
 import type { BusMessage } from '../cluster/bus/message.js';
@@ -31,21 +31,25 @@ export class ProcessInputs implements LinkOwner {
   /** What arrived while the process was paused. */
   readonly #inbox = new Inbox();
   /**
-   * The bus connections that arrive while the node loads its data at the start, with their inputs. They wait as in a
-   * listen backlog.
+   * The bus connections that arrive while the node loads its data at the start, with the data received on
+   * them. They wait as in a listen backlog.
    */
   readonly #backlog = new Map<Source, Input[]>();
   /**
-   * The script that has yielded, which `step` resumes. Meanwhile all inputs wait or, once it is `busy`, only timers.
+   * The long Lua script that has yielded to the event loop. `step` resumes it. At first, both received data
+   * and timers wait for the script. Once it is `busy`, the node handles data again, and only timers wait.
    */
   #script: { readonly busy: boolean; readonly step: () => void } | null = null;
   /** Timers that wait for the script's end. */
   #afterScript: Input[] = [];
-  /** Clients that have connected while the process sleeps. Their age and idle time begin when it wakes. */
+  /**
+   * Clients that have connected while the process is paused or blocked. Their age and idle time begin when it
+   * continues.
+   */
   readonly #unaccepted: ClientTimes[] = [];
   #linksToFlush: ProcessBusLink[] = [];
   #isPaused = false;
-  /** The process has resumed, but still collects the inputs that were sent during the pause. */
+  /** The process has resumed, but still queues the data that was sent during the pause. */
   #isCollecting = false;
   #draining = false;
   #frozenUntilMs = 0;
@@ -73,7 +77,7 @@ export class ProcessInputs implements LinkOwner {
     return this.#frozenUntilMs;
   }
 
-  /** The process has exited: queued and later inputs are dropped. */
+  /** Called when the process has exited. Queued and later events are dropped. */
   end(): void {
     this.#node = null;
     this.machine = null;
@@ -94,7 +98,7 @@ export class ProcessInputs implements LinkOwner {
     this.#isPaused = true;
   }
 
-  /** Ends a pause. With `collects`, inputs are only queued until the next call without it. */
+  /** Ends a pause. If `collects` is true, data and timers still wait until resume(false) is called. */
   resume(collects: boolean): void {
     if (!this.#isPaused && !this.#isCollecting) return;
     this.#isPaused = false;
@@ -159,7 +163,7 @@ export class ProcessInputs implements LinkOwner {
   }
 
   /**
-   * Freezes the process for this long. `onWake` is its first input afterwards.
+   * Freezes the process for this long. `onWake` runs first when the freeze ends.
    * @returns a function that ends the freeze early.
    */
   freeze(durationMs: number, onWake = (): void => undefined): () => void {
@@ -188,7 +192,7 @@ export class ProcessInputs implements LinkOwner {
     this.#script = null;
   }
 
-  /** The link has messages to send after the current input. */
+  /** Notes that the link has messages to send after the node has handled the current event. */
   onQueued(link: ProcessBusLink): void {
     this.#linksToFlush.push(link);
   }
@@ -213,7 +217,7 @@ export class ProcessInputs implements LinkOwner {
     }
   }
 
-  /** Whether an input of this kind is handled at once. */
+  /** Whether an event of this kind is handled at once instead of being queued. */
   #isOpenTo(kind: Input['kind']): boolean {
     if (this.#sleeps || (!this.#inbox.isEmpty && !this.#draining)) return false;
     return kind !== 'timer' || this.#script === null;
@@ -221,12 +225,12 @@ export class ProcessInputs implements LinkOwner {
 
   #handle(node: Node, run: () => void, isHeartbeat = false): void {
     node.handle(run, isHeartbeat);
-    // If the input has halted the node, as DEBUG SLEEP does, its bus messages wait until it wakes.
+    // If a command such as DEBUG SLEEP has halted the node, the node's bus messages wait until it wakes.
     if (!node.halted) this.#flushLinks();
     if (this.#backlog.size > 0 && !node.isStarting) this.#acceptWaiting();
   }
 
-  /** After loading, accepts the waiting connections and then reads their input. */
+  /** After loading, accepts the waiting connections and then reads their data. */
   #acceptWaiting(): void {
     const waiting = [...this.#backlog.values()];
     this.#backlog.clear();

@@ -14,23 +14,25 @@ import type { RedisVersion } from '../releases/releases.js';
 import type { HostId } from './frames.js';
 
 export interface NodeProcessOptions {
-  /** A name that tells the nodes of a cluster apart in logs and rules. */
+  /** A name that tells the nodes of a cluster apart in logs and injected faults. */
   readonly name: HostId;
   readonly ip: string;
   readonly port: number;
   readonly busPort: number;
   readonly version: RedisVersion;
   readonly modules?: readonly ModuleName[] | undefined;
-  /** The directives for each start. A function re-reads them, including those of the file. */
+  /**
+   * The directives for each start. If this is a function, each start calls it, and its result includes the
+   * configuration file's directives.
+   */
   readonly config: Readonly<Record<string, ConfigValue | undefined>> | (() => readonly ConfigLine[]);
   /**
    * The file that CONFIG REWRITE writes. By default it is a file in the storage, which the next start reads.
    */
   readonly configFile?: ConfigFile | null;
-  /** The directives for which `config` overrides the rewritten file, as a command line does. */
+  /** The directives for which `config` overrides the file from CONFIG REWRITE, as a command line does. */
   readonly assigned?: readonly string[];
   readonly storage: NodeStorage;
-  /** The node is a Sentinel. */
   readonly sentinel?: SentinelMode | undefined;
   /** The state with which the node first starts, as a member of a preconfigured cluster. */
   readonly preconfigured?: PreconfiguredState | undefined;
@@ -60,8 +62,8 @@ export function readConfig(options: NodeProcessOptions): Config {
   if (typeof config === 'function') return new Config(config(), version, isSentinel, modules);
   const rewritten = configFileFor(options)?.read() ?? null;
   if (rewritten === null) return new Config(config, version, isSentinel, modules);
-  // A directive that is missing in a Sentinel's file does not count as reset, because a Sentinel's defaults differ from
-  // the values that the file omits.
+  // CONFIG REWRITE omits default values, but a Sentinel has other defaults. So a directive that is missing in
+  // a Sentinel's file does not count as reset.
   const isComplete = !isSentinel && isOwnRewrite(options.storage, rewritten);
   const entries = directiveEntries(version, modules);
   const given = linesOf(config).filter(({ name }) => {

@@ -1,6 +1,7 @@
 /**
- * MIGRATE decides its outcome at once, but a target that is cut off, frozen or under CLIENT PAUSE may answer again before the timeout. So the node first
- * waits for such a target, and runs the command when the target is back or the timeout has passed.
+ * The simulated MIGRATE runs in one step. But a target that is cut off, frozen or under CLIENT PAUSE may
+ * answer again before the timeout. So the node first waits for such a target, and runs the command when the
+ * target is back or the timeout has passed.
  */
 import type { MigrationTarget, TargetWait } from '../commands/generic/migration-link.js';
 import type { Clock } from '../time/clock.js';
@@ -39,7 +40,8 @@ export function silenceOf(
     watch(onOver) {
       let isConnected = !(losesSyn && network.hasOwnHosts);
       const check = (): void => {
-        // Check from a timer, because a fault that is just ending still has its rule in the network.
+        // Check from a timer, because an injected fault that is just ending still blocks packets during this
+        // call.
         network.clock.schedule(network.clock.nowMs(), () => {
           if (isConnected && network.lossWatchers.has(check) && !isSilent()) onOver();
         });

@@ -4,7 +4,7 @@
  */
 import type { KeepAlive } from './tcp-timeouts.js';
 
-/** A client's socket in another process or thread, which reports the socket's state. */
+/** A client's socket in another process or thread. That process or thread reports the socket's state. */
 export interface NotedSocket {
   read(): { readonly keepAlive: KeepAlive | null; readonly isClosed: boolean; readonly hasTimedOut: boolean };
   /** Makes the client report the next reset as ETIMEDOUT. */
@@ -16,11 +16,15 @@ export interface NotedSocket {
  * addresses to them.
  */
 export interface Surroundings {
-  /** Where a node has to connect for an address that a command gives it; undefined if that address is neither redirected nor a made-up one of another deployment. */
+  /**
+   * Translates an address from a command such as MIGRATE or REPLICAOF to the address that the node must dial.
+   * This covers redirected addresses, and the simulated IP addresses of nodes in other clusters or servers.
+   * Returns undefined for other addresses.
+   */
   redirect(host: string, port: number): { readonly host: string; readonly port: number } | undefined;
-  /** Like redirect(), for a cluster bus address at the IP of a redirected name. */
+  /** Like redirect(), for the bus port after CLUSTER MEET with the IP address of a redirected hostname. */
   redirectBus(ip: string, busPort: number): { readonly ip: string; readonly busPort: number } | undefined;
-  /** Whether this hostname leads to a node without being in a table of hostnames. */
+  /** Whether this hostname is one of the application's names that are redirected to a node. */
   redirectsName(name: string): boolean;
   socketAt(clientPort: number, nodePort: number): NotedSocket | undefined;
   /** Called when a real server gets a script that may call MIGRATE, whose connection bypasses redirect(). */

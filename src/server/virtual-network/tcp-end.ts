@@ -1,9 +1,11 @@
 /**
- * One end of a TCP connection, with the timers of Linux. It models only three causes: segments are lost, a program does
- * not read, or a program closes its socket. Half-open connections, late resets and partial pipelines follow from that.
+ * One end of a TCP connection, with the timers of Linux. It models only three events: segments are lost, a
+ * program does not read, or a program closes its socket. Half-open connections, late resets and partial
+ * pipelines follow from that.
  *
- * A segment that is not lost arrives within the call that sends it, so there are no sequence numbers. Attempts whose
- * result is known get no timer, and catchUp() counts them later, because each timer would end a skip of idle time.
+ * A segment that is not lost arrives within the call that sends it, so there are no sequence numbers.
+ * Retransmissions and probes with a known result get no timer, because each timer would interrupt the clock
+ * when it skips idle time. catchUp() counts them later.
  */
 import type { ByteString } from '../resp/byte-string.js';
 import { Deque } from '../structures/deque.js';
@@ -30,11 +32,11 @@ export interface TcpProgram {
 }
 
 /**
- * One end of a connection. Times are on the steady clock. Call catchUp() on both ends before anything changes, and
+ * One end of a connection. Times are monotonic. Call catchUp() on both ends before anything changes, and
  * onTimer() at `dueAtMs`.
  */
 export class TcpEnd {
-  /** An orphan has been closed by its program, and its kernel still sends what is left. */
+  /** 'orphan' means that the program has closed the socket, and the kernel still sends the remaining data. */
   state: 'open' | 'orphan' | 'closed' = 'open';
   /** Whether the segments that this end sends are lost. */
   isCut = false;
@@ -53,7 +55,10 @@ export class TcpEnd {
   /** Since when this end has waited for an acknowledgement; null if it is not waiting. */
   #waitingSinceMs: number | null = null;
   #retries = 0;
-  /** The answered probes of a full window. They back off like retransmissions, but do not count towards the limit. */
+  /**
+   * How many probes of a full receive window the peer has answered. They back off like retransmissions, but
+   * do not count towards the limit.
+   */
   #answeredRetries = 0;
   #isWindowFull = false;
   #keepAlive: KeepAlive | null = null;
@@ -76,13 +81,16 @@ export class TcpEnd {
     return this.isWaiting && !this.#isWindowFull;
   }
 
-  /** Whether no effect of a fault remains. */
+  /** Whether this end is open, and no effect of an injected fault remains. */
   get isHealthy(): boolean {
     const isBusy = this.isWaiting || this.#arriving.length > 0;
     return this.state === 'open' && !this.isCut && !isBusy && this.#lostProbes === 0;
   }
 
-  /** Whether this end is closed or has sent its last retransmission, after which Linux only waits. */
+  /**
+   * Whether this end is closed or has sent its last retransmission, after which Linux waits one more interval
+   * and then reports a timeout.
+   */
   get hasGivenUp(): boolean {
     return this.state === 'closed' || this.#retries >= this.#lastRetry;
   }
@@ -121,7 +129,6 @@ export class TcpEnd {
     if (this.#queue.length > 0) this.#take(ALL);
   }
 
-  /** Truncates the send queue to this many bytes. */
   truncate(bytes: number): void {
     if (this.queuedBytes <= bytes) return;
     this.#queue = new Deque(this.#take(bytes));
@@ -129,8 +136,8 @@ export class TcpEnd {
   }
 
   /**
-   * Changes the keep-alive settings. Linux goes on counting the lost probes, and probes at once if the silence is
-   * longer than the new delay.
+   * Changes the keep-alive settings. Linux goes on counting the lost probes, and probes at once if the peer
+   * has been silent for longer than the new delay.
    */
   setKeepAlive(keepAlive: KeepAlive | null): void {
     const settings = ['idleMs', 'intervalMs', 'count'] as const;
@@ -225,8 +232,8 @@ export class TcpEnd {
     }
     const isUnwanted = this.queuedBytes > 0 || (this.isWaiting && peer.hasGivenUp);
     if (peer.state === 'closed' || (peer.state === 'orphan' && isUnwanted)) {
-      // Linux would discard the closed peer's unsent data even if its reset is lost. It is kept here, because the seeds
-      // of released versions rely on that.
+      // Linux would discard the closed peer's unsent data even if its reset is lost. Here the data is kept,
+      // because seeds from earlier versions of this package rely on that.
       if (!peer.isCut) peer.reset();
       return false;
     }

@@ -25,7 +25,7 @@ export function nextRetransmissionMs(ageMs: number): number {
 
 /** TCP keep-alive settings. The connection ends one interval after the last unanswered probe. */
 export interface KeepAlive {
-  /** The silence before the first probe. */
+  /** How long the connection must be idle before the first probe. */
   readonly idleMs: number;
   readonly count: number;
   readonly intervalMs: number;
@@ -41,8 +41,8 @@ export class KeepAliveSetting {
   #idleMs = 0;
 
   /**
-   * Sets the delay, or turns keep-alive off if it is null. Linux rejects 0 and too long a delay, and keeps the previous
-   * one.
+   * Sets the delay before the first probe. Null turns keep-alive off. Linux rejects a delay that is 0 or too
+   * long, and keeps the previous delay.
    */
   set(delayMs: number | null, probes = PROBES_OF_NODE_JS): void {
     if (delayMs && delayMs <= LONGEST_KEEP_ALIVE_MS) this.#idleMs = delayMs;
@@ -51,7 +51,10 @@ export class KeepAliveSetting {
   }
 }
 
-/** For `tcp-keepalive`: three probes, a third of the delay apart (anetKeepAlive of anet.c). */
+/**
+ * The settings for the directive `tcp-keepalive`: three probes, a third of the delay apart (anetKeepAlive of
+ * anet.c).
+ */
 export function keepAliveOfRedis(seconds: number): KeepAlive | null {
   if (seconds === 0) return null;
   return { idleMs: seconds * 1000, count: 3, intervalMs: Math.max(1, Math.floor(seconds / 3)) * 1000 };
