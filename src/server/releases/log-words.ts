@@ -10,7 +10,10 @@ const IN_VALKEY: Readonly<Record<string, string>> = {
   master: 'primary',
   'redis.conf': 'valkey.conf',
 };
-/** Matches quoted text (a client, another server's error), which stays as it is, or a word outside a name or an address. */
+/**
+ * Matches a word that Valkey replaces, unless it is part of a name or an address. Also matches quoted text,
+ * such as a client or another server's error, so that this text is skipped.
+ */
 const QUOTE_OR_WORD = / '[^']*'|: -.*|(?<=^| )(?:MASTER|[Mm]aster|redis\.conf)(?=[.,:]*(?: |$))/gs;
 
 export function inLogWordsOf(version: RedisVersion, line: string): string {

@@ -7,22 +7,25 @@ export type VersionInput = RedisVersion | (string & {}) | number;
 
 /** Matches the product name before a version: `docker.io/library/redis:`, `valkey-`, or just `redis`. */
 const NAME = /^(?:[\w.:-]+\/)*(redis|valkey)(?:-cluster)?(?:[-_:@ ](?=.))?/;
-/** Matches the end of an image tag: the base system and the digest. */
+/** Matches the end of a Docker image tag: the base system and the digest. */
 const BUILD =
   /(?:(?:^|-)(?:alpine[\d.]*|buster|bullseye|bookworm|trixie|debian-\d+(?:-r\d+)?))?(?:(?<=.)@sha256:[\da-f]{64})?$/;
 const NUMBER = /^(?:latest|v?(\d{1,3})(?:\.x|\.(\d{1,3})(?:\.(?:\d{1,3}|x))?)?)?$/;
-/** Matches the Redis Stack images, whose tags end with their own build number. */
+/** Matches the Docker images of Redis Stack, whose tags end with their own build number. */
 const STACK =
   /^(?:[\w.:-]+\/)*redis-stack(?:-server)?(?::(?:latest|(7\.[24])[\w.-]*))?(?:@sha256:[\da-f]{64})?$/;
 export const LAST_STACK = '7.4';
-/** Matches the name of the official image, or a tag that cannot be taken for the number of a release. */
+/**
+ * Matches the name of the official Docker image of Redis, or a tag that is clearly not a release number, such
+ * as `8-alpine`.
+ */
 const OFFICIAL_IMAGE =
   /^(?!.*bitnami)(?:(?:.*\/)?redis(?::|$)|latest|(?:[\d.]+-)?(?:alpine|bookworm|trixie))/;
 const LONGEST_INPUT = 400;
 
 interface Spelled {
   readonly family: ReleaseFamily | undefined;
-  /** A number that is left out stands for the latest, as in an image tag. */
+  /** A number that is left out stands for the latest, as in a Docker image tag. */
   readonly major: number | undefined;
   readonly minor: number | undefined;
 }
@@ -43,8 +46,8 @@ export function readVersion(input: unknown): RedisVersion | undefined {
 }
 
 /**
- * Like `readVersion`, but the newest release of a family also serves later ones. A higher major number needs the
- * family's name.
+ * Like `readVersion`, but a version that is too new gets the newest implemented release of Redis or Valkey.
+ * For a higher major number, the input must include `redis` or `valkey`.
  */
 export function servingVersion(input: unknown): RedisVersion | undefined {
   const named = readVersion(input);
@@ -61,7 +64,10 @@ export function servedByNotice(subject: string, version: RedisVersion): string {
   return `${subject} is served by ${titleOf(version)}, the nearest release that is built in.`;
 }
 
-/** Whether the input names an image that loads JSON, search and the other modules: Redis Stack, or the official one of Redis 8. */
+/**
+ * Whether the input names a Docker image that loads JSON, search and the other modules: Redis Stack, or the
+ * official image of Redis 8.
+ */
 export function namesImageWithModules(input: unknown): boolean {
   const version = servingVersion(input);
   if (version === undefined) return false;

@@ -5,7 +5,10 @@ export type ReleaseFamily = 'redis' | 'valkey';
 
 export interface Release {
   readonly family: ReleaseFamily;
-  /** The exact version that a node reports. Replies are compared with that server, except for 8.2, 8.4 and Valkey 7.2. */
+  /**
+   * The exact version that a node reports. This package's own tests compare a node's replies with a real
+   * server of that version, except for Redis 8.2, Redis 8.4 and Valkey 7.2.
+   */
   readonly number: string;
   /** Version of the RDB files and DUMP payloads that the release writes. */
   readonly rdbVersion: number;
@@ -38,8 +41,8 @@ export const REDIS_VERSIONS = Object.keys(RELEASES) as readonly RedisVersion[];
 export const DEFAULT_VERSION: RedisVersion = '7.2';
 
 /**
- * Up to version 0.4.0 of this package, these image tags were served by another release, which wrote the files in their
- * volumes.
+ * This package can stand in for Docker images such as `redis:8.0`. Up to its version 0.4.0, it ran a later
+ * release for these image tags. Docker volumes may still hold the files which that later release wrote.
  */
 const FORMER_RELEASES: Partial<Record<RedisVersion, RedisVersion>> = {
   '6.2': '7.0',
@@ -59,7 +62,7 @@ export function releaseOf(version: RedisVersion): Release {
   return RELEASES[version];
 }
 
-/** What a family calls itself and its masters, in replies, errors and log lines. */
+/** What Redis or Valkey calls itself and its masters, in replies, errors and log lines. */
 export interface FamilyWords {
   /** `redis`, `valkey` */
   readonly name: string;

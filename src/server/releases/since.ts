@@ -20,7 +20,10 @@ const SHARED = '7.2.999';
 /** Caches numberOf(), because starting a node and INFO each compare hundreds of versions. */
 const numbers = new Map<string, number>();
 
-/** The first version of the release's family that has the feature; null if the family lacks it. */
+/**
+ * The first version that has the feature, in the product (Redis or Valkey) of `version`; null if that product
+ * lacks it.
+ */
 export function firstNumberFor(version: RedisVersion, first: Since): string | null {
   if (typeof first !== 'string') return first[RELEASES[version].family] ?? null;
   refuseUnclear(first);
@@ -40,19 +43,22 @@ export function isSince(version: RedisVersion, first: Since): boolean {
   return number !== null && numberOf(RELEASES[version].number) >= numberOf(number);
 }
 
-/** A trait that is true from that release on. */
+/** Returns a predicate that is true from the release `first` on. */
 export function since(first: Since): ReleaseTrait {
   refuseUnclear(first);
   return decidedOnce((version) => isSince(version, first));
 }
 
-/** A trait that is true before that release, and in a family that `first` does not name. */
+/**
+ * Returns a predicate that is true before the release `first`. If `first` names only Redis or only Valkey, it
+ * is also true for all releases of the other.
+ */
 export function until(first: Since): ReleaseTrait {
   refuseUnclear(first);
   return decidedOnce((version) => !isSince(version, first));
 }
 
-/** A trait that is true where all the given ones are. */
+/** Returns a predicate that is true for a release if all the given predicates are. */
 export function allOf(...traits: readonly ReleaseTrait[]): ReleaseTrait {
   return decidedOnce((version) => traits.every((trait) => trait(version)));
 }
@@ -73,7 +79,10 @@ export function perRelease<T>(
   });
 }
 
-/** Memoizes by release, with a fast path for the last one, because commands call this often. */
+/**
+ * Memoizes by release, with a fast path for the release that was asked for last, because commands call this
+ * often.
+ */
 function decidedOnce<T>(decide: (version: RedisVersion) => T): (version: RedisVersion) => T {
   const decided = new Map<RedisVersion, T>();
   let lastVersion: RedisVersion | null = null;
