@@ -11,15 +11,18 @@ export interface Timer {
 }
 
 export interface Clock {
-  /** The millisecond (0 to 999) at which a new second begins for timeouts; see seconds.ts. */
+  /**
+   * The millisecond (0 to 999) at which a new second begins, for timeouts that Redis counts in whole seconds;
+   * see seconds.ts.
+   */
   readonly secondPhaseMs: number;
-  /** True when crons may sleep through ticks on which they would do nothing. */
+  /** True if a node may skip the cron ticks in which it would do nothing. */
   readonly cronsSleep: boolean;
   /** True while a test moves time: keys expire at their deadline, not on the next cron tick. */
   readonly expiresOnTime: boolean;
   /**
-   * True if the clock reached this millisecond while clients were sending commands, rather than by a sleep or an
-   * advance.
+   * True if the clock reached this millisecond while clients were sending commands. False if a test slept or
+   * advanced the clock.
    */
   readonly isRunning: boolean;
   /** Current time in whole milliseconds since the Unix epoch. */
@@ -29,13 +32,14 @@ export interface Clock {
   /** Monotonic milliseconds for measuring durations, unaffected by setting the clock. */
   steadyMs(): number;
   /**
-   * Runs `run` once when the clock reaches `dueAtMs`, or is set to a later time; unranked timers of the same due time
-   * run in the order of their scheduling.
+   * Runs `run` once when the clock reaches `dueAtMs`, or is set to a later time. Timers with the same due
+   * time run in the order of their scheduling, unless they have a rank.
    */
   schedule(dueAtMs: number, run: () => void): Timer;
   /**
    * Like schedule(), for periodic work: the timer is postponed when idle time is skipped.
-   * @param rank timers with a rank run first in their millisecond, lowest rank first, whenever they were scheduled.
+   * @param rank timers with a rank run first in their millisecond, lowest rank first, no matter when they
+   * were scheduled.
    */
   scheduleHeartbeat(dueAtMs: number, run: () => void, rank?: number): Timer;
   /** Runs `run` once after that time, however the clock is set meanwhile. */

@@ -1,6 +1,6 @@
 /**
- * Timers ordered by due time, then by rank or the order of scheduling: a binary heap, so that a thousand nodes can
- * share one queue.
+ * Orders timers by due time, and then by rank or the order of scheduling. It is a binary heap, so that a
+ * thousand nodes can share one queue.
  */
 import type { Timer } from './clock.js';
 
@@ -108,7 +108,10 @@ export class TimerQueue {
     return first;
   }
 
-  /** The due time of the earliest timer that is not a heartbeat, or infinity. Takes linear time. */
+  /**
+   * The due time of the earliest timer that is not a periodic heartbeat; infinity if there is none. Takes
+   * linear time.
+   */
   get nextEventMs(): number {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const timers of [this.#heap, this.#due])
@@ -117,7 +120,6 @@ export class TimerQueue {
     return nextMs;
   }
 
-  /** Postpones all heartbeat timers. */
   delayHeartbeats(durationMs: number): void {
     for (const timer of this.#due.splice(0)) if (timer.run !== null) this.#heap.push(timer);
     this.#firstDue = 0;

@@ -1,8 +1,14 @@
-/** The clock of a whole deployment. It moves only when real time or a test advances it, like tokio's paused clock. */
+/**
+ * The clock shared by all nodes that were started together. It moves only when real time or a test advances
+ * it, like tokio's paused clock.
+ */
 import type { Clock, Timer } from './clock.js';
 import { TimerQueue } from './timer-queue.js';
 
-/** The most microseconds that carry over into the next millisecond, which leaves it 500 distinct readings. */
+/**
+ * When the clock moves to a new millisecond, its microsecond counter is kept if it is at most this value.
+ * That leaves nowUs() at least 500 distinct readings.
+ */
 const MAX_CARRIED_US = 499;
 
 export class VirtualClock implements Clock {
@@ -10,7 +16,7 @@ export class VirtualClock implements Clock {
   cronsSleep = true;
   expiresOnTime = false;
   isRunning = false;
-  /** When the seeded run began. */
+  /** The start of the run, which is the period that a seed makes repeatable. */
   #runStartMs = 0;
   /** nowMs() minus steadyMs(). */
   #steadyOriginMs: number;
@@ -26,7 +32,7 @@ export class VirtualClock implements Clock {
     this.#steadyOriginMs = this.#nowMs;
   }
 
-  /** Starts the seeded run: whole seconds and `runMs` count from now. */
+  /** Starts the period that a seed makes repeatable. Whole seconds and `runMs` count from now. */
   beginRun(): void {
     this.#setRunStart(this.#nowMs);
   }
@@ -91,7 +97,7 @@ export class VirtualClock implements Clock {
     return this.#queue.peek()?.dueAtMs ?? null;
   }
 
-  /** Due time of the earliest timer that is no heartbeat; infinite when none waits. */
+  /** The due time of the earliest timer that is not a periodic heartbeat; infinity if there is none. */
   get nextEventMs(): number {
     return this.#queue.nextEventMs;
   }
@@ -143,7 +149,6 @@ export class VirtualClock implements Clock {
     this.#onEarlierTimer = listener;
   }
 
-  /** Forgets every timer. */
   clear(): void {
     this.#queue.clear();
   }
