@@ -28,7 +28,7 @@ import { type StoredValue, typeOfValue } from './values/stored-value.js';
 import type { WatchedData, WatchRegistry } from './watch-registry.js';
 
 /**
- * `access` updates the key's access time, except under CLIENT NO-TOUCH. `inspect` does not (TYPE, TTL,
+ * `access` updates the key's access time, except under CLIENT NO-TOUCH or an LRM policy. `inspect` does not (TYPE, TTL,
  * EXISTS), and `inspect-quietly` also publishes no keymiss event (OBJECT).
  */
 export type ReadMode = 'access' | 'inspect' | 'inspect-quietly';
@@ -56,7 +56,7 @@ function isHash(value: StoredValue): value is HashValue {
   return typeof value !== 'string' && value.type === 'hash';
 }
 
-/** How often RANDOMKEY retries when it draws expired keys that it may not delete. */
+/** After this many draws, RANDOMKEY may give up and return an expired key. */
 const RANDOM_KEY_TRIES = 100;
 
 export class Database implements WatchedData {
@@ -152,7 +152,7 @@ export class Database implements WatchedData {
     return entry.value;
   }
 
-  /** The value without any side effect. An expired key is absent, except for commands from the master. */
+  /** The value without any side effect. An expired key is absent, unless `obeysMaster()`. */
   peek(key: ByteString): StoredValue | undefined {
     const entry = this.#keys.get(key);
     if (entry === undefined) return undefined;
@@ -217,7 +217,7 @@ export class Database implements WatchedData {
     else this.#replace(key, entry, value);
   }
 
-  /** Stores a key without keyspace events, when loading an RDB file or a full resync. */
+  /** Stores a key without keyspace events, as when loading an RDB file or a full resync. */
   load(key: ByteString, value: StoredValue, expiresAtMs: bigint | number | null): void {
     this.replaceValue(key, value);
     if (expiresAtMs !== null) this.#expiry.set(key, expiresAtMs);
@@ -327,7 +327,7 @@ export class Database implements WatchedData {
   signalModified(key: ByteString, changes = 1, byNode = false): void {
     this.#signal(key, changes, byNode);
     const { observer } = this.#owner;
-    // With `changes` 0, the key was only opened for writing, unless it is gone now.
+    // With `changes` 0, a client has only opened the key for writing, unless it is gone now.
     if (observer !== null && (changes > 0 || byNode || !this.isStored(key)))
       observer.onKeyChanged(this.index, key);
   }
@@ -383,13 +383,13 @@ export class Database implements WatchedData {
     return this.#keys.scanSlots(from, last, count, order);
   }
 
-  /** A random key for RANDOMKEY, which skips expired keys up to a limit; null if there is none. */
+  /** A random key for RANDOMKEY, which tries to skip expired keys; null if there is none. */
   randomKey(): ByteString | null {
     const { hidden, host } = this.#owner;
     for (let tries = 1; ; tries++) {
       const key = hidden.isEmpty ? this.#keys.randomKey(host.random) : this.drawKey(false);
       if (key === null) return null;
-      // If expired keys cannot be deleted, this loop might never end. Redis gives up too, and returns an expired key.
+      // If expired keys cannot be deleted, this loop might never end. A Redis replica gives up too.
       if (tries >= RANDOM_KEY_TRIES && (this.#expiry.size === this.#keys.size || !hidden.isEmpty)) return key;
       if (this.#expiry.size === 0 || !this.#expireIfNeeded(key, false)) return key;
     }
@@ -562,7 +562,7 @@ export class Database implements WatchedData {
     for (const [, entry] of this.#keys.all()) entry.access = access;
   }
 
-  /** The current command comes from the master link, for which no key counts as expired. */
+  /** Whether no key counts as expired, as for a command from the master, the AOF or an import. */
   obeysMaster(): boolean {
     const { host } = this.#owner;
     return host.isReplica() && host.isMasterLink();

@@ -8,7 +8,7 @@ import { DueHeap } from '../structures/due-heap.js';
 import type { Random } from '../time/random.js';
 import { HiddenSlots } from './hidden-slots.js';
 
-/** Stale heap entries that are tolerated before the heap is rebuilt. */
+/** The heap is rebuilt when its outdated entries outnumber the keys by more than this. */
 const FREE_OUTDATED = 64;
 const NONE_HIDDEN = new HiddenSlots();
 

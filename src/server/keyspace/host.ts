@@ -52,7 +52,7 @@ export interface KeyspaceHost {
    * isReplica().
    */
   isMasterLink(): boolean;
-  /** Clients are paused (CLIENT PAUSE, manual failover): expired keys are not deleted. */
+  /** Clients are paused, as by CLIENT PAUSE or a failover: expired keys are not deleted. */
   expiryPaused(): boolean;
   /** Replicates the deletion, as DEL or UNLINK, before whatever the running command replicates. */
   propagateDeletion(dbIndex: number, key: ByteString, reason: DeletionReason): void;
@@ -69,12 +69,12 @@ export interface KeyspaceHost {
    * @param byNode the node changed it: by expiry, eviction or the loss of its slot.
    */
   onKeyModified?(dbIndex: number, key: ByteString, byNode: boolean): void;
-  /** A database (null for all) is about to be flushed, for client tracking. */
+  /** A database (null for all) is about to be flushed. */
   onFlush?(dbIndex: number | null): void;
   /** False if no client is blocked on a key, so FLUSHALL and SWAPDB can skip the per-key callbacks. */
   hasKeyWaiters?(): boolean;
   /** A key was created, or appeared through SWAPDB: clients blocked on it may be served. */
   onKeyAdded?(dbIndex: number, key: ByteString): void;
-  /** A key was deleted or overwritten by another value: XREADGROUP blocked on it ends. */
+  /** A key is deleted or overwritten, which may end an XREADGROUP blocked on it. */
   onKeyRemoved?(dbIndex: number, key: ByteString): void;
 }

@@ -11,10 +11,9 @@ import type { PackedValue } from './packed-value.js';
 import { type KeyOrder, SlotIndex, type SlotPlace, type SlotScan } from './slot-index.js';
 import type { StoredValue } from './values/stored-value.js';
 
-/** Deleted keys that are tolerated in the sampling list before it is rebuilt. */
+/** The sampling list is rebuilt when its deleted keys outnumber the others by more than this. */
 const FREE_OUTDATED = 64;
 
-/** What a database holds under a key. */
 export class KeyEntry {
   #value: StoredValue;
   /** The still encoded value, until the value is first read or replaced. */

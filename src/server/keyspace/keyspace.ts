@@ -15,7 +15,7 @@ export class Keyspace implements DatabaseOwner {
   readonly watches = new WatchRegistry();
   /** Replaced when maxmemory-policy, lfu-log-factor or lfu-decay-time change. */
   accessPolicy: AccessPolicy = { kind: 'lru', lfuLogFactor: 10, lfuDecayMinutes: 1 };
-  /** Set while a command of a session with CLIENT NO-TOUCH runs. */
+  /** Whether the latest command's session has CLIENT NO-TOUCH on. */
   noTouch = false;
   /** The number of changes since the node started. A command that raises it is normally replicated. */
   dirty = 0;
@@ -48,7 +48,6 @@ export class Keyspace implements DatabaseOwner {
     return database;
   }
 
-  /** Estimated memory of the dataset. */
   get memoryBytes(): number {
     let bytes = 0;
     for (const database of this.databases) bytes += database.memoryBytes;

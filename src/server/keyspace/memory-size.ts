@@ -1,6 +1,6 @@
 /**
- * A constant-time estimate of a key's memory, from which used_memory is summed. MEMORY USAGE samples the elements instead,
- * with a similar result.
+ * An estimate of a key's memory that visits no elements, from which used_memory is summed. MEMORY USAGE samples the
+ * elements instead, with a similar result.
  */
 
 import type { ByteString } from '../resp/byte-string.js';
@@ -50,12 +50,12 @@ export function keyBytes(key: ByteString): number {
 /** Values with more allocations than this are freed in the background (LAZYFREE_THRESHOLD). */
 const FREED_AT_ONCE = 64;
 
-/** Whether UNLINK and the lazyfree options free this value in the background. */
+/** Whether UNLINK frees this value in the background. */
 export function isFreedLazily(value: StoredValue): boolean {
   return piecesOf(value) > FREED_AT_ONCE;
 }
 
-/** The number of allocations in a value (lazyfreeGetFreeEffort). */
+/** The approximate number of allocations in a value (lazyfreeGetFreeEffort). */
 export function piecesOf(value: StoredValue): number {
   if (typeof value === 'string') return 1;
   switch (value.type) {

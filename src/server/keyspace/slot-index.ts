@@ -13,7 +13,7 @@ const SLOTS_IN_PAGE = 1 << PAGE_BITS;
 const PAGE_MASK = SLOTS_IN_PAGE - 1;
 const PAGE_COUNT = SLOT_COUNT / SLOTS_IN_PAGE;
 
-/** A SCAN cursor is slot * 2^32 + position within the slot. */
+/** When SCAN goes slot by slot, its cursor is slot * 2^32 + position within the slot. */
 const SLOT_STEP = 0x1_0000_0000;
 
 /** Slots up to this size are sorted again for each SCAN step that ends in them. */
@@ -41,7 +41,6 @@ type SlotKeys = Set<ByteString>;
 
 interface Page {
   readonly slots: (SlotKeys | undefined)[];
-  /** The number of keys in the page. */
   size: number;
 }
 

@@ -15,7 +15,7 @@ export const NEVER_ACTIVE = -1;
 
 /** An entry that was delivered and not acknowledged; its group and its consumer share the object. */
 export interface PendingEntry {
-  /** The consumer that owns the entry; null after XNACK, and while XCLAIM FORCE creates the entry. */
+  /** The consumer that owns the entry; null after XNACK, and until a new entry is assigned. */
   consumer: Consumer | null;
   deliveredAtMs: number;
   deliveries: Int64;

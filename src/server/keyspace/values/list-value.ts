@@ -15,7 +15,7 @@ export interface ListLimits {
   readonly hasListpacks: boolean;
   /** See `mergesAfterSet` in QuickListOptions. Default: false. */
   readonly mergesAfterSet?: boolean;
-  /** Elements of this size are stored in plain nodes, not in a listpack. 0 means those larger than a node. */
+  /** A quicklist stores elements of at least this size in plain nodes. 0 means those larger than a node. */
   readonly packedThreshold: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * A string value that was changed in place (APPEND, SETRANGE, SETBIT) or is very long: Redis's raw encoding,
+ * A string value that was changed in place, as by APPEND or SETBIT, or is very long: Redis's raw encoding,
  * a buffer with room to grow.
  */
 import { asBuffer, type ByteString, type SliceableBuffer } from '../../resp/byte-string.js';
@@ -22,7 +22,7 @@ export class RawString {
   #text: ByteString | null;
   /** The terminator byte after the end, which is 0 in Redis except in some corrupt HyperLogLogs. */
   #byteBehind = 0;
-  /** Whether a LongBytes shares the buffer, which must then be copied before a write. */
+  /** Whether a LongBytes may share the buffer, which must then be copied before a write. */
   #isShared = false;
 
   /** @param length the length that the value is about to grow to, so that the text is copied only once. */

@@ -16,7 +16,6 @@ export interface SetLimits {
 
 export type SetEncoding = 'intset' | 'listpack' | 'hashtable';
 
-/** The maximum size of an intset. */
 const GREATEST_INTSET = 2 ** 30;
 
 export class SetValue {
@@ -139,7 +138,6 @@ export class SetValue {
     return this.#members instanceof Set ? this.#members : this.#members.members();
   }
 
-  /** A copy of the members. */
   toArray(): ByteString[] {
     return [...this.members()];
   }

@@ -38,7 +38,7 @@ export function isStringValue(value: StoredValue): value is StringValue {
   return typeof value === 'string' || value.type === 'string';
 }
 
-/** The encoding's name, as OBJECT ENCODING replies. */
+/** The encoding's name, before OBJECT ENCODING adapts it to the release. */
 export function encodingOfValue(value: StoredValue): string {
   return isStringValue(value) ? stringEncodingOf(value) : value.encoding;
 }

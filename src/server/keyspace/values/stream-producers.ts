@@ -68,7 +68,6 @@ export class StreamProducers {
     return true;
   }
 
-  /** Every producer with its entries. */
   entries(): IterableIterator<[ByteString, ReadonlyMap<ByteString, StreamId>]> {
     return this.#entries.entries();
   }

@@ -35,7 +35,6 @@ export const PLAIN_COUNTING: StreamCounting = {
  */
 export type ReferencePolicy = 'keepref' | 'delref' | 'acked';
 
-/** The metadata of a stream. */
 export interface StreamCounters {
   lastId: StreamId;
   /** The ID of the first remaining entry; 0-0 if there is none. */

@@ -74,8 +74,8 @@ export function copyOfString(value: StringValue): StringValue {
 }
 
 /**
- * Whether this value is one of Redis's shared integers. The release and eviction policy decide if it is
- * shared.
+ * Whether Redis can share this integer. That also depends on the release, and on whether eviction needs per-key access
+ * times.
  */
 export function isSharedInteger(value: StringValue): boolean {
   if (typeof value !== 'string' || !isEncodedAsInteger(value)) return false;
