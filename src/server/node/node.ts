@@ -122,7 +122,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
   readonly slowLog = new SlowLog();
   readonly commandLogs = { 'large-request': new SlowLog(), 'large-reply': new SlowLog() };
   hotKeys: HotKeys | null = null;
-  /** Tells the test kit when a command creates a key. */
+  /** Tells the test kit when a key is added. */
   onKeyAdded: ((dbIndex: number, key: ByteString) => void) | null = null;
   readonly scripting: Scripts | null;
   readonly functions: Functions | null;
@@ -328,7 +328,7 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     return this.replication.isReplica || (!this.#start.isOver && this.config.values.replicaof !== null);
   }
 
-  /** The node is still loading from disk. */
+  /** The node has not started yet, or is still loading from disk. */
   get isStarting(): boolean {
     return !this.#start.isOver;
   }

@@ -126,12 +126,12 @@ export interface NodeHost {
   freeze(durationMs: number): void;
   /** The pid. In-process nodes have made-up ones. */
   readonly processId: number;
-  /** Starts a placeholder process for a background save; null if that fails. */
+  /** Starts a placeholder process for a background save; null if there is none. */
   spawnChild?(onKilled: (signal: number) => void): ChildProcess | null;
   onErrorReply?(command: string, error: string): void;
   /** A client or a script has sent an unknown command or subcommand. */
   onUnknownCommand?(argv: readonly ByteString[]): void;
-  /** SHUTDOWN has passed all checks and is about to end the process. */
+  /** A shutdown has passed all checks and is about to end the process. */
   onShutdown?(): void;
   /**
    * A script has yielded, and `step` resumes it. Until endScript() the node handles nothing or, if `busy`, socket input but

@@ -3,7 +3,7 @@
  * `context.blockOnKeys(...)`, or the timeout reply if `context.mayBlock` is false. A key becomes ready when
  * it is created with the awaited type, or through `signalReady`. After the current command, transaction or
  * script, the waiting sessions are served in the order in which they blocked: their command runs again with
- * all checks (7.2), or for the ready key only (before 7.2). A command that still finds nothing blocks again
+ * all checks (since 7.2), or for the ready key only (before 7.2). A command that still finds nothing blocks again
  * at the end of the queue.
  */
 import type { AwaitedType, KeyWait, KeyWaiters } from '../../commands/context.js';

@@ -19,7 +19,7 @@ export interface BufferPolicy {
   readonly peakResetMs: number;
 }
 
-/** How the reply buffer was resized; null if it was not. */
+/** How the reply buffer was resized, if at all. */
 export type Resized = 'shrunk' | 'expanded' | null;
 
 export class ClientBuffers {

@@ -50,7 +50,7 @@ export class ClientLimits {
     return this.#bytes[type];
   }
 
-  /** The cron's work for one client: recounts its memory and enforces the limits. */
+  /** The cron's work for one client: recounts its memory and enforces client-output-buffer-limit. */
   visit(session: ClientSession): void {
     const output = outputBytesOf(session);
     this.account(session, output);
@@ -117,7 +117,10 @@ export class ClientLimits {
     }
   }
 
-  /** Closes the client if a reply of this size would exceed its limit. Call before building the reply. */
+  /**
+   * Closes the client if a reply of this size would reach its hard limit or LONGEST_REPLY. Call before building the
+   * reply.
+   */
   refusesReply(session: ClientSession, bytes: number): boolean {
     const { hard } =
       this.#host.config.values['client-output-buffer-limit'][isSubscriber(session) ? 'pubsub' : 'normal'];

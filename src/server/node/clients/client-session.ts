@@ -128,7 +128,7 @@ export class ClientSession implements Session {
   postponed: readonly ByteString[] | null = null;
   /** Whether an injected fault delays the next command. A disconnect is then handled after that command. */
   isHeld = false;
-  /** For a script's session: whether its caller uses TLS, which decides the ports in replies. */
+  /** Whether a script's session counts as using TLS, which decides the ports in replies. */
   callerTls = false;
   /** The last command shown to the CommandInterceptor, which must not see it twice. */
   admitted: readonly ByteString[] | null = null;
@@ -257,7 +257,6 @@ export class ClientSession implements Session {
     return this.#connection !== null && !this.#closed;
   }
 
-  /** Handles bytes that arrived from the client. */
   receive(chunk: Uint8Array): void {
     if (this.#closed) return;
     this.lastInteractionMs = this.#owner.nowMs();

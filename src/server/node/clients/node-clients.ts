@@ -150,7 +150,7 @@ export class NodeClients implements SessionOwner {
       this.#onDispatchError(session, argv, error);
     }
     // A halted node, as after DEBUG SLEEP in a transaction, serves blocked clients only when it wakes,
-    // because the key may expire until then.
+    // because the key may expire meanwhile.
     if (this.#node.blockedOnKeys.hasReadyKeys && !this.#node.isInScript && !this.#node.halted)
       this.#node.blockedOnKeys.serve();
   }

@@ -1,6 +1,6 @@
 /**
- * Orders the pushes that a command causes for its own client around its reply. Redis 7.0 sends them as they happen; later
- * releases hold them until the reply is complete (_addReplyToBufferOrList in networking.c).
+ * Orders the pushes that a command causes for its own client around its reply. Before 7.2, they are sent as they
+ * happen; later releases hold them until the reply is complete (_addReplyToBufferOrList in networking.c).
  */
 
 import type { KnownCommand } from '../../commands/known-command.js';
@@ -81,7 +81,7 @@ export class OwnOutput {
     this.#after += bytes;
   }
 
-  /** Adds the held pushes and MONITOR lines to the reply of a command inside EXEC. */
+  /** Adds MONITOR lines, and before 7.2 pushes, to the reply of a command inside EXEC. */
   surround(session: Session, reply: Reply): Reply {
     if (this.#before === '' && this.#inside === '' && this.#after === '') return reply;
     const bytes = this.#before + this.#withInside(session, reply) + this.#after;

@@ -5,7 +5,7 @@
 import type { ClientReading } from '../../replication/ports.js';
 
 export class UnreadClients<Client> {
-  /** While true, no client's input is read. See holdClients() in lifecycle/client-handover.ts. */
+  /** While true, no external client's input is read. See holdClients() in lifecycle/client-handover.ts. */
   areHeld = false;
   readonly #goOn: (client: Client) => void;
   readonly #unread = new Set<Client>();
@@ -16,7 +16,7 @@ export class UnreadClients<Client> {
     this.#goOn = goOn;
   }
 
-  /** True if the client's input must wait. `goOn` resumes the client later. */
+  /** True if the client's input must wait. read() or releaseClients() resumes it. */
   holds(client: Client): boolean {
     if (this.areHeld) return true;
     if (this.#isReading || this.#due.delete(client)) return false;

@@ -19,7 +19,8 @@ import type { Waiter } from './blocked-on-keys.js';
 import type { ClientSession } from './client-session.js';
 
 /**
- * Whether the blocked client's use of TLS decides the port in its redirect. Later releases go by tls-cluster.
+ * Whether the blocked client's use of TLS decides the port in its redirect. Later releases check the current client,
+ * find none, and go by tls-cluster.
  */
 const checksBlockedClient = until('7.2');
 
@@ -45,7 +46,7 @@ const sendsBlockedOn = since({ valkey: '9.0.0' });
 export class WaitingClients {
   readonly #node: WaitingOwner;
   readonly #dispatcher: Dispatcher;
-  /** Sessions whose command is postponed by a pause. */
+  /** Sessions whose command is postponed, as by a pause. */
   readonly #postponed = new Set<ClientSession>();
   /** Sessions whose wait has ended. They resume after the current input. */
   readonly #unblocked = new Set<ClientSession>();

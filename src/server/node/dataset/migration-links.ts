@@ -47,7 +47,6 @@ export class KeptMigrationLinks implements MigrationLinks {
     this.#host = host;
   }
 
-  /** The number of cached connections, for INFO. */
   get count(): number {
     return this.#links.size;
   }

@@ -54,7 +54,7 @@ export interface DispatchHost {
   readonly asyncLoading: boolean;
   authRequired(session: ClientSession): boolean;
   redirect(session: ClientSession, result: Exclude<RoutingResult, { kind: 'local' }>): ErrorReply;
-  /** Holds the session until the pause ends. */
+  /** Holds the command back until the session is resumed. */
   postpone(session: ClientSession, argv: readonly ByteString[]): void;
   discardTransaction(session: ClientSession): void;
 }
@@ -86,7 +86,7 @@ const checksAuthBeforeLookup = since({ valkey: '9.0.0' });
 /** Whether MULTI refuses to queue any command when out of memory. Later releases refuse only `denyoom` commands. */
 const queuesNothingWithoutMemory = until({ redis: '7.4.0', valkey: '8.0.0' });
 
-/** Replicas also serve an EXEC that has only shard channel commands. */
+/** Replicas also serve an EXEC that has a shard channel command and no write. */
 const publishesInExec = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 /** FLUSHALL and FLUSHDB empty the database in a background thread. */

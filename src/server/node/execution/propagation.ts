@@ -32,7 +32,7 @@ export class Propagation {
   #firstTarget: PropagationTarget = 'all';
   #others: Propagated[] = [];
   #depth = 0;
-  /** True while a command's changes are propagated; false for active expiry. */
+  /** True while leave() propagates the collected changes. */
   isOfExecution = false;
 
   /** @param sink takes each command in order; a dbIndex of -1 means that no SELECT may come before it. */
@@ -58,7 +58,7 @@ export class Propagation {
     this.isOfExecution = false;
   }
 
-  /** Queues a command. If no command is running, as in active expiry, it is propagated at once. */
+  /** Queues a command. Outside enter() and leave(), as when the cron expires keys, it is propagated at once. */
   add(dbIndex: number, argv: readonly ByteString[], target: PropagationTarget = 'all'): void {
     if (this.#depth === 0) {
       this.#sink(dbIndex, argv, target);

@@ -1,4 +1,6 @@
-/** The node's side of skipping idle time, in which nodes only exchange heartbeats. See testkit/time/idle-time.ts. */
+/**
+ * The node's side of skipping idle time, in which nodes only exchange heartbeats. See kit/testkit/time/idle-time.ts.
+ */
 import { skipHeartbeats } from '../../cluster/index.js';
 import type { SkippedPings } from '../../replication/primary-side.js';
 import type { Node } from '../node.js';
@@ -19,7 +21,7 @@ export function nextDeadlineMs({ cron, replication }: Node, countsExpiry: boolea
   return countsExpiry ? Math.min(deadlineMs, cron.nextExpiryMs) : deadlineMs;
 }
 
-/** True when the moment at which a key expires makes a difference to a client, to a file or to the replication stream. */
+/** Whether the moment at which a key expires may matter to a client, to a file or to the replication stream. */
 export function noticesExpiry({ config: { values }, sessions, keyspace }: Node): boolean {
   if (values['notify-keyspace-events'] !== '' || values.save.length > 0) return true;
   for (const { blocked, tracking } of sessions.values())

@@ -107,7 +107,7 @@ export class ServerCron {
   }
 
   /**
-   * When the expiry cycle next has a key or hash field to delete. A replica only deletes keys whose TTL its
+   * When the expiry cycle may next have a key or hash field to delete. A replica only deletes keys whose TTL its
    * own clients set.
    */
   get nextExpiryMs(): number {

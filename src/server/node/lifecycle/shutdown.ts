@@ -77,7 +77,6 @@ export class Shutdown implements ShutdownPort {
     return this.#initiated === null ? null : this.#initiated.deadlineMs - this.#node.nowMs();
   }
 
-  /** Handles SHUTDOWN. */
   request(words: readonly string[], session: Session): Reply {
     this.#waiting.add(session);
     session.block({
@@ -103,7 +102,7 @@ export class Shutdown implements ShutdownPort {
     return OK;
   }
 
-  /** Continues a pending shutdown. The cron calls this. */
+  /** Continues a pending shutdown. */
   cron(): void {
     if (this.#initiated !== null) {
       if (this.#node.nowMs() >= this.#initiated.deadlineMs || this.#areReplicasInSync)

@@ -5,7 +5,7 @@ import type { PubSub } from './pub-sub.js';
 
 export class KeyspaceEvents {
   readonly #pubSub: PubSub;
-  /** The event classes to publish; null if none, which is the default. */
+  /** The letters of notify-keyspace-events; null if they select no channel, as by default. */
   #classes: ReadonlySet<string> | null = null;
   #byKey = false;
   #byEvent = false;

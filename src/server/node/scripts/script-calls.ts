@@ -107,7 +107,6 @@ const forbiddenInScript = perRelease(
 /** The propagation targets, indexed by the flags of redis.set_repl(). */
 const TARGETS: readonly (PropagationTarget | null)[] = [null, 'aof', 'replicas', 'all'];
 
-/** One run of a script. */
 export class RunningScript implements ScriptRun {
   replicationFlags: number = ReplicationFlag.all;
   isKilled = false;

@@ -47,7 +47,6 @@ export interface ScriptRunnerHost extends ScriptCallHost {
   endScript(): void;
 }
 
-/** A script or function to run, with its arguments. */
 export interface ScriptProgram {
   readonly kind: 'eval' | 'function';
   readonly environment: ScriptEnvironment;

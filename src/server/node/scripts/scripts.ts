@@ -32,7 +32,7 @@ import { ScriptRunner, type ScriptRunnerHost } from './script-runner.js';
 /** The size reported for the Lua state until the first script creates it. */
 const EMPTY_STATE_BYTES = 31_744;
 
-/** Scripts that came by EVAL are evicted; those from SCRIPT LOAD are not. */
+/** Scripts that EVAL has cached can be evicted, unlike those that SCRIPT LOAD has cached. */
 const evictsScripts = since({ redis: '7.4.0', valkey: '8.0.0' });
 const keepsWhatIsLoadedLater = since({ valkey: '8.0.0' });
 

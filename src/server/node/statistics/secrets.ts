@@ -1,4 +1,4 @@
-/** Redacts passwords in a command before it is logged or monitored (redactClientCommandArgument in networking.c). */
+/** Redacts credentials in a command before it is logged or monitored (redactClientCommandArgument in networking.c). */
 
 import type { KnownCommand } from '../../commands/known-command.js';
 import { keywordOf } from '../../commands/word-at.js';
@@ -9,7 +9,6 @@ const hidesUserNames = since({ redis: '7.4.0', valkey: '8.0.0' });
 
 export const REDACTED = '(redacted)';
 
-/** The arguments as MONITOR and SLOWLOG may show them. */
 export function withoutSecrets(
   { fullName, version }: KnownCommand,
   argv: readonly ByteString[],
