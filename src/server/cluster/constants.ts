@@ -16,7 +16,7 @@ export const MANUAL_FAILOVER_PAUSE_FACTOR = 2;
 export const REPLICA_MIGRATION_DELAY_MS = 5000;
 export const BLACKLIST_TTL_MS = 60_000;
 export const HANDSHAKE_TIMEOUT_MIN_MS = 1000;
-/** A master that has just started stays in state fail at least this long. */
+/** A master that has just started stays in state fail at least this long, unless it is preconfigured. */
 export const WRITABLE_DELAY_MS = 2000;
 export const REJOIN_DELAY_MIN_MS = 500;
 export const REJOIN_DELAY_MAX_MS = 5000;

@@ -51,7 +51,7 @@ export interface SlotKeys {
   countKeysInSlot(slot: number): number;
   /** Up to `count` keys of the slot in database 0, oldest first. */
   keysInSlot(slot: number, count: number): ByteString[];
-  /** Deletes every key of a slot that this node lost, and propagates the deletions since 7.2. */
+  /** Deletes every key of a slot, and propagates the deletions since 7.2. */
   deleteKeysInSlot(slot: number): number;
   /** The slots from `first` to `last` that hold keys in any database, in order. */
   slotsWithKeys?(first: number, last: number): number[];
@@ -61,7 +61,7 @@ export interface SlotKeys {
   totalKeys(): number;
   /** True when the key exists and has not expired. It has no side effects. */
   keyExists(key: ByteString, dbIndex?: number): boolean;
-  /** Removes the whole dataset without propagating (CLUSTER RESET of a replica). */
+  /** Removes all keys without propagating that. */
   emptyDataset(): void;
 }
 
@@ -102,7 +102,7 @@ export interface SlotMigrationsPort {
   onOwnershipChanged(): void;
   /** Whether this node, as the source, has released the slot, so that a claim succeeds with any epoch. */
   isGranted(slot: number): boolean;
-  /** Called before writes are paused for something other than a slot migration. */
+  /** Called before writes are paused for a manual failover. */
   onPause?(cause: 'manual failover'): void;
   /** True while a migration is running. */
   readonly isActive: boolean;
@@ -113,7 +113,7 @@ export interface SlotMigrationsPort {
 }
 
 export interface ClusterHost {
-  /** The release the node behaves as; 7.2 by default. It decides the format of nodes.conf. */
+  /** The release the node behaves as; 7.2 by default. */
   readonly version?: RedisVersion;
   readonly random: Random;
   /** The random source for gossip, pings and election delays. Default: `random`. */
@@ -139,7 +139,7 @@ export interface ClusterHost {
   log(level: 'debug' | 'verbose' | 'notice' | 'warning', text: string): void;
   /** Reports something a user may want to see in the timeline. */
   emit(event: ClusterEvent): void;
-  /** Another master has taken slots in which this node still has keys. Called before they are deleted. */
+  /** Another master has taken slots in which this node still has keys. Called before any is deleted. */
   onSlotsLost?(slots: readonly number[], ownerId: string): void;
   /** CLUSTER SETSLOT has been applied, or a migrating slot has a new target. */
   onSlotSet?(slot: number): void;

@@ -60,7 +60,7 @@ export class ClusterStateMachine {
 
   /**
    * @param saved the text of nodes.conf, or a preconfigured state. Null or '' creates a new node with a random id.
-   * @throws when nodes.conf cannot be read.
+   * @throws CorruptNodesConfError
    */
   constructor(host: ClusterHost, saved: string | PreconfiguredState | null) {
     if (saved === null || saved === '') {
@@ -89,7 +89,7 @@ export class ClusterStateMachine {
     return clusterCronDeadline(this.state);
   }
 
-  /** Changes whenever `cronDeadlineMs` may have become earlier. */
+  /** Changes whenever a heartbeat may have made `cronDeadlineMs` earlier. */
   get deadlineVersion(): number {
     return deadlineVersion(this.state);
   }
@@ -202,7 +202,7 @@ export class ClusterStateMachine {
     setSlotNode(this.state, slot, node);
   }
 
-  /** CLUSTER BUMPEPOCH. @returns false when this node has the greatest epoch already. */
+  /** CLUSTER BUMPEPOCH. @returns false if the epoch is unchanged. */
   bumpConfigEpoch(): boolean {
     return bumpConfigEpoch(this.state);
   }
@@ -245,7 +245,7 @@ export class ClusterStateMachine {
     sendPublish(this.state, channel, payload, sharded);
   }
 
-  /** Call this once the dataset is loaded, before the node listens on the bus. */
+  /** Call this once the dataset is loaded, before the cron starts. */
   verifyKeysAfterLoad(): void {
     verifyKeysAfterLoad(this.state);
   }

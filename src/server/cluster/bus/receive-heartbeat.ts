@@ -170,7 +170,7 @@ function takeRole(state: ClusterState, sender: ClusterNode, header: MessageHeade
   if (isFailover && state.myself.replicaOf === sender) followGrandmaster(state);
 }
 
-/** Compares the slots the sender, or its master, claims with those it has in this node's view. */
+/** Applies a master's claim of slots, and corrects the stale claim of any sender with an UPDATE. */
 function takeSlots(state: ClusterState, sender: ClusterNode, header: MessageHeader): void {
   const owner = sender.isMaster ? sender : sender.replicaOf;
   if (owner === null) return;

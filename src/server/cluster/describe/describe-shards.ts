@@ -10,7 +10,7 @@ import { type ClusterAudience, clientIp, preferredEndpoint } from './endpoint.js
 const knowsShards = since('7.2');
 
 /**
- * The member whose slots are listed for a shard. After a failover, a shard has two masters, until the old one is back.
+ * The member whose slots are listed for a shard. A shard has two masters while one that was failed over is still down.
  */
 const slotOwnerIn = perRelease<(members: readonly ClusterNode[]) => ClusterNode | undefined>(
   ([first]) => first && topMasterOf(first),

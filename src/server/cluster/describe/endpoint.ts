@@ -59,8 +59,8 @@ export function clientIp(node: ClusterNode, { ipv6, announced }: ClusterAudience
 const goesByTlsCluster = until('7.2');
 
 /**
- * The port that a client is told. Since 7.2, TLS clients get the TLS port. In 7.0 they get it only if tls-cluster is
- * on.
+ * The port that a client is told, which `mapAddresses` overrides. TLS clients get the TLS port, in 7.0 only if
+ * tls-cluster is on.
  */
 export function clientPort(config: EndpointConfig, node: ClusterNode, audience: ClusterAudience): number {
   const mapped = audience.announced?.(node.id);

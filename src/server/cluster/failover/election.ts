@@ -141,8 +141,8 @@ function scheduleElection(state: ClusterState, master: ClusterNode, nowMs: numbe
 }
 
 /**
- * Moves a scheduled election if the rank of this replica or of its failed master has changed. Before Valkey 8.0, it
- * only moves later.
+ * Moves a scheduled election if the rank of this replica or of its failed master has changed. Only Valkey 8 and later
+ * can move it earlier.
  */
 function followRanks(state: ClusterState, master: ClusterNode, nowMs: number): void {
   const { host, election } = state;

@@ -44,7 +44,7 @@ export function onFail(state: ClusterState, sender: ClusterNode, failing: Cluste
   state.host.emit({ kind: 'fail', node: failing.id, by: 'message', from: sender.id });
 }
 
-/** A replica flags in its headers that its master has failed. Valkey never clears that flag. */
+/** A replica flags in its headers that its master has failed. As in Valkey, the replica never clears that flag. */
 const flagsFailedMaster = since({ valkey: '9.1.0' });
 
 export function setFailing(state: ClusterState, node: ClusterNode): void {

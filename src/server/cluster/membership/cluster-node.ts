@@ -92,7 +92,6 @@ export class ClusterNode {
     this.#mark(Mark.GONE, true);
   }
 
-  /** Records that the node's id has changed. */
   markRenamed(): void {
     this.#mark(Mark.RENAMED, true);
   }
@@ -147,7 +146,6 @@ export class ClusterNode {
     return this.#inboundLink !== null;
   }
 
-  /** The unsent bytes on the node's two links. */
   get unsentBytes(): number {
     let bytes = 0;
     for (const link of [this.#link, this.#inboundLink])
@@ -226,7 +224,7 @@ export class ClusterNode {
     this.#setTime(Time.CREATED, timeMs);
   }
 
-  /** When the unanswered ping was sent; 0 if none is pending. */
+  /** When the unanswered ping was sent, or connecting failed; 0 if no answer is pending. */
   get pingSentMs(): number {
     return this.rows.pingSentMs[this.row] as number;
   }
@@ -440,14 +438,16 @@ export class ClusterNode {
  * because nodes and links refer to each other; import it from bus-link.ts.
  */
 export interface BusLink {
-  /** The node this link is bound to; null for an inbound link whose sender is not known yet. Set by the state machine. */
+  /**
+   * The node this link is bound to; null until an inbound link's sender is known, and after the link has closed. Set by
+   * the state machine.
+   */
   node: ClusterNode | null;
   /** The other end has shown that it supports ping extensions. Set by the state machine. */
   takesExtensions?: boolean;
   /** True when the other side connected to us. */
   readonly inbound: boolean;
   readonly createdAtMs: number;
-  /** The peer's IP address. */
   readonly peerIp: string;
   readonly peerPort?: number;
   /** Our own address on this connection. */

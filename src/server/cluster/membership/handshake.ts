@@ -65,7 +65,7 @@ export function onMeetOfUnknownNode(state: ClusterState, link: BusLink, header: 
   state.doBeforeSleep(Todo.SAVE_CONFIG);
 }
 
-/** Adds a node that a known node has gossiped about. */
+/** Adds the node that a gossip entry describes. */
 export function learnNode(state: ClusterState, entry: GossipEntry): void {
   const node = createNode(state, entry.id, entry.flags & gossipedFlags(state.version));
   setAddress(node, addressOf(state, entry, entry.ip));
@@ -94,7 +94,6 @@ function addNode(state: ClusterState, node: ClusterNode): void {
   state.host.emit({ kind: 'node-added', node: node.id, handshake: node.inHandshake });
 }
 
-/** How long a handshake may take. */
 export function handshakeTimeoutMs(state: ClusterState): number {
   return Math.max(state.host.config['cluster-node-timeout'], HANDSHAKE_TIMEOUT_MIN_MS);
 }

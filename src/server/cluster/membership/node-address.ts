@@ -37,7 +37,7 @@ export function setAddress(node: ClusterNode, { ip, port, tlsPort, busPort }: No
   node.busPort = busPort;
 }
 
-/** Updates the address of a known node that pinged from a different address, and frees the old link. */
+/** Updates the address of a known node whose heartbeat shows a different one, and frees the old link. */
 export function updateAddressIfNeeded(
   state: ClusterState,
   node: ClusterNode,

@@ -67,7 +67,6 @@ export const Mark = {
 const FAILING = NodeFlag.PFAIL | NodeFlag.FAIL;
 const UNUSUAL = NodeFlag.MYSELF | NodeFlag.HANDSHAKE | NodeFlag.NOADDR;
 
-/** Returns the marks that follow from a node's flags. */
 export function marksOf(flags: number): number {
   return ((flags & FAILING) === 0 ? 0 : Mark.FAILING) | ((flags & UNUSUAL) === 0 ? 0 : Mark.UNUSUAL);
 }
@@ -123,7 +122,7 @@ export class NodeRows {
     return ((this.marks[row] as number) & Mark.PINGED) !== 0;
   }
 
-  /** Whether a gossip entry about this node needs no processing beyond its pong time. */
+  /** Whether gossip that names this node by its row needs no processing beyond its pong time. */
   takesPongTimeOnly(row: number): boolean {
     return ((this.marks[row] as number) & NEEDS_FULL_GOSSIP) === 0;
   }

@@ -1,4 +1,4 @@
-/** The table of known nodes, in the order in which they were learned, and the blacklist of CLUSTER FORGET. */
+/** The table of known nodes, in the order in which their ids were learned, and the blacklist of CLUSTER FORGET. */
 
 import { BLACKLIST_TTL_MS } from '../constants.js';
 import { CheckSchedule } from '../periodic/check-schedule.js';

@@ -15,8 +15,8 @@ const replicasLeaveShard = since({ valkey: '9.0.0' });
 const clearsBlacklist = since('7.2');
 
 /**
- * Forgets all other nodes and slots. A hard reset also replaces the node id and shard id, and zeroes the
- * epochs.
+ * Forgets all slots and all other nodes, and turns a replica into an empty master. A hard reset also replaces the node
+ * id and shard id, and zeroes the epochs.
  */
 export function resetCluster(state: ClusterState, hard: boolean): void {
   const { host, myself } = state;

@@ -43,7 +43,7 @@ export function setNodeAsMaster(state: ClusterState, node: ClusterNode): void {
 }
 
 export interface NewMaster {
-  /** The master has another replication history, so Valkey does not attempt a partial resync. */
+  /** The master has another replication history, so Valkey 8 and later attempt no partial resync. */
   readonly afresh?: boolean;
   /** Keeps the migrating and importing slots, after a failover within the shard. */
   readonly keepsOpenSlots?: boolean;

@@ -9,7 +9,7 @@ const rejectsDivergentShardIds = since({ valkey: '8.1.0' });
 /** A replica takes no shard id but its master's, and moves with the master when the master's id changes. */
 const mastersDecideShardId = since({ redis: '7.4.7' });
 
-/** Puts a node that has just become known at the end of its shard. */
+/** Makes a node the last member of its shard. */
 export function joinShard(state: ClusterState, node: ClusterNode): void {
   state.shardJoins++;
   node.shardOrder = state.shardJoins;

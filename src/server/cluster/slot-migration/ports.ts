@@ -67,7 +67,10 @@ export interface MigrationHost {
   isChildRunning(): boolean;
   /** How long a child takes to write that many keys (rdb-key-save-delay). */
   saveTimeMs(keys: number): number;
-  /** Commands that recreate the current keys of the slots, with SELECT before those of each database. */
+  /**
+   * Commands that recreate the current keys of the slots, with SELECT before those of each database. In Redis, those
+   * for functions and modules come first.
+   */
   snapshot(ranges: readonly SlotRange[]): Iterable<Argv>;
   countKeys(ranges: readonly SlotRange[]): number;
   /** Deletes the keys of slots that have moved away, here and on the replicas. */

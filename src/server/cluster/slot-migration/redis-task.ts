@@ -56,7 +56,7 @@ export abstract class MigrationTask {
   state: TaskState;
   lastError = '';
   retries = 0;
-  /** How long this task has paused writes. */
+  /** How long this task paused writes; 0 until it ends. */
   writePauseMs = 0;
   protected readonly host: MigrationHost;
   protected readonly holds: Holds;

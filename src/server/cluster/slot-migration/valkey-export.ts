@@ -16,7 +16,7 @@ import { type Outcome, SlotMigrationJob } from './valkey-job.js';
 
 const logsRemaining = since({ valkey: '9.1.0' });
 
-/** Writes stay paused at least this long after a takeover is granted, so that its announcement can arrive. */
+/** The write pause does not time out within this time of a granted takeover, so that its announcement can arrive. */
 const GRANT_MS = 2000;
 
 export class SlotExport extends SlotMigrationJob {

@@ -43,7 +43,10 @@ export abstract class SlotMigrationJob {
   abstract readonly operation: 'EXPORT' | 'IMPORT';
   readonly name: string;
   readonly ranges: readonly SlotRange[];
-  /** The ids of the source and the target; null for an import learned from a master or a saved file. */
+  /**
+   * The ids of the source and the target; null for an import that this node follows as a replica, or has loaded from a
+   * file.
+   */
   nodes: JobNodes | null;
   /** The job's timestamps, in Unix seconds. */
   readonly createdAtS: number;

@@ -32,7 +32,8 @@ export interface RoutingRequest {
   /** The database of each key; 0 if absent. */
   readonly dbIndexes?: readonly number[];
   /**
-   * The command is MOVE, or COPY to another database. A migration that goes database by database could miss the key.
+   * The request includes MOVE, or COPY to another database. A migration that goes database by database could miss the
+   * key.
    */
   readonly crossesDatabases?: boolean;
   /** The command has the write flag, or it is EXEC and a queued command has it. */

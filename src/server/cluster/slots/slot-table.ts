@@ -18,20 +18,19 @@ export class SlotTable {
   readonly #owners: (ClusterNode | null)[] = [null];
   readonly #indexes = new Map<ClusterNode, number>();
   readonly #freeIndexes: number[] = [];
-  /** Slots whose owner stopped claiming them in its own headers, without anybody else having taken them. */
+  /** Slots whose owner stopped claiming them, without anybody else having taken them. */
   readonly ownerNotClaiming = new SlotBitmap();
-  /** Slots this node is handing over, and to whom. */
+  /** Slots that this shard is handing over, and to whom. */
   readonly migratingTo = new Map<number, ClusterNode>();
-  /** Slots this node is taking over, and from whom. */
+  /** Slots that this shard is taking over, and from whom. */
   readonly importingFrom = new Map<number, ClusterNode>();
   #assigned = 0;
 
-  /** Number of slots that have an owner. */
   get assignedCount(): number {
     return this.#assigned;
   }
 
-  /** Each slot's usage since it last changed its owner, for CLUSTER SLOT-STATS. */
+  /** Each slot's usage, for CLUSTER SLOT-STATS. */
   readonly usage = new SlotStats();
 
   ownerOf(slot: number): ClusterNode | null {

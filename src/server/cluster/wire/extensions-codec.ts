@@ -114,7 +114,7 @@ export type DecodedExtensions =
 
 /**
  * Reads `count` blocks beginning at `start`. Redis checks only the low 16 bits of each length, and may read beyond the
- * packet. This refuses such blocks: a length of 0 or above 65535, or a truncated id.
+ * packet. This refuses such blocks: a length of 0 or above 65535, or a truncated id or port.
  */
 export function decodeExtensions(packet: SliceableBuffer, start: number, count: number): DecodedExtensions {
   let hostname = '';

@@ -44,7 +44,6 @@ export const MessageFlag = {
 
 export const GOSSIP_ENTRY_LENGTH = 104;
 
-/** The field offsets within a gossip entry. */
 export const GossipOffset = {
   ID: 0,
   PING_SENT: 40,

@@ -1,4 +1,4 @@
-/** Splits the byte stream of a bus link into packets, by the length in the first eight bytes of each. */
+/** Splits the byte stream of a bus link into packets as Redis does, by the length in the first eight bytes of each. */
 import { asBuffer, type SliceableBuffer } from '../../resp/byte-string.js';
 import {
   HEADER_LENGTH,
