@@ -1,4 +1,7 @@
-/** Clients that wait for replicas to acknowledge their writes: WAIT and WAITAOF (replication.c, "SYNCHRONOUS REPLICATION"). */
+/**
+ * Clients that wait for replicas to acknowledge their writes: WAIT, WAITAOF and Valkey's CLUSTER SETSLOT
+ * (replication.c, "SYNCHRONOUS REPLICATION").
+ */
 import type { ReplicationHost } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
 
@@ -41,7 +44,7 @@ export class Acknowledgements {
     this.#getAckWanted = true;
   }
 
-  /** The client timed out or disconnected. */
+  /** The client no longer waits. */
   forget(waiter: AckWaiter): void {
     this.#waiters.delete(waiter);
   }

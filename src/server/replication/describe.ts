@@ -61,7 +61,6 @@ export function describeReplication(replication: DescribedReplication): Lines {
   return lines;
 }
 
-/** The reply of ROLE. */
 export function describeRole({ history, link, primary }: DescribedReplication): Reply {
   if (link.master !== null) {
     return ['slave', link.master.host, link.master.port, link.state, link.liveOffset];

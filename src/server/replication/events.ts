@@ -4,7 +4,7 @@
  */
 
 export type ReplicationEvent =
-  /** A replica begins to connect to its master. */
+  /** A replica tries to connect to its master. In a long outage, failed attempts are not reported. */
   | { readonly kind: 'sync-started'; readonly host: string; readonly port: number }
   /** The master answered FULLRESYNC: a snapshot follows. */
   | { readonly kind: 'full-resync'; readonly replicationId: string; readonly offset: number }
@@ -14,7 +14,7 @@ export type ReplicationEvent =
   | { readonly kind: 'in-sync'; readonly offset: number }
   /** The link to the master was up and is lost. */
   | { readonly kind: 'link-down'; readonly host: string; readonly port: number; readonly offset: number }
-  /** On the master: a replica gets the stream from now on. */
+  /** On the master: a replica's state has become `online`. */
   | {
       readonly kind: 'replica-online';
       readonly replica: string;

@@ -11,7 +11,7 @@ export class ReplicationHistory {
   readonly #host: ReplicationHost;
   /** master_replid */
   replicationId: string;
-  /** master_replid2: the replication id before the last promotion or change of master, valid up to secondOffset - 1. */
+  /** master_replid2: an earlier replication id, valid up to secondOffset - 1. */
   secondId = NO_ID;
   secondOffset = NO_OFFSET;
   /** master_repl_offset: the offset of the stream's last byte. */

@@ -85,7 +85,6 @@ export class MasterStream {
     if (protocolError !== null) this.#handlers.onProtocolError(protocolError.text);
   }
 
-  /** Stops executing the stream. */
   close(): void {
     this.#isClosed = true;
   }

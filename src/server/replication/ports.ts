@@ -103,7 +103,7 @@ export interface SnapshotRequest {
   readonly excludeData: boolean;
   /** REPLCONF rdb-filter-only left the functions out. */
   readonly excludeFunctions: boolean;
-  /** The replica runs an older release, which cannot read this release's RDB format. */
+  /** The replica has not announced a version that can read Valkey 9's RDB format, which this node uses. */
   readonly isForOlder: boolean;
 }
 
@@ -208,15 +208,15 @@ export interface ReplicationHost {
   isSamePort?(ip: string, one: number, other: number): boolean;
   /** The port that clients of this node connect to, as it is announced to a master when replica-announce-port is 0. */
   localListeningPort(): number;
-  /** CLIENT PAUSE or a failover pause is active, so the node itself must not write to the stream. */
+  /** Writes are paused, so the node itself must not write to the stream. */
   isStreamPaused(): boolean;
-  /** A CLUSTER FAILOVER is under way with this node as the old master (mf_end is set). */
+  /** This node takes part in a CLUSTER FAILOVER (mf_end is set). */
   isManualFailoverInProgress(): boolean;
   /** FAILOVER: holds back the writes of clients until endFailoverPause(). */
   pauseWritesForFailover(untilMs: number): void;
   endFailoverPause(): void;
   /**
-   * The node becomes a replica: clients blocked in BLPOP, WAIT and the like get UNBLOCKED and are closed. Since Valkey
+   * The node gets a new master: clients blocked in BLPOP, WAIT and the like get UNBLOCKED and are closed. Since Valkey
    * 9, some are redirected or stay blocked instead.
    */
   disconnectBlockedClients(master: MasterAddress): void;

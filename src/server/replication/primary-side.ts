@@ -84,7 +84,6 @@ export class PrimarySide {
     return replica === undefined || replica.state === null ? undefined : replica;
   }
 
-  /** The replica with that announced address. */
   find(host: string, port: number): Replica | undefined {
     const wanted = host.toLowerCase();
     return this.#attached.find(
@@ -100,7 +99,7 @@ export class PrimarySide {
     this.#attached.push(replica);
   }
 
-  /** The replica gets the stream from now on. */
+  /** Marks the replica online. After a diskless sync, its stream still waits for its first acknowledgement. */
   putOnline(replica: Replica, resync: 'full' | 'partial'): void {
     replica.state = 'online';
     // Reset the time of the last ACK, or the replica might time out at once.

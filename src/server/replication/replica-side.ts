@@ -218,7 +218,6 @@ export class ReplicaSide {
     this.#host.onPromoted?.();
   }
 
-  /** Sends REPLCONF ACK. */
   sendAck(): void {
     if (this.#live === null || this.#connection === null) return;
     const offset = String(this.#live.stream.offset);
@@ -513,7 +512,7 @@ export class ReplicaSide {
     this.#live?.stream.resume();
   }
 
-  /** Closes the link to the master, if it is up. */
+  /** If the link to the master is up, closes it and reconnects. */
   disconnect(): void {
     this.#loseMaster('keep position');
   }

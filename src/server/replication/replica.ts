@@ -37,7 +37,7 @@ export class Replica {
   isGone = false;
   /**
    * The first stream offset after the replica's snapshot. The backlog holds data from here on until the transfer ends
-   * and, with an EOF mark, the replica acknowledges. Null once it gets the stream directly.
+   * and, with an EOF mark, the replica acknowledges. Null before and after that time.
    */
   heldFrom: number | null = null;
 

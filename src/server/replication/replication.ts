@@ -171,7 +171,6 @@ export class Replication {
 
   // Replication state
 
-  /** True while this node has a master. */
   get isReplica(): boolean {
     return this.#link.master !== null;
   }
@@ -267,7 +266,7 @@ export class Replication {
     else this.#history.continueFrom(replicationId, replicationOffset);
   }
 
-  /** Asks all replicas for their offset (SHUTDOWN waits for them). */
+  /** Asks all replicas for their offset, unless writes are paused. SHUTDOWN waits for them. */
   requestAcks(): void {
     if (!this.#host.isStreamPaused()) this.#primary.requestAcks();
   }
@@ -283,7 +282,7 @@ export class Replication {
     if (this.failover.takesTick()) this.#cron();
   }
 
-  /** Starts the full sync now, without repl-diskless-sync-delay, because all replicas have connected. */
+  /** Starts the waiting replicas' full sync now, without repl-diskless-sync-delay. */
   serveWaitingReplicas(): void {
     this.#resynchronization.serveWaiting();
   }

@@ -71,7 +71,9 @@ export class Resynchronization {
     return true;
   }
 
-  /** Starts a full sync, now, after repl-diskless-sync-delay, or when the running child has ended. */
+  /**
+   * Joins a running full sync or starts one: now, after repl-diskless-sync-delay, or when the running child has ended.
+   */
   startFull(replica: Replica): void {
     replica.state = 'waiting-for-snapshot';
     this.#primary.attach(replica);
