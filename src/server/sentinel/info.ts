@@ -126,8 +126,8 @@ export function mayNeedCorrection(node: DataNode): boolean {
 }
 
 /**
- * Points a node at the primary, if the primary looks healthy and the node has been up and misconfigured for
- * `waitMs`.
+ * Points a node at the primary, if the primary looks healthy and `waitMs` has passed both since the node became
+ * misconfigured and since it last went down.
  */
 function correct(
   state: SentinelState,

@@ -59,8 +59,7 @@ abstract class MonitoredDataNode extends Monitored {
   reportedRole: 'master' | 'slave' | null;
   reportedRoleAtMs: number;
   /**
-   * Whether the node's own FAILOVER command is in progress; null if its INFO has not reported that, and before Valkey
-   * 9.
+   * Whether the node's own FAILOVER command is in progress; null if unknown. Only Valkey 9 and later read it from INFO.
    */
   isInOwnFailover: boolean | null = null;
   ownFailoverChangedAtMs: number;

@@ -53,7 +53,6 @@ export class Connection {
     return this.#handlers.length;
   }
 
-  /** The IP address of this end, once it is known. */
   get localIp(): string | undefined {
     return this.#stream?.localIp;
   }
@@ -88,7 +87,7 @@ export class Link {
   users = 1;
   reconnectedAtMs = 0;
   helloActivityAtMs = 0;
-  /** When the oldest PING without a valid reply was sent; 0 if there is none. */
+  /** When the oldest PING without a valid reply was sent, or the link was reset; 0 after a valid reply. */
   unansweredPingAtMs = 0;
   pingAtMs = 0;
   /** When the last reply to PING arrived, and when the last valid one did. */

@@ -132,7 +132,7 @@ export function checkSubjectivelyDown(state: SentinelState, instance: Instance, 
   state.report('warning', isDown ? '+sdown' : '-sdown', instance);
 }
 
-/** When the instance becomes subjectively down, unless its replies change; infinite for a healthy one. */
+/** When the instance becomes subjectively down, unless its replies change; possibly infinite. */
 export function downAtMs({ periods }: SentinelState, instance: Instance): number {
   const { link, primary } = instance;
   const silentSinceMs =

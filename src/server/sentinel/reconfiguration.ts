@@ -37,7 +37,10 @@ export function finishHandover(node: DataNode): void {
   sendTransaction(node, [...SAVE_AND_DISCONNECT, ['CLIENT', 'UNPAUSE']]);
 }
 
-/** Monitors the primary at its new address. The old one is listed as a replica from now on. All names are resolved again. */
+/**
+ * Monitors the primary at its new address. The old one is listed as a replica from now on. The data nodes' names are
+ * resolved again.
+ */
 export function switchPrimary(state: SentinelState, primary: Primary, to: Address): void {
   state.publish(
     'warning',

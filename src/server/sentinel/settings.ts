@@ -1,7 +1,7 @@
 /** The settings that apply to a whole Sentinel, as opposed to one monitored primary. */
 import { keywordOf } from '../commands/word-at.js';
 
-/** SENTINEL CONFIG, and the directives of the same names. An empty string or 0 means not set. */
+/** SENTINEL CONFIG can change most of these directives. An empty string or 0 means not set. */
 export class Settings {
   resolveHostnames = false;
   announceHostnames = false;
@@ -11,7 +11,7 @@ export class Settings {
   user = '';
   password = '';
   denyScriptsReconfig = true;
-  /** The IP address that the last connection to each hostname reached, by the name in lower case. */
+  /** For each lower-case hostname that is left to real DNS, the IP address that its last connection reached. */
   readonly resolved = new Map<string, string>();
 }
 
@@ -34,7 +34,6 @@ export const DEFAULT_PERIODS = {
 
 export type Periods = typeof DEFAULT_PERIODS;
 
-/** Parses `yes` or `no`; null for any other word. */
 export function parseYesNo(word: string): boolean | null {
   const lower = keywordOf(word);
   return lower === 'yes' || lower === 'no' ? lower === 'yes' : null;

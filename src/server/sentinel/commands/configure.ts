@@ -1,4 +1,7 @@
-/** The subcommands that change a Sentinel's configuration. `args` begin after the subcommand's name. */
+/**
+ * The subcommands that change a Sentinel's configuration. `args` begin after the subcommand's name, or for SET after
+ * the primary's.
+ */
 
 import { keywordOf } from '../../commands/word-at.js';
 import { allOf, inRedis, inValkey, perRelease, since, until } from '../../releases/since.js';
