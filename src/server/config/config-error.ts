@@ -9,9 +9,9 @@ const BYTE_ORDER_MARK = '\xef\xbb\xbf';
 
 export class ConfigError extends Error {
   readonly code = 'BAD_CONFIG';
-  /** The reason, in Redis's words. */
+  /** The reason, usually in Redis's words. */
   readonly reason: string;
-  /** The line number, from 1; null if no single line is at fault or there is no file. */
+  /** The line number, from 1; null if no single numbered line is at fault. */
   readonly line: number | null;
   /** The faulty line, with secrets redacted. */
   readonly lineText: string | null;

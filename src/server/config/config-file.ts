@@ -9,10 +9,10 @@ import { quoteArgument } from './quote-argument.js';
 import { SIGNATURE } from './rewrite.js';
 
 export interface ConfigLine {
-  /** The directive's name, in lower case. */
+  /** The name, in lower case. */
   readonly name: ByteString;
   readonly args: readonly ByteString[];
-  /** The line number, from 1; null if there is no file. */
+  /** The line number, from 1; null if the line was not parsed from text. */
   readonly number: number | null;
   /** The line as written, trimmed. */
   readonly text: ByteString;
@@ -67,7 +67,7 @@ export function parseCommandLine(argv: readonly string[]): CommandLine {
   const last = argv.length - 1;
   let readsStdin = false;
   let options = '';
-  // An option name directly after another is the first one's argument, as in --requirepass --x. The
+  // An option name directly after a bare option name is its argument, as in --requirepass --x. The
   // exceptions are --save and --sentinel.
   let optionMayStart = true;
   for (let index = first; index <= last; index++) {

@@ -39,8 +39,8 @@ export interface ConfigOrigin {
 }
 
 /**
- * Called with the names of changed directives. A listener that cannot apply them (a port is busy) returns the reason. The old
- * values are then restored, and the listeners are called again.
+ * Called with the names of changed directives. A listener that cannot apply them (a port is busy) returns the reason.
+ * CONFIG SET then restores the old values, and calls the listeners again.
  */
 export type ConfigListener = (names: ReadonlySet<DirectiveName>) => RefusedChange | undefined;
 
@@ -418,7 +418,7 @@ function isLines(input: ConfigInput): input is readonly ConfigLine[] {
   return Array.isArray(input);
 }
 
-/** Only names with a dot are module directives. In later releases, any unknown line may be one. */
+/** In these releases, a module directive has a dot in its name. Later, any unknown line may be one. */
 const knowsModulesByPoint = until({ redis: '8.6.0' });
 
 /** Collects or ignores a line that sets no value. Returns the error text, or null. */

@@ -4,7 +4,6 @@ import type { RedisVersion } from '../releases/releases.js';
 import type { ReleaseTrait, Since } from '../releases/since.js';
 import type { ByteString } from '../resp/byte-string.js';
 
-/** The options that directives of every type share. */
 export interface DirectiveOptions {
   /** An alternative name, usually the older one with "slave" or "ziplist". */
   readonly alias?: string;
@@ -77,7 +76,6 @@ export function varying<T>(
   return { ...usual, variants };
 }
 
-/** The type of a directive's value. */
 export type ValueOf<D> = D extends Directive<infer T> ? T : never;
 
 /** Keeps the literal names of `directives` as its type. */

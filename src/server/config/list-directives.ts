@@ -10,7 +10,7 @@ import { quoteArgument } from './quote-argument.js';
 
 const WRONG_COUNT: Refused = { refused: 'wrong number of arguments' };
 
-/** A dataset is saved when at least `changes` happened in `seconds`. */
+/** A save starts once `seconds` have passed since the last one, with at least `changes` changes. */
 export interface SavePoint {
   readonly seconds: number;
   readonly changes: number;
@@ -201,7 +201,7 @@ export function masterAddress(options: DirectiveOptions): Directive<MasterAddres
       return { value: address, text: print(address) };
     },
     print,
-    // In cluster mode no line is written, because nodes.conf has the role.
+    // In cluster mode the address is null, because nodes.conf has the role.
     rewrite: (name, address) =>
       address === null ? [] : [{ line: `${name} ${print(address)}`, force: true }],
   };

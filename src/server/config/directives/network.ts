@@ -19,7 +19,7 @@ const KB = 1024;
 const MB = 1024 * KB;
 const PORT_MAX = 65535;
 
-/** The first releases of Redis and Valkey after the fork. */
+/** The first feature releases of Redis and Valkey after the fork. */
 const PARTED: Since = { redis: '7.4', valkey: '8.0' };
 
 export const NETWORK_DIRECTIVES = directiveTable({
