@@ -53,7 +53,7 @@ export function parseInt32Range(text: ByteString, min = -0x80000000, max = 0x7ff
 }
 
 /**
- * An unsigned 64-bit integer as string2ull reads it (stream IDs): strictly first, then as strtoull does, with
+ * An unsigned 64-bit integer as string2ull reads it (as in stream IDs): strictly first, then as strtoull does, with
  * leading space, sign and zeros; a minus sign there wraps around, so "-01" is 2^64-1 though "-1" is refused.
  */
 export function parseUnsigned64(text: ByteString): bigint | null {

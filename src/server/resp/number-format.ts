@@ -40,7 +40,7 @@ export function formatShortestDigits(value: number): ByteString {
 
 /**
  * Like printf("%.<precision>g"). The precision is 17 for replies before 7.2 and for ZSCAN of a skiplist, and
- * 14 for Lua numbers.
+ * by default 14 for cjson.
  */
 export function formatGeneral(value: number, precision: number): ByteString {
   const special = formatSpecial(value);

@@ -40,7 +40,7 @@ export function encodeReply(
   return protocol === 2 ? encodeTyped2(reply, version) : encodeTyped3(reply, version);
 }
 
-/** Encodes a reply of any length. Bulk strings stay separate pieces, because joining would copy them. */
+/** Encodes a reply in pieces. Bulk strings stay separate pieces, because joining would copy them. */
 export function* replyPieces(
   reply: Reply,
   protocol: Protocol,
@@ -60,7 +60,7 @@ export function* replyPieces(
   for (const item of items) yield* replyPieces(item, protocol, version);
 }
 
-/** An aggregate reply's RESP3 header and items; null for other replies. */
+/** The RESP3 header and items of an array, map, set or push; otherwise null. */
 function aggregateOf(reply: Reply): readonly [ByteString, readonly Reply[]] | null {
   if (Array.isArray(reply)) return [encodeArrayHeader(reply.length), reply];
   if (reply instanceof MapReply) return [`%${reply.flat.length / 2}\r\n`, reply.flat];

@@ -172,7 +172,6 @@ export class AttributeReply {
   }
 }
 
-/** Type of `NULL_ARRAY`. */
 export class NullArray {
   readonly kind = 'null-array';
 }
@@ -187,7 +186,6 @@ export class RawReply {
   }
 }
 
-/** Type of `NO_REPLY`. */
 export class NoReply {
   readonly kind = 'none';
 }

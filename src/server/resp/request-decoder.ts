@@ -66,7 +66,7 @@ const checksLineEnds = since({ valkey: '9.1.0' });
 /** These releases search for the line end with strchr, so a NUL before it makes the line look incomplete. */
 const nulHidesCount = until({ valkey: '8.1.0' });
 const nulHidesLength = until({ redis: '8.6.0', valkey: '8.1.0' });
-/** An error in a request that arrived in several reads is not reported, and the client gets no more replies. */
+/** These releases do not report an error in a request that arrived in several reads, and stop replying. */
 const isSilencedByParts = since({ redis: '8.6.0' });
 /** After a line of only blanks, the next request is parsed as inline, even if it begins with `*`. */
 const staysInline = allOf(inValkey, until({ valkey: '9.0.0' }));
@@ -185,7 +185,7 @@ export class RequestDecoder {
     }
   }
 
-  /** The next complete request, or null: more bytes are needed, or there is a protocol error. */
+  /** The next complete request; null if more bytes are needed or the input is refused. */
   next(): ByteString[] | null {
     if (this.#protocolError !== null || this.#isSilenced) return null;
     while (this.#position < this.#end) {

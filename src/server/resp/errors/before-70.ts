@@ -1,4 +1,4 @@
-/** Rewrites the error messages that Redis 7.0 changed back to their 6.2 wording. */
+/** Restores the 6.2 wording of errors that Redis 7.0 changed. */
 import { asCString, type ByteString } from '../byte-string.js';
 import { ErrorReply } from '../reply.js';
 

@@ -30,6 +30,7 @@ export function ask(slot: number, endpoint: ByteString, port: number): ErrorRepl
 
 /**
  * For a client that is blocked on keys or in WAIT when its node gets a master. Its connection is then closed.
+ * Valkey 9 may redirect the client or leave it blocked instead.
  */
 export const FORCED_UNBLOCK = new ErrorReply(
   'UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)',

@@ -1,4 +1,4 @@
-/** Rewords errors that name Redis as Valkey does, unless `extended-redis-compatibility` is on. */
+/** Valkey's wording of errors that name Redis, used unless `extended-redis-compatibility` is on. */
 import { ErrorReply } from '../reply.js';
 
 const reworded = new Map<string, ErrorReply>();

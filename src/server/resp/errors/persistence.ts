@@ -1,4 +1,4 @@
-/** What SAVE, BGSAVE, BGREWRITEAOF and SHUTDOWN answer, and why writes are refused while nothing can be saved. */
+/** Errors of SAVE, BGSAVE, BGREWRITEAOF, SHUTDOWN and DEBUG, and of writes while persistence is failing. */
 import { ErrorReply } from '../reply.js';
 
 /** A bare ERR, as Redis replies when a save fails. The reason is in the log. */

@@ -21,7 +21,6 @@ export function unsupportedRdbFilter(filter: ByteString): ErrorReply {
   return new ErrorReply(`ERR Unsupported rdb-filter-only option: ${filter}`);
 }
 
-/** For REPLCONF VERSION. */
 export function unrecognizedVersionFormat(version: ByteString): ErrorReply {
   return new ErrorReply(`ERR Unrecognized version format: ${version}`);
 }

@@ -53,7 +53,7 @@ export function scriptDoesNotCompile(reason: string): ErrorReply {
 }
 
 /**
- * For a script with flags that may write, while persistence is failing.
+ * For a script that declares flags and may write, while persistence is failing.
  * @param misconf the error that write commands get.
  */
 export function writingScriptRefused(misconf: ErrorReply): ErrorReply {
