@@ -25,7 +25,7 @@ const DENIED =
 
 const denied = perRelease(DENIED, [until('7.2'), DENIED.replace('Set up an', 'Setup a an')]);
 
-/** A port cannot be bound. The message is the last line of the log. */
+/** The server cannot listen. The message is for the log. */
 export class ListenError extends Error {}
 
 export type Listeners = Pick<ServerListeners, 'isOpen' | 'open' | 'change' | 'serve' | 'refuse' | 'close'>;
@@ -38,7 +38,7 @@ export class ServerListeners {
   readonly #tls: TlsSettings | null;
   /** The client listeners by address and port, or by socket path. */
   readonly #clients = new Map<string, ClientListener>();
-  /** Closed listeners whose clients are still connected. */
+  /** Closed listeners whose clients may remain connected. */
   #former: ClientListener[] = [];
   #bus: { readonly host: string; readonly port: number }[] = [];
 
@@ -68,7 +68,7 @@ export class ServerListeners {
   }
 
   /**
-   * Applies CONFIG SET port and bind. Connected clients and unchanged listeners stay.
+   * Applies CONFIG SET port, tls-port and bind. Connected clients and unchanged listeners stay.
    * @throws ListenError if some could not be bound.
    */
   async change(values: ConfigValues): Promise<void> {
@@ -102,7 +102,7 @@ export class ServerListeners {
     for (const { host, port } of this.#bus) this.#connector.attach(host, port, this.#process);
   }
 
-  /** Closes the ports before the server exits (closeListeningSockets in server.c). */
+  /** Closes the client ports before the server exits (closeListeningSockets in server.c). */
   refuse(): void {
     for (const listener of this.#clients.values()) listener.refuse();
   }

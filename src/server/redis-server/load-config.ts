@@ -44,7 +44,7 @@ function checkLogFile(log: ServerLog): void {
   throw new ConfigError(`Can't open the log file: ${problem}`);
 }
 
-/** Starts a node that has no files, no ports and no peers, and whose clock never moves. */
+/** Checks the OF_NODE directives on a node without files, ports or peers, whose clock never moves. */
 function checkOnNode(lines: readonly ConfigLine[], program: Program, log: ServerLog): void {
   if (!lines.some(({ name }) => OF_NODE.test(name))) return;
   // acl-pubsub-default decides which of a user's rules are valid.

@@ -1,4 +1,4 @@
-/** Checks the ports and addresses of CONFIG SET (changeListener and others in config.c). */
+/** Checks the ports and addresses of CONFIG SET (applyBind and others in config.c). */
 import type { RefusedChange } from '../config/config.js';
 import { systemWords } from '../io/system-words.js';
 import { FAMILY_MISSING } from './listeners.js';

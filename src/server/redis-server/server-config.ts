@@ -26,7 +26,7 @@ export interface ConfigSource {
 }
 
 export class ServerConfig {
-  /** The configuration file's absolute path; null if there is none. */
+  /** The configuration file's absolute path, if any. */
   readonly path: string | null;
   readonly #commandLine: CommandLine;
   readonly #workingDirectory: string;

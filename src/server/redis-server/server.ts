@@ -225,7 +225,7 @@ export class Server {
     this.#log.write(level, text);
   }
 
-  /** DEBUG RESTART: the ports close and open again with the process. */
+  /** Opens and closes the ports with the process, as in DEBUG RESTART. */
   #followProcess(): void {
     const work = this.#process.isRunning ? this.#reopen() : this.#listeners.close();
     work.catch((error: unknown) => {
@@ -234,7 +234,7 @@ export class Server {
     });
   }
 
-  /** Applies CONFIG SET port and bind. The node and its reply wait until it listens; a failure restores the old values. */
+  /** Applies CONFIG SET port, tls-port and bind. The node and its reply wait until it listens; a failure restores the old values. */
   #followPorts(): void {
     const { config } = this.#process.node;
     const { port, 'tls-port': tlsPort, bind } = config.values;
@@ -374,7 +374,7 @@ export function announceStdin(version: RedisVersion, log: ServerLog): void {
   log.write(lifecycleLogLevel(version), 'Reading config from stdin');
 }
 
-/** Reports a configuration error as Redis does. @returns false for any other error. */
+/** Reports a configuration or listening error as Redis does. @returns false for any other error. */
 export function reportBadConfig(error: unknown, version: RedisVersion, log: ServerLog): boolean {
   if (error instanceof ConfigError) log.terminal.printError(error.report(version));
   else if (error instanceof UnreadableConfig || error instanceof ListenError)
