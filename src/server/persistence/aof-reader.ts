@@ -28,7 +28,7 @@ export class AofReader {
     this.#position = start;
   }
 
-  /** The offset after the last command that was read. */
+  /** The offset after the bytes read so far. */
   get position(): number {
     return this.#position;
   }

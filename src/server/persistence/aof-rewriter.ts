@@ -138,8 +138,8 @@ export class AofRewriter {
   }
 
   /**
-   * Opens a new incremental file for later writes, unless the AOF is off. If the AOF was just switched on, it has a temporary
-   * name until the rewrite ends.
+   * Opens a new incremental file for later writes, unless the AOF is off. If the AOF was just switched on, the file has a
+   * temporary name until the rewrite ends.
    */
   #openIncrement(): boolean {
     const { config, log } = this.#host;

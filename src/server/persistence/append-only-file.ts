@@ -66,7 +66,7 @@ export class AppendOnlyFile {
     return this.#syncsPending;
   }
 
-  /** Offset of the replication stream up to which the file is durable; null when there is no AOF. */
+  /** The replication offset up to which the file is durable; -1 if not yet known, null without an AOF. */
   get fsyncedOffset(): number | null {
     return this.state === 'off' ? null : this.#announcedOffset;
   }
@@ -91,8 +91,8 @@ export class AppendOnlyFile {
   }
 
   /**
-   * Writes the buffer to the file. Call it before replies are sent. With `force`, it does not wait for a running
-   * fsync.
+   * Writes the buffer, and fsyncs according to appendfsync. Call it before replies are sent. With `force`, it does not
+   * wait for a running fsync.
    */
   flush(force = false): void {
     if (this.state === 'off' || this.#file === null) return;
@@ -135,7 +135,6 @@ export class AppendOnlyFile {
     this.#syncedSize = 0;
   }
 
-  /** Records that the open file was renamed. */
   renamed(file: string): void {
     this.#file = file;
   }

@@ -144,7 +144,6 @@ export class Persistence {
     return loaded ?? 'failed';
   }
 
-  /** Passes an executed command to the AOF. */
   feed(dbIndex: number, argv: readonly ByteString[]): void {
     this.aof.feed(dbIndex, argv);
   }
@@ -181,7 +180,7 @@ export class Persistence {
     return failure === null ? null : errors.misconfAof(failure);
   }
 
-  /** CONFIG SET appendonly. @returns false when it cannot be switched on. */
+  /** Applies the directive appendonly. @returns false if the AOF cannot be switched on. */
   followAppendOnly(): boolean {
     const wanted = this.#host.config.appendonly;
     if (wanted === (this.aof.state !== 'off')) return true;

@@ -29,7 +29,7 @@ export class RdbSaver {
   lastDurationS = -1;
   isScheduled = false;
   #lastTryMs = 0;
-  /** The dirty counter at the last save. */
+  /** The dirty counter at the last save or load. */
   #savedDirty = 0;
 
   constructor(host: PersistenceHost, child: BackgroundChild) {

@@ -1,4 +1,4 @@
-/** The interface to a node's disk. Test nodes keep it in memory, and a node that is a real process uses a directory. */
+/** The interface to a node's disk. Test nodes keep it in memory, and nodes that replace redis-server use a directory. */
 import type { ByteString } from '../resp/byte-string.js';
 
 /** Bytes, or a function that produces them. */
@@ -37,11 +37,11 @@ export interface Storage {
   syncLater(file: string, done: (failure: string | null) => void): void;
   /** Renames a file durably, and replaces any file with the new name. */
   rename(from: string, to: string): void;
-  /** Deletes a file, if it exists. */
+  /** Deletes a file, and ignores a failure. */
   remove(file: string): void;
   /** Creates a directory, unless it exists. */
   makeDirectory(directory: string): void;
   isDirectory(directory: string): boolean;
-  /** Locks a file until this process ends. @returns false if another process has the lock. */
+  /** Locks a file until the server ends. @returns false if another process has the lock. */
   lock(file: string): boolean;
 }
