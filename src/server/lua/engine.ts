@@ -195,7 +195,7 @@ export class LuaEngine implements Interpreter<LuaState> {
     return id;
   }
 
-  /** Marks the coroutine about to be resumed, so that only a hook can make it yield (see LuaState.resume()). */
+  /** Marks the coroutine about to be resumed, so that coroutine.yield() fails in it (see LuaState.resume()). */
   expectResume(thread: number): void {
     this.#resumed = thread;
   }

@@ -87,7 +87,7 @@ export interface LuaExports extends LuaApi {
 }
 
 export interface LuaCallbacks {
-  /** Runs a function that was pushed with pushFunction(). */
+  /** Runs a host function (see LuaState.pushFunction()). */
   readonly callHost: (thread: number) => number;
   /** Runs a guard (see LuaState.pushGuarded()). After a negative result, the guarded function runs. */
   readonly callGuard: (thread: number) => number;

@@ -239,7 +239,7 @@ export class LuaState {
     return this.#api.lua_topointer(this.thread, index);
   }
 
-  // Tables; those without "raw" call metamethods and may raise errors.
+  // Tables. Getters and setters without "raw" call metamethods, and may raise errors.
 
   getField(index: number, name: string): void {
     this.#api.lua_getfield(this.thread, index, this.engine.name(name));
@@ -344,8 +344,8 @@ export class LuaState {
   }
 
   /**
-   * Starts or resumes a coroutine. By default only its hook can yield, with yieldFromHook(), and coroutine.yield() fails as
-   * it does outside a coroutine.
+   * Starts or resumes a coroutine. By default only yieldFromHook() and yieldHere() make it yield, and coroutine.yield()
+   * fails as it does outside a coroutine.
    * @param mayYield allows coroutine.yield() too.
    */
   resume(thread: number, argumentCount: number, mayYield = false): number {

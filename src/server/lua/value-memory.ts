@@ -137,7 +137,6 @@ export class ValueMemory {
     return this.#words[(table + TABLE_METATABLE) >> 2]!;
   }
 
-  /** The bytes of a string. */
   text(string: number): ByteString {
     const { bytes } = this;
     const start = string + STRING_HEADER;

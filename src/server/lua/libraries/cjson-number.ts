@@ -6,7 +6,10 @@ const PLUS = 0x2b;
 const ZERO = 0x30;
 const NINE = 0x39;
 
-/** The bytes that may follow a number in valid JSON. Any other, such as `.` or `e`, may continue it. */
+/**
+ * The terminating NUL, and the bytes that may follow a number in valid JSON. Any other, such as `.` or `e`, may
+ * continue the number.
+ */
 const ENDS_NUMBER = new Set([...'\0,]} \t\n\r'].map((each) => each.charCodeAt(0)));
 
 /** An integer with this many digits is always exact as a double. */

@@ -10,7 +10,7 @@ export class StructData {
   readonly #pointer: number;
   readonly #length: number;
 
-  /** Raises Lua's error when the argument is no string. */
+  /** Raises Lua's error unless the argument is a string or number. */
   constructor(lua: LuaState, argument: number) {
     const { engine } = lua;
     this.#lua = lua;
