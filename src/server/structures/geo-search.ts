@@ -42,7 +42,7 @@ export function distanceBetween(from: Position, to: Position): number {
   return 2 * EARTH_RADIUS_METERS * arcSine(Math.sqrt(haversine));
 }
 
-/** The distance in meters of a position inside of the shape; null for one outside. */
+/** A position's distance from the center, in meters; null if it is outside the shape. */
 export function distanceWithin(shape: SearchShape, position: Position): number | null {
   const { center, box, polygon, radius, unitMeters } = shape;
   if (polygon !== undefined) return isInside(polygon, position) ? distanceBetween(center, position) : null;

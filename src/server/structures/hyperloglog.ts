@@ -197,7 +197,6 @@ export function isHyperLogLog(bytes: Uint8Array): boolean {
   return encoding === SPARSE || (encoding === DENSE && bytes.length === DENSE_BYTES);
 }
 
-/** The estimated cardinality for these register values. */
 export function countOf(registers: Uint8Array): bigint {
   const histogram = new Uint32Array(64);
   for (const value of registers) histogram[value]!++;

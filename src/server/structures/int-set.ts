@@ -9,7 +9,7 @@ export class IntSet {
   readonly #members: string[];
   #width: IntWidth;
 
-  /** @param members ascending and unique. @param width may exceed what the current members need. */
+  /** @param members ascending and unique. @param width may be wider if the set once had larger members. */
   constructor(members: readonly string[] = [], width: IntWidth = 2) {
     this.#members = [...members];
     this.#width = width;

@@ -34,7 +34,7 @@ type TreeNode = Leaf | Inner;
 /** A node with more items is cut in two. */
 const MAX_LEAF = 128;
 const MAX_INNER = 64;
-/** A node with fewer items joins a neighbour that has room. */
+/** A node with fewer items may join a neighbour that has room. */
 const MIN_LEAF = 32;
 const MIN_INNER = 16;
 

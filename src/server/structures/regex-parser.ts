@@ -1,6 +1,6 @@
 /**
- * Parses the regular expressions of ARGREP and JSONPath filters: POSIX extended syntax over bytes, plus `\d`, `\b`,
- * `\<`, `\x41`, `\Q` and `(?i)`.
+ * Parses the regular expressions of ARGREP and JSONPath filters: POSIX extended syntax over bytes, with extensions such as
+ * `\d`, `\b`, `\<`, `\x41`, `\Q` and `(?i)`.
  */
 
 export type RegexNode =
