@@ -6,7 +6,7 @@ import { choosePort, giveBackPort } from './port-range.js';
 const ATTEMPTS = 50;
 
 /**
- * Tries free ports until `bind` succeeds. If `wanted` is given, only that port is tried.
+ * Tries up to ATTEMPTS free ports until `bind` succeeds. If `wanted` is given, only that port is tried.
  * @throws RedisTestClusterError PORT_IN_USE, START_FAILED.
  */
 export async function bindPort<Bound>(

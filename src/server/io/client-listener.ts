@@ -46,7 +46,7 @@ export interface InMemory {
 }
 
 export class ClientListener {
-  /** The node that serves the clients. Connections are refused until it is set. */
+  /** The node that serves the clients. Until it is set, new connections are closed. */
   process: ClientHost | null = null;
   readonly #pump: RealTimePump;
   readonly #refusalOf: (socket: Socket) => string | null;
@@ -467,8 +467,7 @@ export class ClientListener {
     });
     socket.allowHalfOpen = true;
     const isTimely = !('encrypted' in socket) && this.#inMemory.has(peerOf(socket));
-    // The session ends at the first of 'end', 'error' and 'close', because 'close' comes several turns of the
-    // event loop later.
+    // Do not wait for 'close', which comes several turns of the event loop after 'end' or 'error'.
     socket.on('end', () =>
       order[isTimely ? 'onTimelyEnd' : 'onEnd'](socket, () => {
         if (link.onHalfClose()) {

@@ -1,6 +1,6 @@
 /**
- * Stores a node's data in real files, for the `server` command of this package's CLI. After a crash, write()
- * leaves either the old or the new content.
+ * Stores a node's data in real files, as for the `server` command of this package's CLI. After a crash,
+ * write() leaves either the old or the new content.
  */
 import {
   closeSync,

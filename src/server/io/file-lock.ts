@@ -80,6 +80,6 @@ function remove(path: string): void {
   try {
     unlinkSync(path);
   } catch {
-    // Another process has already removed the lock file.
+    // Another process may have removed the lock file.
   }
 }

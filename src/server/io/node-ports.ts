@@ -119,10 +119,7 @@ export class NodePorts {
     this.#client.process = process;
   }
 
-  /**
-   * Serves a client that connected in memory, or through the primary endpoint (a port that follows the
-   * master).
-   */
+  /** Serves a client that connected in memory, or through another port, such as the node's former one. */
   adopt(socket: Socket, inMemory?: InMemory): void {
     this.onRefused();
     this.#client.adopt(socket, inMemory);
@@ -150,7 +147,6 @@ export class NodePorts {
     this.unixSocket?.refuse();
   }
 
-  /** Whether the client port is open. */
   get admitsClients(): boolean {
     return this.#isOpen && this.#refusals === 0;
   }

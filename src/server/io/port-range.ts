@@ -28,10 +28,10 @@ const PORTS_PER_PART = 150;
  * bus port.
  */
 const UNRESERVED = { first: FIRST_PORT + PARTS * PART_SIZE, size: 2000 };
-/** After this many ports were found in use, another part of the port range is tried. */
+/** After this many failed attempts, another part of the port range is tried. */
 const ROUNDS_PER_PART = 25;
 const MAX_ROUNDS = 50;
-/** How many ports get-port may try for one node. It skips those that it returned in the last 15 seconds. */
+/** How many ports get-port may try in one attempt. It skips those that it returned in the last 15 seconds. */
 const OFFERED = 5;
 const HOST = '127.0.0.1';
 

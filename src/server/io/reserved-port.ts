@@ -1,4 +1,4 @@
-/** A port that is bound before its node exists. Binding is the only asynchronous step in starting a node. */
+/** A port that is bound before its node exists, so that the node can start synchronously. */
 import { createServer, type Server } from 'node:net';
 import { bindPort } from './bind-port.js';
 import { runningFakeTicks } from './fake-timers.js';

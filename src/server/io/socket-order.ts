@@ -118,15 +118,18 @@ class SocketOrder {
   }
 
   /**
-   * Like onEnd(), for an in-memory socket. Such a socket reports its end without delay, so data that was read
-   * earlier from other sockets is handled first.
+   * Like onEnd(), for an in-memory socket without TLS. Such a socket reports its end without delay, so data
+   * that was read earlier from other sockets is handled first.
    */
   onTimelyEnd(socket: object, run: () => void): void {
     if (this.#waiting.length > 0 && !this.#lastWaiting.has(socket)) this.flush();
     this.onEnd(socket, run);
   }
 
-  /** Handles all waiting client data now, so that an event that was read later does not overtake it. */
+  /**
+   * Handles all waiting client data now, so that an event that was read later does not overtake it. Does
+   * nothing during suspendDuring().
+   */
   flush(): void {
     if (this.#waiting.length === 0 || this.isSuspended) return;
     const waiting = this.#waiting;

@@ -132,7 +132,7 @@ function versionsOf(protocols: string): [SecureVersion, SecureVersion] {
   return [VERSIONS[Math.min(...places)] ?? 'TLSv1.2', VERSIONS[Math.max(...places)] ?? 'TLSv1.3'];
 }
 
-/** @param what the start of Redis's error message. */
+/** @param what names the file in the error message. */
 function read(path: string, what: string): Buffer {
   try {
     return readFileSync(fromByteString(path));
