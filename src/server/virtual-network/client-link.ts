@@ -64,7 +64,7 @@ export interface ClientHost {
    */
   readonly isSuspended?: boolean;
   /**
-   * Identifies the node's simulated machine. When the value changes, the node's open connections lose all
+   * Identifies the node's simulated machine. When the value changes, its open client connections lose all
    * packets.
    */
   readonly machine?: number;

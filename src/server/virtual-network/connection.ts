@@ -222,7 +222,7 @@ class End implements ConnectionEnd {
   #early: Frame[] | null = null;
   /** The queue of frames that injected faults hold or delay, and of the frames sent after those. */
   #lane: Lane | null = null;
-  /** When the frame that was sent last will arrive, in monotonic time. */
+  /** The earliest arrival time of the latest frame, in monotonic time. */
   #lastDueMs = 0;
   /** The size of this end's largest write that has arrived. */
   largestWrite = 0;

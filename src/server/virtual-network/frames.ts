@@ -24,7 +24,7 @@ export interface FrameInfo {
   readonly isBetweenShards?: boolean;
   /** 'data' frames carry a message or bytes; the others open and close a connection. */
   readonly step: 'connect' | 'accept' | 'data' | 'close';
-  /** The bus message or the bytes; undefined for other steps. */
+  /** The bus message or the bytes of a 'data' frame. */
   readonly payload: unknown;
   readonly bytes: number;
   /** Identifies one reply to a client, so that an injected fault can hold that reply back. */

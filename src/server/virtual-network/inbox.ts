@@ -47,7 +47,6 @@ export class Inbox {
     this.#count(input, 1);
   }
 
-  /** Puts events at the front of the queue. */
   putFirst(inputs: readonly Input[]): void {
     for (const input of inputs.toReversed()) {
       this.#inputs.pushHead(input);

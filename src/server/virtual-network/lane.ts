@@ -153,8 +153,7 @@ export class Lane {
   }
 
   /**
-   * The arrival time of the last queued frame, if the first queued frame is a Sentinel's hello message;
-   * otherwise 0.
+   * When the last frame arrives, if the first is a Sentinel's hello message and none is held; otherwise 0.
    */
   get heartbeatsArriveAtMs(): number {
     return this.#timer !== null && this.#waitsForHeartbeat ? (this.#last?.dueAtMs ?? 0) : 0;
@@ -317,7 +316,7 @@ export class Lane {
     return Math.max(dueAtMs, entry.previous?.dueAtMs ?? 0, this.#network.clock.nowMs());
   }
 
-  /** Delivers the frames that are due, unless a partition has begun meanwhile. */
+  /** Delivers the frames that are due, unless a partition or hold() has begun meanwhile. */
   #drain(): void {
     this.#draining = true;
     const { clock } = this.#network;

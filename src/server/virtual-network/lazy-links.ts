@@ -18,7 +18,7 @@ type LinkEnds = readonly [outbound: ProcessBusLink, inbound: ProcessBusLink];
 
 /**
  * Clusters of up to this many nodes keep their links. In larger clusters, links would take most of the
- * memory, so a link is freed after use unless an injected fault is active.
+ * memory, so a link is usually freed after use.
  */
 const FEW_NODES = 64;
 /** A timer with this rank runs before all cron ticks of the same millisecond. */

@@ -25,7 +25,7 @@ export class MemoryStorage implements NodeStorage {
   /** Files may be produced lazily, because nodes rewrite nodes.conf often and it is rarely read. */
   readonly takesLazyContent = true;
   readonly #files = new Map<string, StoredFile>();
-  /** The directories from makeDirectory(). The working directory is always assumed to exist. */
+  /** The directories from makeDirectory(). changeDirectory() accepts any path, even an unlisted one. */
   readonly #directories = new Set<string>();
 
   changeDirectory(path: string): void {
@@ -115,7 +115,6 @@ export class MemoryStorage implements NodeStorage {
     return true;
   }
 
-  /** Removes one file, or all files. */
   erase(file?: string): void {
     if (file === undefined) this.#files.clear();
     else this.remove(file);

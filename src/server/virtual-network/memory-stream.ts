@@ -55,7 +55,7 @@ export function connectStream(
   };
 }
 
-/** Accepts a stream from another node. It is an ordinary client until it sends PSYNC. */
+/** Accepts a stream from another node, such as a replica, as a client session. */
 export function acceptStream(process: StreamProcess, end: ConnectionEnd): ConnectionHandlers | null {
   if (!process.isRunning) return null;
   const session = process.acceptClient({

@@ -49,7 +49,7 @@ interface DisturbedClient {
 export class Network implements ConnectionNetwork {
   readonly clock: Clock;
   readonly processes = new Set<NetworkProcess>();
-  /** Incremented whenever reachability may have changed. */
+  /** Counts changes that may affect reachability. */
   changes = 0;
   /**
    * Whether all nodes are being stopped for good. That is not a simulated crash, so clients get no TCP reset.
@@ -59,7 +59,7 @@ export class Network implements ConnectionNetwork {
   #ranks = 0;
   /**
    * Counts the frames that a frame listener or a fault rule has matched. While the count grows, the clock
-   * does not skip idle time. Rules that treat all frames alike, such as a partition, are not counted.
+   * does not skip idle time. Partitions, and delays or holds that treat all frames alike, are not counted.
    */
   notable = 0;
   /**
@@ -103,8 +103,8 @@ export class Network implements ConnectionNetwork {
    */
   readonly partitions = new Set<(frame: FrameInfo) => boolean>();
   /**
-   * Callbacks that run when packet loss may have begun or ended. They also run when a process resumes or
-   * exits.
+   * Callbacks that run when packet loss may have begun or ended, a fault closes or reopens a port, a pause
+   * ends, or a process exits.
    */
   readonly lossWatchers = new Set<() => void>();
   /**
@@ -122,8 +122,8 @@ export class Network implements ConnectionNetwork {
   /** For each open connection to a node's simulated IP address, the address that was dialed. */
   readonly #dialed = new Map<Connection, string>();
   /**
-   * The rules of partitions and of held replies. They are checked first, because other fault rules do not
-   * apply to a frame that these hold.
+   * The rules of partitions, hold() and held replies. They are checked first, because other fault rules do
+   * not apply to a frame that these hold.
    */
   readonly #cuts = new Set<Rule>();
   readonly #rules = new Set<Rule>();
@@ -156,7 +156,7 @@ export class Network implements ConnectionNetwork {
     this.onChanged();
   }
 
-  /** True if no latency or fault delays or loses any frame. */
+  /** True if there is no latency, packet loss, fault rule or DNS problem. */
   get isFaultless(): boolean {
     return (
       this.#latencyMs === 0 &&
@@ -252,7 +252,7 @@ export class Network implements ConnectionNetwork {
     this.#lastPort = LAST_EPHEMERAL_PORT;
   }
 
-  /** Listens at an address. @returns a function that stops listening. */
+  /** @returns a function that stops listening. */
   listen(ip: string, port: number, listener: Listener): () => void {
     this.#listeners.set(ip, port, listener);
     this.onChanged();
@@ -462,7 +462,7 @@ export class Network implements ConnectionNetwork {
     return this.#rules.has(rule);
   }
 
-  /** Decides what the injected faults together do with a frame. Partitions come first. */
+  /** Decides what the injected faults together do with a frame. Rules from addCut() come first. */
   judge(frame: FrameInfo): CombinedVerdict {
     if (this.isCut(frame)) return 'hold';
     let delays: DelayingRule[] | null = null;

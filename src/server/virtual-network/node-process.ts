@@ -49,9 +49,9 @@ import { configFileFor, type NodeProcessOptions, readConfig } from './process-op
 import { LOOKUP_TIMEOUT_MS } from './resolver.js';
 import { silenceOf, waitOut } from './silent-target.js';
 
-/** How a node reaches addresses that are not in this process. */
+/** How a node reaches addresses outside its in-memory network. */
 export interface OutsideConnector {
-  /** True when bus links between nodes of this process go over sockets as well. */
+  /** True when bus links within the cluster go over sockets as well. */
   readonly carriesInnerBus: boolean;
   connectBus(
     process: NodeProcess,
@@ -69,7 +69,7 @@ export interface OutsideConnector {
   dropStreamsOf?(process: NodeProcess): void;
   /** Closes the bus links of a process whose node is replaced while its ports stay open. */
   dropBusLinksOf?(process: NodeProcess): void;
-  /** Opens a blocking connection, as for MIGRATE. Real time passes while it waits. */
+  /** Opens a blocking connection, as for MIGRATE. On a socket, it waits in real time. */
   connectBlocking(
     process: NodeProcess,
     host: string,
@@ -91,8 +91,8 @@ export interface ProcessObserver {
 export type ProcessState = 'running' | 'paused' | 'stopped';
 
 /**
- * For each disk, the RDB file that saveData() has replaced until after the next start. The key is the disk,
- * because changeAddress() starts another process on the same disk.
+ * For each disk, the RDB file that saveData() has replaced, and that the next start may put back. The key is
+ * the disk, because changeAddress() starts another process on the same disk.
  */
 const formerRdbs = new WeakMap<
   object,
@@ -502,7 +502,7 @@ export class NodeProcess implements NodeHost {
 
   /**
    * Accepts a bus link from another node.
-   * @returns the handlers for its transport, or null if the process is stopped.
+   * @returns the handlers for its transport, or null if the process is stopped or not in cluster mode.
    */
   acceptBus(transport: BusTransport): ProcessBusLink | null {
     const link = this.#newLink(true);

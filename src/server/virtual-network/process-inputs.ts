@@ -28,7 +28,7 @@ export class ProcessInputs implements LinkOwner {
   readonly #process: InputProcess;
   /** The running node; null once the process has exited. */
   #node: Node | null;
-  /** What arrived while the process was paused. */
+  /** What arrived while the process was paused or blocked. */
   readonly #inbox = new Inbox();
   /**
    * The bus connections that arrive while the node loads its data at the start, with the data received on

@@ -3,7 +3,7 @@
 /** How long a lookup waits for a DNS server that does not answer. By default glibc tries twice, for five seconds each. */
 export const LOOKUP_TIMEOUT_MS = 10_000;
 
-/** A port number that stands for any port of a host on which nothing listens. */
+/** A port number that stands for any closed port of a host. */
 export const CLOSED_PORT = -1;
 
 /**

@@ -162,7 +162,7 @@ export class TcpEnd {
     if (this.isWaiting && !this.hasGivenUp) this.#transmit(ALL);
   }
 
-  /** Counts the retransmissions and probes that were due, but ran without a timer. */
+  /** Counts the retransmissions and probes that were due, but had no timer. */
   catchUp(): void {
     const nowMs = this.#clock.steadyMs();
     const isAnswered = this.#isAnswered;
