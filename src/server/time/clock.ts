@@ -18,7 +18,7 @@ export interface Clock {
   readonly secondPhaseMs: number;
   /** True if a node may skip the cron ticks in which it would do nothing. */
   readonly cronsSleep: boolean;
-  /** True while a test moves time: keys expire at their deadline, not on the next cron tick. */
+  /** If true, as during advance(), keys expire at their deadline, not on the next cron tick. */
   readonly expiresOnTime: boolean;
   /**
    * True if the clock reached this millisecond while clients were sending commands. False if a test slept or
