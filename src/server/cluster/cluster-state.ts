@@ -105,7 +105,7 @@ export class ClusterState {
   /** When the cluster state was first computed after the start; 0 until then. */
   firstStateUpdateMs = 0;
   lastMinorityMs = 0;
-  /** Why the cluster is down, which Valkey 8.1 logs. */
+  /** Why the cluster is down, which Valkey logs since 8.1. */
   failReason: 'coverage' | 'minority' | null = null;
   /** Whether this node has been up long enough to vote (Valkey 9.1). */
   mayVote = false;

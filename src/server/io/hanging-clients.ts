@@ -64,8 +64,8 @@ function isAnyHanging(): boolean {
   return silent.some(({ socket, libraryOf }) => {
     const library = libraryOf();
     if (socket.bytesRead === 0) return true;
-    // Some fake timers expose their pending callbacks. With the others, only the client's library name shows
-    // that the client needs setImmediate.
+    // `stays` tells whether a faked setImmediate callback has not run since the last check. It is undefined if
+    // the fake timers hide their callbacks, and the client's library name then decides.
     return stays === undefined
       ? library.startsWith(SENDS_BY_IMMEDIATE)
       : stays && (library === '' || library.startsWith(SENDS_BY_IMMEDIATE));

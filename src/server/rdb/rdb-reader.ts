@@ -84,7 +84,7 @@ export class RdbReader {
     return BigInt(this.len());
   }
 
-  /** Reads an item count. Throws if that many items of `minBytesEach` exceed the remaining input. */
+  /** Reads an item count. Throws before anything is built if that many items of `minBytesEach` exceed the remaining input. */
   count(minBytesEach: number): number {
     const count = this.len();
     if (count * minBytesEach > this.remaining) throw shortRead();

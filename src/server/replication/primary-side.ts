@@ -43,7 +43,7 @@ export class PrimarySide {
    * other command.
    */
   #hellosFrom: number | null = null;
-  /** The skipped idle time that is left over after the last whole second. */
+  /** When the test kit skips idle time, the cron is credited in whole seconds. This is the remainder. */
   #skippedPartMs = 0;
   /** When the cron last ran, on the steady clock; null before its first run. */
   #lastCronMs: number | null = null;

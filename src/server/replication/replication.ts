@@ -82,7 +82,7 @@ export class Replication {
     return this.#link.lastInteractionMs ?? 0;
   }
 
-  /** When the link to the master went down, in Unix ms; 0 if it is up or never was. */
+  /** When the link to the master went down, in Unix ms; 0 if it is up, never was, or this node is a master. */
   masterLinkDownSinceMs(): number {
     return this.#link.downSinceMs;
   }

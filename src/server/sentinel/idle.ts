@@ -111,8 +111,8 @@ export function skipHeartbeats(state: SentinelState, durationMs: number): void {
 }
 
 /**
- * Does to the other nodes what the skipped heartbeats would have done. A primary replicates hellos, so they move its offset and
- * fill its backlog. Call it before skipHeartbeats().
+ * When idle time is skipped, applies this Sentinel's omitted pings and hellos to the other nodes. A primary replicates hellos,
+ * which raises its offset and fills its backlog. Call it before skipHeartbeats().
  */
 export function passHeartbeats(state: SentinelState, nodes: readonly Node[], durationMs: number): void {
   const { nowMs, ticks, periods } = state;

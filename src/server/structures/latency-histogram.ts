@@ -42,7 +42,7 @@ export class LatencyHistogram {
     return 0;
   }
 
-  /** The cumulative count at each power of two where it increases. */
+  /** The cumulative counts up to the bucket of each power of two from 1024 ns, where they increase. */
   cumulative(): (readonly [nanoseconds: number, count: number])[] {
     const steps: (readonly [number, number])[] = [];
     const counts = this.#ascending();

@@ -95,7 +95,7 @@ export interface ClientHost {
   deliver(run: () => void, source?: ClientSession | null, bytes?: number): void;
 }
 
-/** The methods that are called when a client sends data or closes its connection. */
+/** Receives a client's data and its close, and exposes the connection's state. */
 export type ClientInput = Pick<ClientLink, 'library' | 'receive' | 'onHalfClose' | 'onClosed'> &
   Partial<Pick<ClientLink, 'isCutOff' | 'session' | 'pendingBytes' | 'undeliveredBytes'>>;
 

@@ -218,8 +218,8 @@ export class ClientTcp {
   }
 
   /**
-   * Retransmits at both ends now. If the node has closed its socket with unsent data, it goes first.
-   * Otherwise the client's segment would cause a reset, which discards the node's data.
+   * Retransmits at both ends now. If the node has closed its socket with unsent data, the node sends first,
+   * because a segment from the client would cause a reset that discards that data.
    */
   retransmitNow(): void {
     const { client, node } = this;

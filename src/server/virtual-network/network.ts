@@ -114,7 +114,7 @@ export class Network implements ConnectionNetwork {
   /**
    * Whether each node has its own machine. If so, lost SYNs and the data of closed sockets wait for a
    * retransmission, and a restarting node refuses pending connects. Otherwise nodes connect as soon as they
-   * can. Seeds from earlier versions of this package rely on that.
+   * can, so that the random seeds of earlier versions of this package still give the same runs.
    */
   hasOwnHosts = false;
   /** For each connection between nodes whose SYN is lost, a function that ends the attempt. */

@@ -27,10 +27,7 @@ export const NodeFlag = {
 /** The flags that Valkey 8 and later copy from each full header to the sender's entry. */
 export const CAPABILITY_FLAGS = NodeFlag.LIGHT_PUBLISH | NodeFlag.LIGHT_MODULE | NodeFlag.MY_MASTER_FAILS;
 
-/**
- * The flags of a gossip entry that all releases store; newer ones add EXTENSIONS. The rest is the gossiping node's
- * local knowledge.
- */
+/** The flags that we copy from gossip about a new node. Newer releases add EXTENSIONS. */
 export const GOSSIPED_FLAGS =
   NodeFlag.MASTER |
   NodeFlag.REPLICA |

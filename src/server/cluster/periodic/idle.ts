@@ -143,7 +143,7 @@ export function restartClusterTiming(state: ClusterState, startedAtMs: number): 
   for (const node of state.nodes.list) node.createdAtMs = startedAtMs;
 }
 
-/** Moves all timestamps after a shift of the clock. */
+/** After a shift of the clock, moves the times of nodes and failovers. Those of slot migrations stay. */
 export function shiftClusterTime(state: ClusterState, byMs: number): void {
   const { election, manualFailover } = state;
   state.nodes.shiftTime(byMs);

@@ -1,6 +1,6 @@
 /**
- * The source's side of a Valkey slot migration, which CLUSTER MIGRATESLOTS starts (cluster_migrateslots.c,
- * "SOURCE").
+ * The source's side of a Valkey slot migration, which CLUSTER MIGRATESLOTS starts. The source leads it
+ * (cluster_migrateslots.c, "SOURCE").
  */
 
 import { since } from '../../releases/since.js';

@@ -68,7 +68,7 @@ export function applyUserRule(context: RuleContext, user: User, rule: ByteString
 
 export interface MergedRules {
   readonly rules: readonly ByteString[];
-  /** The index of an unclosed opening parenthesis, or null. */
+  /** The index of the argument that opens an unclosed selector, or null. */
   readonly unmatched: number | null;
 }
 

@@ -38,7 +38,7 @@ const DISTANCE_DIGITS = 4;
 /** How Redis prints a NaN distance, which antipodal points can give. */
 const DISTANCE_NAN = '-922337203685477.5808';
 
-/** Parses the longitude and latitude at argv[start]. */
+/** Parses the longitude at argv[start], and the latitude after it. */
 export function parsePosition(
   argv: readonly ByteString[],
   start: number,

@@ -41,7 +41,7 @@ function runHsetex(context: CommandContext, argv: readonly ByteString[]): Reply 
   return 1;
 }
 
-/** FXX requires all of the fields to exist, FNX none. */
+/** With FXX all of the fields must exist, and with FNX none may. */
 function meetsFieldCondition(
   context: CommandContext,
   hash: HashValue | null,

@@ -446,8 +446,8 @@ export class ClientSession implements Session {
       for (const piece of this.#withheld.splice(0)) this.sendRaw(piece);
       this.resume();
     } else if (this.#blocked?.kind === 'pause' && this.postponed === null && !this.closeAfterReply) {
-      // Our proxy to a real server has stopped reading, as for a fault or after QUIT, and awaits a last
-      // reply.
+      // Our proxy to a real server has stopped reading, for example because of an injected fault or QUIT,
+      // and awaits a reply.
       this.close('a fault is pending');
     }
   }

@@ -465,7 +465,7 @@ export class Dispatcher {
   }
 
   /**
-   * Whether a pause holds back this command from our master, which is paused like a normal client
+   * Whether a pause holds back this command from our master. Redis exempts only replicas from a pause
    * (processCommand in server.c).
    */
   holdsBackOfMaster(session: ClientSession, argv: readonly ByteString[]): boolean {

@@ -2,7 +2,7 @@
 import { restartClusterTiming, shiftClusterTime } from '../../cluster/index.js';
 import type { Node } from '../node.js';
 
-/** Shifts a node's timestamps to another date, so no timeout is affected. Keys keep their absolute expiry times, as in Redis. */
+/** Shifts a node's timestamps to another date, so that the jump causes no timeouts. Keys keep their absolute expiry times, as in Redis. */
 export function shiftTime(node: Node, byMs: number): void {
   const { cluster, persistence, masterClient } = node;
   if (cluster !== null) {

@@ -9,7 +9,7 @@ import {
 } from '../../../structures/geohash.js';
 import { fail } from '../errors.js';
 
-/** Reads a longitude and a latitude, separated by a comma or space; null if invalid. */
+/** Reads a longitude and a latitude, separated by a comma or space; null if it is not two numbers. */
 export function positionIn(text: ByteString): Position | null {
   const [longitude, latitude, ...more] = text.split(/, ?| /).map((part) => parseDouble(part));
   return longitude == null || latitude == null || more.length > 0 ? null : { longitude, latitude };
