@@ -84,3 +84,13 @@ it('node-redis reloads its slot map when a reset undoes a migration on an engine
   await cluster.reset({ waitForClients: true });
   expect(await redis.multi().incr('a').execAsPipeline()).toEqual([1]);
 });
+
+it('clients that know an added shard work after reset() on an engine', {
+  ...needs(real),
+  timeout: 90_000,
+}, async () => {
+  await using file = await openFile({ topology: 'cluster', replicas: 1, engine: real.path });
+  const steps = ['ioredis INCR', 'node-redis INCR'].flatMap((name) => ['a', 'b'].map((key) => [name, key]));
+  const seen = await seenAfter(file, steps, 'an added shard', steps);
+  expect(seen.map(([, result]) => result)).toEqual([1, 1, 2, 2]);
+});

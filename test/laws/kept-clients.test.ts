@@ -1,10 +1,22 @@
 /** A test that follows another and a reset, with the same real clients, sees what it sees alone. */
 
+import { EventEmitter } from 'node:events';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { METHODS } from '../../src/api/methods/index.js';
 import { SLOW } from '../support/slow.js';
-import { ALL_ENDINGS, ENDINGS, openFile, runSteps, STEPS, seenAfter, seenAlone } from './kept-clients.js';
+import {
+  ALL_ENDINGS,
+  ENDINGS,
+  openClients,
+  openFile,
+  runSteps,
+  STEPS,
+  seenAfter,
+  seenAlone,
+  startNodes,
+  TOPOLOGY_ENDINGS,
+} from './kept-clients.js';
 import { CALLS, FIRST_STEPS, seenAfterAbandoning } from './kept-clients-abandoned.js';
 
 const RUNS = Number(process.env['KEPT_CLIENT_RUNS'] ?? 0);
@@ -55,6 +67,36 @@ it('every step sees the same as alone, however the test before it ended', LONG, 
   await runSteps(file, steps);
   for (const ending of Object.keys(ALL_ENDINGS))
     expect(await seenAfter(file, [], ending, steps), ending).toEqual(alone);
+});
+
+describe.each(Object.keys(TOPOLOGY_ENDINGS))('clients that know the whole cluster after %s', (ending) => {
+  const setup = { topology: 'cluster', replicas: 1, version: '7.2' };
+  const names = ['ioredis INCR', 'node-redis INCR', 'ioredis script', 'node-redis cached GET', 'push jobs'];
+  const steps = names.flatMap((name) => ['a', 'b'].map((key) => [name, key]));
+
+  // While its node is gone, the subscriber of ioredis reconnects without a pause, and adds a listener to its old socket each time.
+  beforeEach(() => {
+    const limit = EventEmitter.defaultMaxListeners;
+    EventEmitter.defaultMaxListeners = 0;
+    return () => {
+      EventEmitter.defaultMaxListeners = limit;
+    };
+  });
+
+  it('see the same as alone', LONG, async () => {
+    const alone = await seenAlone(setup, steps);
+    await using file = await openFile(setup);
+    expect(await seenAfter(file, steps, ending, steps)).toEqual(alone);
+  });
+
+  it('see the same as alone in virtual time', LONG, async () => {
+    const alone = await seenAlone(setup, steps);
+    await using handle = await startNodes(setup);
+    await handle.inVirtualTime(async () => {
+      await using file = await openClients(handle);
+      expect(await seenAfter(file, steps, ending, steps)).toEqual(alone);
+    });
+  });
 });
 
 it('a random test sees the same after one that was abandoned at a random await', LONG, async () => {

@@ -1,7 +1,7 @@
 /** Real clients that live as long as a test file, and the steps that tests take with them. */
 import { Cluster as IoCluster, Redis } from 'ioredis';
 import { createClient, createCluster, createSentinel, defineScript } from 'redis';
-import { startCluster, startSentinel, startServer } from '../../src/index.js';
+import { keyForNode, startCluster, startSentinel, startServer } from '../../src/index.js';
 
 const START_TIME = Date.UTC(2030, 0, 1);
 const BUMP = "return redis.call('INCRBY', KEYS[1], 2)";
@@ -38,12 +38,27 @@ const TOPOLOGIES = {
   },
 };
 
-export async function openFile({ topology, replicas, version, engine }) {
+export function startNodes({ topology, replicas, version, engine }) {
   const options = engine
     ? { replicas, engine }
     : { replicas, version, clock: 'manual', seed: 1, startTime: START_TIME };
-  const kind = TOPOLOGIES[topology];
-  const handle = await kind.start(options);
+  return TOPOLOGIES[topology].start(options);
+}
+
+export async function openFile(setup) {
+  const handle = await startNodes(setup);
+  const file = await openClients(handle);
+  return {
+    ...file,
+    async [Symbol.asyncDispose]() {
+      await file[Symbol.asyncDispose]();
+      await handle.stop();
+    },
+  };
+}
+
+export async function openClients(handle) {
+  const kind = TOPOLOGIES[handle.parts.topology.kind];
   const ioredis = () => kind.ioredis(handle).on('error', ignore);
   const nodeRedis = (more = {}) => kind.nodeRedis(handle, more).on('error', ignore).connect();
   const bump = defineScript({
@@ -75,6 +90,7 @@ export async function openFile({ topology, replicas, version, engine }) {
   return {
     handle,
     io,
+    ioSubscriber,
     nr,
     received,
     /** Returns at once unless reset() had to close connections. */
@@ -93,7 +109,6 @@ export async function openFile({ topology, replicas, version, engine }) {
       isOpen = false;
       for (const client of [io, ioSubscriber, ioWorker]) client.disconnect();
       await Promise.all([nr, nrSubscriber, nrWorker].map((client) => client.destroy()));
-      await handle.stop();
     },
   };
 }
@@ -191,6 +206,45 @@ export const SENTINEL_ENDINGS = {
   'a crash and an election': ({ handle }) => handle.failover({ mode: 'crash' }),
 };
 
+/** As a busy client does: uses every master, and reloads the slot map. It then knows replicas to which it has never connected. */
+async function learnCluster({ handle, io, ioSubscriber, nr }) {
+  const reload = () =>
+    Promise.all(
+      [io, ioSubscriber].map((client) => new Promise((resolve) => client.refreshSlotsCache(resolve))),
+    );
+  await reload();
+  // node-redis rejects a command for a node that its reload has just dropped.
+  for (const master of handle.masters.filter(({ slots }) => slots.length > 0))
+    await Promise.all([io.exists(keyForNode(master)), nr.exists(keyForNode(master)).catch(ignore)]);
+  await reload();
+}
+
+const followedByClients = (change) => async (file) => {
+  await learnCluster(file);
+  await change(file.handle, () => learnCluster(file));
+  await file.handle.waitFor('ok');
+  await learnCluster(file);
+};
+
+async function addShard(handle) {
+  const master = await handle.addNode();
+  await handle.addNode({ replicaOf: master });
+  await handle.waitFor('ok');
+  await handle.migrateSlot({ slot: 0, to: master });
+}
+
+/** For a cluster with replicas. The clients know the changed cluster, and reset() closes their connections. */
+export const TOPOLOGY_ENDINGS = {
+  'an added shard': followedByClients(addShard),
+  'an added replica': followedByClients((handle) => handle.addNode({ replicaOf: handle.masters[0] })),
+  'a replica at a new address': followedByClients((handle) => handle.changeAddress(handle.replicas[0])),
+  'a rolling replacement': followedByClients((handle, onStep) => handle.rollingReplace({ onStep })),
+  'an added shard, and then closed connections': async (file) => {
+    await followedByClients(addShard)(file);
+    file.handle.resetConnections();
+  },
+};
+
 export const ALL_ENDINGS = { ...ENDINGS, ...CLOSING_ENDINGS };
 
 /** @returns what the test sees, step by step. */
@@ -214,8 +268,9 @@ export async function seenAlone(setup, second) {
 export async function seenAfter(file, first, ending, second) {
   await file.untilConnected();
   await runSteps(file, first);
-  await (ALL_ENDINGS[ending] ?? SENTINEL_ENDINGS[ending])(file, 'a');
-  await file.handle.reset({ rewind: true });
+  await { ...ALL_ENDINGS, ...SENTINEL_ENDINGS, ...TOPOLOGY_ENDINGS }[ending](file, 'a');
+  // As the hooks do, make the clients reload the slot maps that the reset has outdated.
+  await file.handle.reset({ rewind: true, waitForClients: ending in TOPOLOGY_ENDINGS });
   // No pause here, unless clients have to reconnect: when reset() resolves, the next test may begin.
   if (!(ending in ENDINGS)) await file.untilConnected();
   return await runSteps(file, second);

@@ -67,12 +67,38 @@ describe('the port of a node that reset() has removed', () => {
     });
   });
 
-  it('is closed if no client knew the node', async () => {
+  it('stays open if any client has connected, because it may have learned of the node', async () => {
     const cluster = await startStill({ masters: 1, replicas: 0 });
     await clientOf(cluster);
     const { port } = await cluster.addNode();
     await cluster.reset();
+    expect(await isListening(port)).toBe(true);
+  });
+
+  it('is closed at once without clients', async () => {
+    const cluster = await startStill({ masters: 1, replicas: 0 });
+    const { port } = await cluster.addNode();
+    await cluster.reset();
     expect(await isListening(port)).toBe(false);
+  });
+
+  it('stays open when the next test adds a node', async () => {
+    const cluster = await startStill({ masters: 1, replicas: 0 });
+    await clientOf(cluster);
+    const { port } = await cluster.addNode();
+    await cluster.reset();
+    await cluster.addNode();
+    expect(await isListening(port)).toBe(true);
+  });
+
+  it('goes to the next node with a fixed port, also if no client has connected to it', async () => {
+    const port = await freePorts(2);
+    const cluster = await startStill({ masters: 1, replicas: 0, port });
+    await clientOf(cluster);
+    for (let test = 0; test < 2; test++) {
+      expect((await cluster.addNode()).port).toBe(port + 1);
+      await cluster.reset();
+    }
   });
 });
 

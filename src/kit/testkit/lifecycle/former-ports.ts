@@ -6,6 +6,7 @@
 import { createServer, type Server } from 'node:net';
 import { outsideVirtualTime, realNowMs } from '../../../runtime/natives.js';
 import { onListening } from '../../../server/io/listening.js';
+import type { Counters } from '../clients/counters.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
 
@@ -15,6 +16,8 @@ import type { TestNode } from '../nodes/test-node.js';
  */
 const GRACE_MS = 10_000;
 
+type Parts = Core & { readonly clients: { readonly counters: Counters } };
+
 interface FormerPort {
   readonly host: string;
   readonly sinceMs: number;
@@ -23,14 +26,14 @@ interface FormerPort {
 }
 
 export class FormerPorts {
-  readonly #kit: Core;
+  readonly #kit: Parts;
   readonly #ports = new Map<number, FormerPort>();
   /** The nodes added since the last reset, including those that have been removed again. */
   readonly #added = new Set<TestNode>();
   #listening: Promise<void> = Promise.resolve();
   #creations = 0;
 
-  constructor(kit: Core) {
+  constructor(kit: Parts) {
     this.#kit = kit;
   }
 
@@ -44,20 +47,22 @@ export class FormerPorts {
   }
 
   /**
-   * Records the ports that clients know, before reset() removes nodes.
+   * Records the ports that clients may know, before reset() removes nodes.
    * @returns a function that forwards the removed nodes' ports. Call it when the remaining nodes have
    * started.
    */
   beforeReset(): () => Promise<void> {
-    const { members } = this.#kit;
+    const { clients, members } = this.#kit;
     for (const [port, former] of this.#ports) {
       if (former.connections > 0 || realNowMs() - former.sinceMs < GRACE_MS) continue;
       former.server?.close();
       this.#ports.delete(port);
     }
-    const hasClients = members.some(({ connectionCount }) => connectionCount > 0);
+    // A client can know a node from its slot map alone, and can be between two connections right now.
+    const hasClients =
+      clients.counters.connections.opened > 0 || members.some(({ connectionCount }) => connectionCount > 0);
     const known = [...new Set([...members, ...this.#added])]
-      .filter((node) => hasClients && node.ports.hasSockets && node.counters.connections.opened > 0)
+      .filter((node) => hasClients && node.ports.hasSockets)
       .map(({ address }) => address);
     this.#added.clear();
     return async () => {
