@@ -1,0 +1,85 @@
+import { describe, expect, it } from 'vitest';
+import type { Cluster } from '../../../src/index.js';
+import { ioredis } from '../../scenarios/cookbook/cookbook.js';
+import { SLOW } from '../../support/slow.js';
+import { attach } from '../backends/relay.js';
+import { startFor, startStill } from '../testkit/testkit.js';
+import {
+  afterEachStep,
+  expectCancelledMoveToCloseItsSlots,
+  expectLateWriterToLoseNothing,
+  expectNoOpenSlot,
+  prepareMove,
+  SLOT_COUNT,
+} from './unwatched-moves.js';
+
+/** The number of open slots after each step of the move. */
+async function groupSizes(cluster: Cluster, onStep = (): unknown => undefined): Promise<number[]> {
+  const { from, to, move } = await prepareMove(cluster);
+  const sizes: number[] = [];
+  afterEachStep(from, (open) => {
+    sizes.push(open.length);
+    return onStep();
+  });
+  await move();
+  expect(to.slots[0]).toEqual([0, SLOT_COUNT - 1]);
+  expect(await to.command('DBSIZE')).toBe(SLOT_COUNT);
+  return sizes;
+}
+
+describe('a long move of scattered keys', () => {
+  it('opens one slot at a time for 100 steps, and then 16 if nobody watches', SLOW, async () => {
+    const sizes = await groupSizes(await startStill({ replicas: 0 }));
+    expect(Math.max(...sizes.slice(0, 101))).toBe(1);
+    expect(Math.max(...sizes)).toBe(16);
+  });
+
+  it('keeps opening one slot at a time while a client sends a command every 50 steps', SLOW, async () => {
+    const cluster = await startStill({ replicas: 0 });
+    const redis = ioredis(cluster);
+    let steps = 0;
+    expect(Math.max(...(await groupSizes(cluster, () => steps++ % 50 === 0 && redis.ping())))).toBe(1);
+  });
+
+  it('keeps opening one slot at a time while another call is pending', SLOW, async () => {
+    const cluster = await startStill({ replicas: 0 });
+    const waiting = cluster.whenCommand('GET', { timeout: '1m' });
+    expect(Math.max(...(await groupSizes(cluster)))).toBe(1);
+    await ioredis(cluster).get('a');
+    await waiting;
+  });
+
+  it(
+    'keeps opening one slot at a time on an attached cluster, which can have unseen clients',
+    SLOW,
+    async () => {
+      const theirs = await startFor({ masters: 2, replicas: 0 });
+      const cluster = await attach(theirs.seeds, { allow: ['flush', 'move'] });
+      expect(Math.max(...(await groupSizes(cluster)))).toBe(1);
+    },
+  );
+});
+
+describe.each(['6.2', '7.2', '8.8', 'valkey-8.0', 'valkey-9.1'] as const)(
+  'a large group of slots in %s',
+  SLOW,
+  (version) => {
+    it('is closed when its call is cancelled', async () => {
+      await expectCancelledMoveToCloseItsSlots(await startStill({ version }));
+    });
+
+    it('loses no write of a client that begins in its middle', async () => {
+      await expectLateWriterToLoseNothing(await startStill({ version }));
+    });
+
+    it('has reached the replicas, which serve its keys after a failover', async () => {
+      const cluster = await startStill({ version });
+      const { to, move } = await prepareMove(cluster);
+      await move();
+      await expectNoOpenSlot(cluster);
+      const { promoted } = await cluster.failover(to, { mode: 'crash' });
+      expect(promoted.slots[0]).toEqual([0, SLOT_COUNT - 1]);
+      expect(await promoted.command('DBSIZE')).toBe(SLOT_COUNT);
+    });
+  },
+);
