@@ -173,6 +173,11 @@ describe('in a cluster', () => {
         remedies: { 'three masters': { options: { masters: 3 } }, 'a takeover': failOver('takeover') },
       },
       {
+        words: 'Start at least 3 masters that have slots',
+        options: { layout: [{ slots: [[0, 8191]] }, { slots: [[8192, 16_383]] }, { slots: [] }] },
+        remedies: { 'slots for the third master': { options: { layout: [{}, {}, {}] } } },
+      },
+      {
         words: "or use failover(replica, { mode: 'takeover' }), which needs no votes",
         options: { masters: 2, replicas: 1 },
         prepare: freeze,

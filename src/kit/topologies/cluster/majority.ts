@@ -20,6 +20,6 @@ export function missingMajority({ members, links }: Kit): string | undefined {
   const votes = Math.max(0, ...replicas.map(votesFor));
   const needed = Math.floor(shards / 2) + 1;
   if (shards === 0 || votes >= needed) return undefined;
-  const remedy = shards < 3 ? 'Start at least 3 masters' : 'Bring a master back';
+  const remedy = shards < 3 ? 'Start at least 3 masters that have slots' : 'Bring a master back';
   return `No replica can be elected: a failover needs a majority of the masters (${needed} of ${shards}), and ${votes} can vote. ${remedy}, or use failover(replica, { mode: 'takeover' }), which needs no votes.`;
 }
