@@ -6,13 +6,16 @@ import type { NodeLine } from './node-lines.js';
 
 /**
  * @param masterOf has the lines that become nodes, each with the master of its shard.
+ * @param keepsNoFailover whether the option `config` forbids failovers, as the flag nofailover does.
  * @returns null if nothing differs.
  */
 export function warningOfDifferences(
   lines: readonly NodeLine[],
   masterOf: ReadonlyMap<NodeLine, NodeLine>,
+  keepsNoFailover: boolean,
 ): string | null {
   const started = lines.filter((line) => masterOf.has(line));
+  const flagged = (flags: number): NodeLine[] => started.filter((line) => line.flags & flags);
   const differences = [
     ...ofNodes(
       'Entries in a handshake or without an address are left out',
@@ -20,8 +23,13 @@ export function warningOfDifferences(
     ),
     ...ofNodes(
       'Failed nodes start healthy',
-      started.filter(({ flags }) => flags & (NodeFlag.FAIL | NodeFlag.PFAIL | NodeFlag.NOADDR)),
+      flagged(NodeFlag.FAIL | NodeFlag.PFAIL | NodeFlag.NOADDR),
       'kill()',
+    ),
+    ...ofNodes(
+      'Replicas with nofailover can be elected',
+      keepsNoFailover ? [] : flagged(NodeFlag.NOFAILOVER).filter(({ masterId }) => masterId !== null),
+      "command('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes')",
     ),
     ...ofNodes(
       'Replicas of a replica follow the master of their shard',

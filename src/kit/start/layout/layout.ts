@@ -4,6 +4,7 @@ import { invalid } from '../../../base/arguments.js';
 import { rangeText, shortRanges } from '../../../base/slot-text.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import type { SlotRanges } from '../../../server/cluster/slots/slot-bitmap.js';
+import type { BackendOptions } from '../../backends/backend.js';
 import type { Shard } from '../../topologies/cluster/formation.js';
 import { layoutOfText } from './text-layout.js';
 
@@ -37,7 +38,12 @@ interface Claim {
 export function readLayout(
   call: string,
   layout: string | readonly ShardLayout[],
-  options: { readonly masters?: number; readonly replicas?: number; readonly formed?: boolean },
+  options: {
+    readonly masters?: number;
+    readonly replicas?: number;
+    readonly formed?: boolean;
+    readonly config?: BackendOptions['config'];
+  },
 ): Layout {
   if (options.masters != null)
     invalid(
@@ -50,7 +56,7 @@ export function readLayout(
       'layout cannot be combined with formed: false, whose nodes have no slots or replicas. Leave out one of them.',
     );
   if (typeof layout === 'string') {
-    const ofText = layoutOfText(call, layout);
+    const ofText = layoutOfText(call, layout, options.config ?? {});
     checkCoverage(call, ofText.shards, 'Pass the whole table, or add them to the line of a master.');
     return ofText;
   }

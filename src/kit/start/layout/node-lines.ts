@@ -28,12 +28,14 @@ const MAX_BYTES = 4 * 1024 * 1024;
 const FIXED_FIELDS = 8;
 const FIELDS = 'an id, an address, flags, a master, three numbers, and connected or disconnected';
 
-/**
- * Matches what only a line of the table has: an id at its start, or a role or a link state among its fields. It also matches
- * what is left of a wrapped or shortened line: slots, a part of an id, or an ellipsis. Any other line is a prompt or the like.
- */
+/** Matches what only a line of the table has: an id before further fields, or a role or a link state among its fields. */
 const OF_TABLE =
-  /^[\da-f]{20}|[\s,](?:master|slave)\S{0,40}\s+(?:-\s+\d|[\da-f]{20})|\d\s+(?:dis)?connected\b|^(?:\d[\d\s-]*|[\da-f]{4,}|\.{3,})$/;
+  /^[\da-f]{20}\S*\s|[\s,](?:master|slave)\S{0,40}\s+(?:-\s+\d|[\da-f]{20})|\d\s+(?:dis)?connected\b/;
+/**
+ * Matches what is left of a wrapped or shortened line: slots, a part of an id, or an ellipsis. Piped output of CLUSTER SLOTS and
+ * CLUSTER SHARDS has such lines too, so they count only beside a line of the table. Any other line is a prompt or the like.
+ */
+const FRAGMENT = /^[\da-f]{20}|^(?:\d[\d\s-]*|[\da-f]{4,}|\.{3,})$/;
 
 /** @throws RedisTestClusterError INVALID_ARGUMENT for a damaged line, or for a text without a table. */
 export function readNodeLines(call: string, text: string): NodeLine[] {
@@ -42,12 +44,17 @@ export function readNodeLines(call: string, text: string): NodeLine[] {
       call,
       'the text of layout is larger than 4 MB. Pass the CLUSTER NODES of one node, and nothing else.',
     );
-  const lines = text.split(/\r?\n|\r/).flatMap((untrimmed, index) => {
-    // This also removes a byte order mark, and the mark of a quotation in a bug report.
-    const line = untrimmed.replace(/^[\s>]+/, '').trimEnd();
-    return OF_TABLE.test(line) ? lineOf(call, `line ${index + 1} of layout`, line.split(/\s+/)) : [];
-  });
-  if (lines.length > 0) return lines;
+  // This also removes a byte order mark, and the mark of a quotation in a bug report.
+  const trimmed = text.split(/\r?\n|\r/).map((line) => line.replace(/^[\s>]+/, '').trimEnd());
+  if (trimmed.some((line) => OF_TABLE.test(line))) {
+    let rangeCount = 0;
+    return trimmed.flatMap((line, index) => {
+      if (!OF_TABLE.test(line) && !FRAGMENT.test(line)) return [];
+      const read = lineOf(call, `line ${index + 1} of layout`, line.split(/\s+/), SLOT_COUNT - rangeCount);
+      rangeCount += read.slots.length;
+      return read;
+    });
+  }
   if (text.includes('\0'))
     invalid(
       call,
@@ -59,12 +66,14 @@ export function readNodeLines(call: string, text: string): NodeLine[] {
   );
 }
 
-function lineOf(call: string, place: string, words: readonly string[]): NodeLine {
+/** @param maxRanges how many slot ranges the line may have, after those of the lines before it. */
+function lineOf(call: string, place: string, words: readonly string[], maxRanges: number): NodeLine {
   const damaged = (problem: string): never =>
     invalid(call, `${place} is damaged: ${problem}. Pass each line whole, as the server wrote it.`);
-  const [id = '', _address, flagNames = '', master = '', ...rest] = words;
+  const [id = '', _address, flagNames = '', master = ''] = words;
   if (!isNodeId(id)) damaged(`it must begin with a node id of 40 characters, got ${show(id)}`);
-  if (!/^\d+ \d+ \d+ (?:dis)?connected$/.test(rest.slice(0, 4).join(' '))) damaged(`it must have ${FIELDS}`);
+  if (!/^\d+ \d+ \d+ (?:dis)?connected$/.test(words.slice(4, FIXED_FIELDS).join(' ')))
+    damaged(`it must have ${FIELDS}`);
   if (master !== '-' && !isNodeId(master)) damaged(`its master must be - or a node id, got ${show(master)}`);
   let flags = 0;
   for (const name of flagNames.split(',')) flags |= flagOfName(name) ?? damaged(`${show(name)} is no flag`);
@@ -78,6 +87,11 @@ function lineOf(call: string, place: string, words: readonly string[]): NodeLine
     else if (isSlot(Number(open)) && isNodeId(other))
       openSlots.push({ slot: Number(open), to: direction === '>' ? other : id });
     else damaged(`${show(word)} is no slot or range of slots from 0 to ${SLOT_COUNT - 1}`);
+    if (slots.length > maxRanges)
+      invalid(
+        call,
+        `up to ${place}, the text has more ranges than the ${SLOT_COUNT} slots of a cluster. List each slot once, and pass the table of one node only.`,
+      );
   }
   return { place, id, flags, masterId: flags & NodeFlag.REPLICA ? master : null, slots, openSlots };
 }

@@ -3,14 +3,17 @@
 import { invalid } from '../../../base/arguments.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
+import type { BackendOptions } from '../../backends/backend.js';
 import { warningOfDifferences } from './differences.js';
 import { type NodeLine, readNodeLines } from './node-lines.js';
+
+type Config = BackendOptions['config'];
 
 /**
  * Orders the masters by their first slot, with empty ones last. Replicas keep the order of their lines.
  * @throws RedisTestClusterError INVALID_ARGUMENT, with the line.
  */
-export function layoutOfText(call: string, text: string) {
+export function layoutOfText(call: string, text: string, config: Config) {
   const lines = readNodeLines(call, text);
   const masterOf = mastersOf(call, lines);
   const members = new Map<NodeLine, string[]>();
@@ -28,7 +31,16 @@ export function layoutOfText(call: string, text: string) {
       return { place, slots, ids, replicas: ids.length - 1, firstSlot };
     })
     .sort((one, other) => one.firstSlot - other.firstSlot);
-  return { shards, warning: warningOfDifferences(lines, masterOf) };
+  return { shards, warning: warningOfDifferences(lines, masterOf, forbidsFailovers(config)) };
+}
+
+/** Whether the directives give every replica the flag nofailover. The last one counts, under either of its names. */
+function forbidsFailovers(config: Config): boolean {
+  const [, value] =
+    Object.entries(config).findLast(
+      ([name, given]) => given !== undefined && /^cluster-(replica|slave)-no-failover$/i.test(name),
+    ) ?? [];
+  return value === true || String(value).toLowerCase() === 'yes';
 }
 
 /** For each line that becomes a node, the master of its shard. A master is its own. */

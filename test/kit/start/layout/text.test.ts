@@ -177,6 +177,41 @@ describe('the warning about differences from the text', () => {
     await startStill({ layout: TEXT.replace('4243-5999', `4243-5999 [100->-${idOf(to)}]`) });
     expect(warnings).toEqual([expect.stringContaining('- Open slots start closed: 100.\n')]);
   });
+
+  const NO_FAILOVER = TEXT.replace(`slave ${idOf('a')}`, `slave,nofailover ${idOf('a')}`);
+  async function roleAfterCrash(cluster: Cluster): Promise<string> {
+    await cluster.waitFor('in-sync');
+    await cluster.node(idOf('a')).kill();
+    await cluster.advance('1m');
+    return cluster.node(idOf('f')).role;
+  }
+
+  it('lists a replica with nofailover, and advises a CONFIG SET that keeps it from being elected', async () => {
+    const cluster = await startStill({
+      layout: NO_FAILOVER,
+      config: { 'cluster-replica-no-failover': 'no' },
+    });
+    expect(warnings).toEqual([
+      expect.stringContaining(`Replicas with nofailover can be elected: ${idOf('f')}.`),
+    ]);
+    expect(await roleAfterCrash(cluster)).toBe('master');
+    await cluster.reset();
+    await followWarning(cluster);
+    expect(await roleAfterCrash(cluster)).toBe('replica');
+  });
+
+  it.each([{ 'cluster-replica-no-failover': 'yes' }, { 'Cluster-Slave-No-Failover': true }])(
+    'omits that replica if config has %j',
+    async (config) => {
+      expect(await roleAfterCrash(await startStill({ layout: NO_FAILOVER, config }))).toBe('replica');
+      expect(warnings).toEqual([]);
+    },
+  );
+
+  it('omits a master with nofailover', async () => {
+    await startStill({ layout: TEXT.replace('myself,master', 'myself,master,nofailover') });
+    expect(warnings).toEqual([]);
+  });
 });
 
 describe('a wrong text', () => {
@@ -255,6 +290,16 @@ describe('a wrong text', () => {
       Buffer.from(`\uFEFF${TEXT}`, 'utf16le').toString(),
       "read that with 'utf16le'",
     ],
+    [
+      'more ranges than slots in one line',
+      withLines(line('2 master -', '7 '.repeat(2_000_000))),
+      'up to line 8 of layout, the text has more ranges than the 16384 slots',
+    ],
+    [
+      'more ranges than slots in several lines',
+      withLines(...['2', '3', '4'].map((id) => line(`${id} master -`, '7 '.repeat(9000)))),
+      'up to line 9 of layout, the text has more ranges than the 16384 slots',
+    ],
     ['more than 4 MB', TEXT.padEnd(4 * 2 ** 20 + 1), 'larger than 4 MB'],
     [
       'too many nodes',
@@ -268,6 +313,20 @@ describe('a wrong text', () => {
   ])('is refused for %s', async (_, layout, words) => {
     await expect(startCluster({ layout })).rejects.toMatchObject(failure('INVALID_ARGUMENT', words));
     expect(warnings).toEqual([]);
+  });
+
+  it.each(['SLOTS', 'SHARDS'])('names the right command for piped output of CLUSTER %s', async (command) => {
+    const reply = (await (await startStill()).nodes[0]!.command('CLUSTER', command)) as unknown[];
+    await expect(startCluster({ layout: `${reply.flat(4).join('\n')}\n` })).rejects.toMatchObject(
+      failure('INVALID_ARGUMENT', /^(?!.*damaged).*Pass the text that "redis-cli cluster nodes" prints/s),
+    );
+  });
+
+  it('is not one with a range for every slot', async () => {
+    const slotsOf = (parity: number) =>
+      Array.from({ length: 8192 }, (_, index) => 2 * index + parity).join(' ');
+    const layout = [line('a master -', slotsOf(0)), line('b master -', slotsOf(1))].join('\n');
+    expect((await startStill({ layout })).masters.map(({ slots }) => slots.length)).toEqual([8192, 8192]);
   });
 });
 
