@@ -28,6 +28,7 @@ export const LAZY_PARTS = {
   'set-up': ['setup/set-up'],
   // A file that does not use Redis needs none of these.
   'first-use': ['kit/start/start-reserved', 'project/logins'],
+  'named-layout': ['project/named-layout'],
   'option-checks': ['project/option-checks', 'api/file-time-options'],
   variables: within('kit/addresses', 'environment own-servers'),
   'with-nodes': within('kit/virtual-time', 'destinations unsent-commands'),

@@ -12,8 +12,8 @@ import { fromTexts } from '../api/text-value.js';
 import { TOPOLOGIES } from '../api/topologies.js';
 import type { AcceptedHazard } from '../api/types/hazards.js';
 import { readSwitch } from '../base/environment.js';
-import { decodeText, parseJson } from '../base/json.js';
 import type { ClusterOptions } from '../kit/start/cluster-options.js';
+import { layoutOfFile } from '../kit/start/layout/layout-file.js';
 import { isList, readInput } from './call-arguments.js';
 import { CommandLineError, UsageError } from './command-line-error.js';
 import { type Arguments, flagOf, showStray, splitArguments } from './flags.js';
@@ -177,7 +177,7 @@ function valueFrom(command: string, name: string, schema: Schema, texts: readonl
   if (name === 'env') return texts.map(readVariable);
   if (name === 'files') return Object.fromEntries(texts.map(fileOf));
   const last = texts.at(-1);
-  if (name === 'layout') return layoutIn(command, last ?? '');
+  if (name === 'layout') return layoutOfFile(command, 'the file of --layout', readInput(last ?? ''));
   if (name === 'modules') {
     // The Python client writes `yes` or `no`, and repeats the flag for a list.
     const isOn = readSwitch(last ?? '');
@@ -196,13 +196,6 @@ function valueFrom(command: string, name: string, schema: Schema, texts: readonl
 export function acceptedOf(given: string): AcceptedHazard {
   const [kind, command] = given.split(':');
   return { kind, ...(command && { command }) } as AcceptedHazard;
-}
-
-/** The option `layout` from a file. The start checks it. */
-function layoutIn(command: string, path: string): unknown {
-  const content = decodeText(readInput(path));
-  // A prompt such as `[root@redis-0 ~]#` begins with a bracket too.
-  return /^\s*\[\s*[{\]]/.test(content) ? parseJson(command, 'the file of --layout', content) : content;
 }
 
 /** `path` or `name=path` */

@@ -14,6 +14,7 @@ import type {
 } from '../index.js';
 import { warnOnce } from '../runtime/warn-once.js';
 import type { FileTimeOptions } from '../session/file-time.js';
+import { withLayoutFromFile } from './named-layout.js';
 import { mergeOptions } from './option-checks.js';
 
 export const ENTRY = 'redis-test-cluster/setup';
@@ -37,7 +38,7 @@ export interface SetupOptions extends FileTimeOptions {
   readonly server?: ServerOptions & SetupAddresses;
   /** Independent servers, as Redlock needs: their number, or the options of each. */
   readonly servers?: number | readonly (ServerOptions & SetupAddresses)[];
-  /** A cluster, with the options of startCluster(). */
+  /** A cluster, with the options of startCluster(). In package.json, `layout` can also name a file, relative to that package.json. */
   readonly cluster?: ClusterOptions & SetupAddresses;
   /** A Sentinel group, with the options of startSentinel(). */
   readonly sentinel?: SentinelOptions & SetupAddresses;
@@ -85,6 +86,14 @@ export interface SetupOptions extends FileTimeOptions {
   };
 }
 
+/** The options in one package.json. */
+interface Package {
+  /** Names them in an error. */
+  readonly source: string;
+  readonly folder: string;
+  readonly options: unknown;
+}
+
 /**
  * Each source overrides the fields of the one before: package.json, the variable, the code. One that names a deployment replaces
  * all deployments.
@@ -92,9 +101,21 @@ export interface SetupOptions extends FileTimeOptions {
  * @throws RedisTestClusterError INVALID_ARGUMENT
  */
 export function readOptions(given: unknown, folders: readonly string[]): SetupOptions {
-  const packages = folders.map(fromPackage);
+  const found = nearestPackage(folders);
+  const options = merged(found, given);
+  const { cluster } = options;
+  if (cluster?.layout === undefined || cluster !== Object(found.options).cluster) return options;
+  return { ...options, cluster: withLayoutFromFile(found.source, found.folder, cluster) };
+}
+
+/** The options of `run` in this folder as the user wrote them, with the name of a layout's file, for advice that repeats them. */
+export function writtenOptions(folder: string): SetupOptions {
+  return merged(nearestPackage([folder]), undefined);
+}
+
+function merged({ source, options }: Package, given: unknown): SetupOptions {
   const sources: [string, unknown][] = [
-    packages.find(([, found]) => found !== undefined) ?? ['package.json', undefined],
+    [source, options],
     [VARIABLE, parse(VARIABLE, variable(VARIABLE) ?? '{}')],
     ['setUpTests()', given],
   ];
@@ -105,13 +126,19 @@ function isEmpty(value: unknown): boolean {
   return value?.constructor === Object && Object.keys(value).length === 0;
 }
 
+function nearestPackage(folders: readonly string[]): Package {
+  const found = folders.map(fromPackage).find(({ options }) => options !== undefined);
+  return found ?? { source: 'package.json', folder: '', options: undefined };
+}
+
 /** From the nearest package.json that has the field, so that a workspace can set it for its packages. */
-function fromPackage(folder: string): [string, unknown] {
+function fromPackage(folder: string): Package {
   const file = join(folder, 'package.json');
   const content = existsSync(file) ? readFileSync(file, 'utf8').replace(/^\uFEFF/, '') : '';
   const options: unknown = content.includes(FIELD) ? Object(parse(file, content))[FIELD] : undefined;
   if (options === undefined) warnOfMisspeltField(file, content);
-  if (options !== undefined || dirname(folder) === folder) return [`"${FIELD}" in ${file}`, options];
+  if (options !== undefined || dirname(folder) === folder)
+    return { source: `"${FIELD}" in ${file}`, folder, options };
   return fromPackage(dirname(folder));
 }
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { currentDeployment } from '../../src/index.js';
-import { readOptions } from '../../src/project/options.js';
+import { readOptions, writtenOptions } from '../../src/project/options.js';
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -59,5 +59,49 @@ describe('the options of the setup entry', () => {
 
   it('says how to get a deployment when the entry is not running', () => {
     expect(currentDeployment).toThrow(expect.objectContaining({ code: 'NOT_STARTED' }));
+  });
+});
+
+describe('a file as the layout in package.json', () => {
+  const TABLE = `${'a'.repeat(40)} 192.0.2.1:6379@16379 myself,master - 0 0 1 connected 0-16383`;
+  const cluster = { layout: 'prod nodes.txt', addresses: ['*:7000'] };
+
+  function withFile(content: string | Buffer): string {
+    const folder = workspace({ cluster });
+    writeFileSync(join(folder, '..', cluster.layout), content);
+    return folder;
+  }
+
+  it.each([
+    ['CLUSTER NODES', TABLE, TABLE],
+    ['CLUSTER NODES from PowerShell', Buffer.from(`\uFEFF${TABLE}`, 'utf16le'), `\uFEFF${TABLE}`],
+    ['JSON', '[{ "replicas": 2 }]', [{ replicas: 2 }]],
+  ])('is read beside that package.json, with %s', (_, content, layout) => {
+    expect(readOptions({}, [withFile(content)])).toEqual({ cluster: { ...cluster, layout } });
+  });
+
+  it('keeps its name in the setting that run prints', () => {
+    expect(writtenOptions(withFile(TABLE))).toEqual({ cluster });
+  });
+
+  it('is refused if it is missing or damaged, and its source is named', () => {
+    expect(() => readOptions({}, [workspace({ cluster })])).toThrow(
+      expect.objectContaining({
+        code: 'INVALID_ARGUMENT',
+        message: expect.stringMatching(
+          /package\.json.*cannot read the file 'prod nodes.txt' of layout: ENOENT/,
+        ),
+      }),
+    );
+    expect(() => readOptions({}, [withFile('[{')])).toThrow("'prod nodes.txt' of layout is not valid JSON");
+  });
+
+  it('is not read if another source replaces the cluster, or names the file itself', () => {
+    expect(readOptions({ server: {} }, [workspace({ cluster })])).toEqual({ server: {} });
+    expect(readOptions({ cluster }, [withFile(TABLE)])).toEqual({ cluster });
+  });
+
+  it.each([TABLE, `${TABLE}\n`, [{ replicas: 2 }]])('is not what %j means', (layout) => {
+    expect(readOptions({}, [workspace({ cluster: { layout } })])).toEqual({ cluster: { layout } });
   });
 });

@@ -7,7 +7,7 @@ import { isLocalPortInUse } from '../../kit/addresses/own-servers.js';
 import type { Expectation } from '../../kit/guard/expectations.js';
 import { settingText } from '../../kit/guard/unlisted.js';
 import { type Address, textOf } from '../../kit/routing/hosts.js';
-import { readOptions, type SetupOptions } from '../../project/options.js';
+import { type SetupOptions, writtenOptions } from '../../project/options.js';
 import type { Composition } from '../stand-ins/compose/compose.js';
 import { type ComposeProject, composeProjectsFrom } from '../stand-ins/compose/projects.js';
 import { quoteForTerminal, type RunArguments } from './arguments.js';
@@ -46,7 +46,7 @@ export async function adviceFor(
   if (command !== null || !hasFailed || attempts.every(isMet)) return command;
   const setting = settingFor(
     attempts,
-    readOptions(undefined, [folder]),
+    writtenOptions(folder),
     (port) => port < FIRST_EPHEMERAL_PORT && !isLocalPortInUse(port),
   );
   return `Clients have asked for nodes that were not started. Unless the tests expect that, put this setting into package.json:\n\n  ${settingText(redacted(setting))}\n`;
@@ -59,7 +59,7 @@ export function skippedServiceAdviceFor(
   attempts: readonly ClientAttempt[],
   { missingTopologies, seats }: Composition,
 ): string | null {
-  const setting = { ...readOptions(undefined, [process.cwd()]) };
+  const setting = { ...writtenOptions(process.cwd()) };
   // Port 6379 of any host leads to the first server. The setting can take over such an address, but not one
   // that a started service or the option `addresses` has.
   const taken = [...seats.flatMap(({ addresses }) => addresses), ...(setting.addresses ?? [])];
@@ -91,7 +91,7 @@ function redacted(setting: SetupOptions): SetupOptions {
  */
 export function passwordAdviceFor(topologies: readonly Topology[]): string | null {
   if (topologies.length === 0) return null;
-  const setting = redacted(readOptions(undefined, [process.cwd()]));
+  const setting = redacted(writtenOptions(process.cwd()));
   for (const one of topologies)
     Object.assign(setting, { [one]: { ...setting[one], password: 'YOUR_PASSWORD' } });
   return `A client has sent a password, but the nodes have none. If that has caused the failure, use run --compose with your Compose file, or add the password to package.json:\n\n  ${settingText(setting)}\n`;
