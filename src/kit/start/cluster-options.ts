@@ -132,6 +132,7 @@ export interface ClusterOptions {
   /**
    * Files to put on each node's disk before it starts, by name. Strings are written as UTF-8.
    * Every node gets the same files, so seed a cluster from an RDB file with `readSnapshot()` instead.
+   * An `aclfile` with an absolute path is copied from your disk, unless an entry has that path. ACL SAVE changes only the copy.
    * @example
    * await startCluster({ config: { aclfile: 'users.acl' }, files: { 'users.acl': 'user default on nopass ~* &* +@all\n' } });
    */

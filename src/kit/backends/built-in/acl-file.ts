@@ -1,0 +1,27 @@
+/** Copies an ACL file from the user's disk, which a built-in node cannot read itself. */
+
+import { readFileSync } from 'node:fs';
+import { isAbsolute, posix } from 'node:path';
+import { invalid, show } from '../../../base/arguments.js';
+import { systemWords } from '../../../server/io/system-words.js';
+import { type BackendOptions, directive } from '../backend.js';
+
+/**
+ * Returns the option `files`, with the file that `aclfile` names by an absolute path, unless an entry has that path.
+ * @throws RedisTestClusterError INVALID_ARGUMENT if the file exists, but cannot be read.
+ */
+export function filesWithAclFile({ config, files }: BackendOptions): BackendOptions['files'] {
+  const path = directive(config, 'aclfile');
+  const onNode = (name: string): string => posix.resolve('/data', directive(config, 'dir'), name);
+  if (!isAbsolute(path) || Object.keys(files).some((name) => onNode(name) === onNode(path))) return files;
+  try {
+    return { ...files, [path]: readFileSync(path) };
+  } catch (error) {
+    // The node reports a missing file, in Redis's words.
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return files;
+    return invalid(
+      'config',
+      `cannot read the aclfile ${show(path)}: ${systemWords(error)}. Name a readable file, or pass its text in the option files.`,
+    );
+  }
+}
