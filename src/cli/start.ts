@@ -12,6 +12,8 @@ import type { SentinelOptions } from '../kit/start/launch-sentinel.js';
 import { startCluster } from '../kit/start/start-cluster.js';
 import { startSentinel } from '../kit/start/start-sentinel.js';
 import { startServer } from '../kit/start/start-server.js';
+import { runOn } from '../kit/testkit/nodes/operator.js';
+import type { TestNode } from '../kit/testkit/nodes/test-node.js';
 import type { Deployment } from '../kit/topologies/deployment.js';
 import { type warmUpForSuite, warmUpFully } from '../server/io/warm-up.js';
 import { NodeProcess } from '../server/virtual-network/node-process.js';
@@ -171,7 +173,9 @@ async function describe({ cluster, given: { json, topology }, control, caFile }:
     caFile && `--tls --cacert ${caFile}`,
   ];
   const lines = [
-    hasClusterMode ? await cluster.nodes[0]?.command('CLUSTER', 'NODES') : String(cluster),
+    hasClusterMode
+      ? await runOn(cluster.nodes[0] as TestNode, cluster.parts.pump, 'CLUSTER', 'NODES')
+      : String(cluster),
     `redis-cli ${flags.filter(Boolean).join(' ')}`,
     control,
   ];

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { takePort } from '../kit/testkit/testkit.js';
+import { openSocket, takePort } from '../kit/testkit/testkit.js';
 import { COMMAND_LINE } from '../server/redis-server/server-process.js';
 import { firstLine, outcomeOf, runProgram, startProgram } from './program.js';
 
@@ -79,6 +79,15 @@ it('--layout names a missing file, and the line of a damaged one', async () => {
   expect(await start()).toMatch(/cannot read .*ENOENT/);
   writeFileSync(file, TABLE.replace('0-99', '0-'));
   expect(await start()).toContain("line 3 of layout is damaged: '0-' is no slot");
+});
+
+it('start leaves no client of its own on the node whose table it prints', async () => {
+  const line = await firstLine(startProgram(['start', '1', '0'], env));
+  const socket = await openSocket(Number(/127\.0\.0\.1:(\d+)/.exec(line)?.[1]));
+  socket.write('INFO clients\r\nCLIENT LIST\r\nQUIT\r\n');
+  const replies = Buffer.concat(await socket.toArray()).toString();
+  expect(replies).toContain('connected_clients:1\r\n');
+  expect(replies.match(/ cmd=\S+/g)).toEqual([' cmd=client|list']);
 });
 
 it('has help without a running cluster', async () => {
