@@ -64,6 +64,17 @@ it('npm start installs them too, and leaves a workspace around the clone alone',
   expect(readFileSync(join(project, 'node_modules/vitest/package.json'), 'utf8')).toBe('{"name":"vitest"}');
 });
 
+it('the install does not build the package', () => {
+  const path = join(clone, 'package.json');
+  const content = JSON.parse(readFileSync(path, 'utf8'));
+  write(path, { ...content, scripts: { ...content.scripts, prepare: manifest.scripts.prepare } });
+  write(join(clone, 'scripts/build/package.js'), 'console.log("the build ran");');
+  const { output } = npm(clone, 'test');
+  expect(output).toMatch(new RegExp(`${INSTALLING}[^]*the tests ran`));
+  expect(output).not.toContain('the build ran');
+  expect(npm(clone, 'run prepare').output).toContain('the build ran');
+});
+
 it("a failed install gives npm's reason, even with --silent, and runs nothing else", () => {
   rmSync(join(clone, 'package-lock.json'));
   const { status, output } = npm(clone, 'test --silent');
