@@ -182,3 +182,13 @@ it.runIf('enroll' in legacyTimers)('fires a timer of timers.enroll()', async () 
   );
   expect(await fired).toBe('fired');
 });
+
+it("next() moves the nodes' clock and Date to the next timer inside inVirtualTime()", async () => {
+  const nodes = await server(START);
+  await nodes.inVirtualTime(async () => {
+    const startMs = Date.now();
+    const ms = (await nodes.next()) + (await nodes.next());
+    expect(ms).toBeGreaterThan(0);
+    expect([Date.now(), nodes.now()]).toEqual([startMs + ms, startMs + ms]);
+  });
+});

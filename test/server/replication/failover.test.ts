@@ -62,6 +62,20 @@ describe('FAILOVER', () => {
     );
   });
 
+  it('with FORCE, hands over to a replica that has not caught up when the time is over', () => {
+    const { world, master, first } = shard();
+    first.crash();
+    master.write(0, 'SET', 'b', '2');
+    const target = { host: '10.0.0.1', port: 7002 };
+    master.replication.failover.start({ target, force: true, timeoutMs: 2000 });
+    world.advance(1900);
+    expect(master.info('master_failover_state')).toBe('waiting-for-sync');
+    world.advance(600);
+    expect(master.info('master_failover_state')).toBe('failover-in-progress');
+    expect(master.replication.masterAddress()).toEqual(target);
+    expect(master.logs).toContain('notice: FAILOVER to 10.0.0.1:7002 time out exceeded, failing over.');
+  });
+
   it('can be aborted', () => {
     const { world, master, first } = shard();
     first.crash();
