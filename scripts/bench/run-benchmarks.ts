@@ -19,6 +19,7 @@ import { benchLayout } from './parts/layout.js';
 import { benchLeftClusters } from './parts/left-clusters.js';
 import { benchLongAdvance } from './parts/long-advance.js';
 import { benchMemory } from './parts/memory.js';
+import { benchMoves } from './parts/moves.js';
 import { benchOutageWait } from './parts/outage-wait.js';
 import { benchProcess } from './parts/process.js';
 import { benchProfile } from './parts/profile.js';
@@ -52,6 +53,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   'outage-wait': benchOutageWait,
   sentinel: benchSentinel,
   layout: benchLayout,
+  moves: benchMoves,
   faults: benchFaults,
   process: benchProcess,
   start: benchStart,

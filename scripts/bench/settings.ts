@@ -9,6 +9,7 @@ export const PARTS = [
   'outage-wait',
   'sentinel',
   'layout',
+  'moves',
   'faults',
   'process',
   'start',
