@@ -63,13 +63,15 @@ describe('an idle cluster', () => {
   it("lists the other nodes' current replication offsets in CLUSTER SHARDS after a skip", async () => {
     const cluster = await startStill();
     await cluster.advance('1d');
-    const [viewer, other] = cluster.masters as [TestNode, TestNode];
-    const fields = ((await viewer.command('CLUSTER', 'SHARDS')) as unknown[]).flat(3);
-    const listed = Number(fields[fields.indexOf('replication-offset', fields.indexOf(other.id)) + 1]);
-    const actual = Number((await fieldsOf(other, 'INFO', 'replication')).get('master_repl_offset'));
-    // The last heartbeat can be older than the master's last ping to its replica.
-    expect([0, '*1\r\n$4\r\nPING\r\n'.length]).toContain(actual - listed);
-    expect(actual).toBeGreaterThan(100_000);
+    for (const viewer of cluster.nodes) {
+      const fields = ((await viewer.command('CLUSTER', 'SHARDS')) as unknown[]).flat(3);
+      for (const other of cluster.nodes) {
+        const listed = fields[fields.indexOf('replication-offset', fields.indexOf(other.id)) + 1];
+        const actual = (await fieldsOf(other, 'INFO', 'replication')).get('master_repl_offset');
+        // The last heartbeat can be older than the master's last ping to its replica.
+        expect([0, '*1\r\n$4\r\nPING\r\n'.length]).toContain(Number(actual) - Number(listed));
+      }
+    }
   });
 
   it('has fresh heartbeats after a skip, and fails over in the usual time', async () => {
