@@ -36,7 +36,11 @@ export function tracedAsync<T>(call: string, entry: Entry, run: (site: CallSite)
 /** The first frame in the user's own code, or else the first one. */
 export function callerLineOf({ stack = '' }: CallSite): string {
   const frames = String(stack).match(/(?<=^\s+)at .*/gm) ?? [];
-  return frames.find((frame) => !/node_modules|[( ]node:|<anonymous>\)?$/.test(frame)) ?? frames[0] ?? '';
+  return frames.find(isUsersFrame) ?? frames[0] ?? '';
+}
+
+export function isUsersFrame(frame: string): boolean {
+  return !/^$|node_modules|[( ]node:|<anonymous>\)?$/.test(frame);
 }
 
 export function siteOf(entry: Entry): CallSite {

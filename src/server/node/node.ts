@@ -310,7 +310,9 @@ export class Node implements NodeContext, ExecutionHost, DispatchHost {
     if (!this.#loop.stop()) return;
     this.cron.stop();
     this.sentinel?.stop();
-    for (const session of [...this.sessions.values()]) session.close('shutdown');
+    const sessions = [...this.sessions.values()];
+    this.interceptor?.onStopping?.(sessions.filter(({ isIntercepted }) => isIntercepted));
+    for (const session of sessions) session.close('shutdown');
     this.migrationLinks.closeAll();
     this.modules.stop();
     this.scripting?.close();

@@ -76,6 +76,17 @@ describe('a fast-forward through an outage', () => {
     expect(warnings).toEqual([]);
   });
 
+  it('is silent about a blocked node-redis client, which fails at once, as on real servers', async () => {
+    const warnings = collectWarnings();
+    const cluster = await startFor();
+    const worker = (await nodeRedis(cluster)).blPop('jobs', 0).catch((error: Error) => error.message);
+    await cluster.whenBlocked('jobs');
+    await cluster.nodeForKey('jobs').kill();
+    await cluster.waitFor('ok');
+    expect(await worker).toBe('Socket closed unexpectedly');
+    expect(warnings).toEqual([]);
+  });
+
   it('is silent in virtual time', async () => {
     const warnings = collectWarnings();
     const cluster = await startFor();

@@ -3,14 +3,18 @@
  * that changes a result: a request outlasts an outage that it would not in production, or an absolute deadline passes at once.
  */
 
+import { currentCall } from '../../../api/calls/caller.js';
+import { callerLineOf, isUsersFrame } from '../../../base/call-site.js';
 import { currentNowMs, nextTurn, realNowMs } from '../../../runtime/natives.js';
 import { warn } from '../../../runtime/warning.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
+import type { Session } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import type { ErrorReply } from '../../../server/resp/reply.js';
 import type { Core } from '../core.js';
 import { beginsOutage } from '../events/begins-outage.js';
 import type { TestNode } from '../nodes/test-node.js';
+import { BlockedRequests } from './blocked-requests.js';
 import { QueuedRequests } from './queued-requests.js';
 import { clockOwners } from './time-control.js';
 
@@ -30,6 +34,7 @@ const OPTION_STARTS = new Map(Object.entries({ set: 3, getex: 2, hsetex: 2, hget
 export class TwoClocks {
   readonly #kit: Core;
   readonly #requests = new QueuedRequests();
+  readonly #blocked = new BlockedRequests();
   #fastForwards = 0;
   /** Whether a node has rejected a command because of an outage during the current fast-forward. */
   #hasRefused = false;
@@ -69,13 +74,17 @@ export class TwoClocks {
     // creates a command some ticks after the user's call. Every fast-forward takes at least that turn.
     nextTurn(() => this.#requests.stopCollecting());
     const wasDown = this.#isDown;
+    const blockedCount = wasDown ? this.#blocked.countOn(this.#mastersToReplace) : 0;
     const leadMs = this.#leadMs;
     if (this.#fastForwards++ === 0) this.#hasRefused = false;
     try {
       return await fastForward();
     } finally {
       this.#fastForwards--;
-      const hasWaited = (wasDown && this.#requests.count > 0) || (this.#hasRefused && isPolled?.() !== true);
+      const hasWaited =
+        (wasDown && this.#requests.count > 0) ||
+        (this.#hasRefused && isPolled?.() !== true) ||
+        (blockedCount > 0 && blockedCount > this.#blocked.mostFailed);
       this.#skippedMs = hasWaited ? this.#skippedMs + this.#leadMs - leadMs : 0;
       if (this.#skippedMs >= NOTABLE_MS && this.#watchesOutages) this.#warnOfOutage();
       if (this.#watchesOutages && this.#isDown) this.expectOutage();
@@ -85,6 +94,7 @@ export class TwoClocks {
 
   endOutage(): void {
     this.#requests.clear();
+    this.#blocked.clear();
     this.#skippedMs = 0;
   }
 
@@ -94,6 +104,11 @@ export class TwoClocks {
 
   onClient(): void {
     this.#hasClients = true;
+  }
+
+  /** @param sessions the clients of the node, which it is about to disconnect. */
+  onStopping(node: TestNode, sessions: readonly Session[]): void {
+    if (this.#watchesOutages) this.#blocked.onStopping(node, sessions);
   }
 
   /**
@@ -129,7 +144,7 @@ export class TwoClocks {
   #warnOfOutage(): void {
     this.#hasWarnedOfOutage = true;
     warn(
-      `A request was waiting while ${seconds(this.#skippedMs)} of an outage were fast-forwarded on the nodes' clock. The client's retries and timeouts run in real time, so the request can succeed here and fail in production. ${REMEDY}`,
+      `A request was waiting while ${seconds(this.#skippedMs)} of an outage were fast-forwarded on the nodes' clock. The client's retries and timeouts run in real time, so the request can succeed here and fail in production. ${REMEDY}${skippingCall()}`,
     );
   }
 
@@ -149,10 +164,24 @@ export class TwoClocks {
     return lost.length > 0 && topology.problem('ok') !== null;
   }
 
+  /** The lost masters of a cluster that have no successor yet, or else the current primary. */
+  get #mastersToReplace(): readonly TestNode[] {
+    const { topology } = this.#kit;
+    return topology.unreplacedMasters?.() ?? [topology.endpoint?.primary ?? []].flat();
+  }
+
   get #leadMs(): number {
     const { pump } = this.#kit;
     return pump.mode === 'manual' ? pump.clock.steadyMs() : pump.leadMs;
   }
+}
+
+/** Names the user's call that is fast-forwarding. It is empty if another process or explore() has made the call. */
+function skippingCall(): string {
+  let call = currentCall();
+  while (call?.isStep && call.outer?.kind === 'call') call = call.outer;
+  const line = callerLineOf(call?.site ?? {});
+  return isUsersFrame(line) ? `\n  skipped by ${call?.name} ${line}` : '';
 }
 
 function isUnreachable(node: TestNode): boolean {

@@ -70,6 +70,8 @@ export interface CommandInterceptor {
   onErrorReply(session: Session, error: ErrorReply): void;
   /** A client's connection ended. */
   onClosed(session: Session): void;
+  /** The node's process is ending, and has not closed the connections of these clients yet. */
+  onStopping?(sessions: readonly Session[]): void;
   /** A command of a client, of its script or of the test kit changed data. */
   onWrite(session: Session, command: KnownCommand, argv: readonly ByteString[], outcome: WriteOutcome): void;
   onDataset?(change: DatasetChange): void;
