@@ -31,6 +31,10 @@ const NO_MASTER_ERRORS =
   /CLUSTERDOWN|Connection is closed|Command timed out|max retries per request|Last error: .*(MOVED|ECONNREFUSED)/;
 const ANY_OUTAGE_ERROR = new RegExp(`${NO_MASTER_ERRORS.source}|${NODE_REDIS_ERRORS.source}`);
 
+/** In virtual time the client has lived through the whole outage, so a wait before its command would hide a real bug. */
+const AS_IN_PRODUCTION =
+  'The test ran in virtual time, so the client would give up in production too. Give it more retries, or handle the error.';
+
 /** The first cause that has evidence gives the note. */
 const CAUSES: readonly Cause[] = [
   { errors: MOVED, canHang: false, explain: unfollowedRedirect },
@@ -106,9 +110,10 @@ function waitingNodeRedis(kit: Kit, { isTimeout }: Failure): string | undefined 
   const lost = members.find((node) => !node.isRunning && clients.librariesDroppedBy(node).some(isNodeRedis));
   if (lost === undefined || (isTimeout && (hasNodeRedisFollowed(kit) || isNodeRedisBlocked(kit))))
     return undefined;
-  const first = lostMasters(kit).includes(lost)
-    ? " Await waitFor('ok') to skip to the end of the failover."
-    : '';
+  let first = '';
+  if (kit.time.wasOutageVirtual) first = isTimeout ? '' : ` ${AS_IN_PRODUCTION}`;
+  else if (lostMasters(kit).includes(lost))
+    first = " Await waitFor('ok') to skip to the end of the failover.";
   return `node-redis keeps its commands for the stopped node ${lost.name}, and never sends them to another, as on real servers.${first} With node-redis 6, retry the command: the client reloads its slot map after 5 s, or sooner with the option topologyRefreshOnReconnectionAttemptStrategy: 50. With node-redis 4 or 5, create a new client.`;
 }
 
@@ -131,16 +136,19 @@ function isNodeRedisBlocked({ members }: Kit): boolean {
 }
 
 function impatientClient(kit: Kit, { error }: Failure): string | undefined {
-  const retry = 'To test the outage itself, give the client more retries, and run it in virtual time.';
+  const remedy = (wait: string): string =>
+    kit.time.wasOutageVirtual
+      ? AS_IN_PRODUCTION
+      : `${wait} To test the outage itself, give the client more retries, and run it in virtual time.`;
   const [master] = lostMasters(kit);
   if (master !== undefined)
-    return `The client gave up before the master ${master.name} was replaced. After a crash, await waitFor('ok'), which skips to the end of the failover. ${retry}`;
+    return `The client gave up before the master ${master.name} was replaced. ${remedy("After a crash, await waitFor('ok'), which skips to the end of the failover.")}`;
   // The test may have awaited the command only after the failover.
   const wasReplaced =
     kit.log.entries.some(({ event }) => event.kind === 'promoted') &&
     kit.members.some(({ state, role }) => state !== 'running' && role === 'master');
   if (!wasReplaced || !error.includes('Too many Cluster redirections')) return undefined;
-  return `The client gave up during a failover. Send the command only after waitFor('ok') has resolved. ${retry}`;
+  return `The client gave up during a failover. ${remedy("Send the command only after waitFor('ok') has resolved.")}`;
 }
 
 /** The masters that are down and wait for an automatic failover, which a standalone server does not have. */

@@ -8,6 +8,8 @@ import type { Case } from './note-table.js';
 export type ServerSetUp = NonNullable<Parameters<typeof useServer>[0]>;
 
 export const VIRTUAL = { virtualTime: true } as const;
+export const REAL_TIME = { virtualTime: false } as const;
+export type Time = typeof VIRTUAL | typeof REAL_TIME;
 
 interface Extras {
   readonly timeout?: number;
@@ -27,10 +29,10 @@ export function onServer(
   };
 }
 
-/** Three masters with a replica each, in virtual time. */
-export function onCluster(body: (cluster: Cluster) => unknown): Case {
+/** Three masters with a replica each, by default in virtual time. */
+export function onCluster(body: (cluster: Cluster) => unknown, time: Time = VIRTUAL): Case {
   return (judged) => {
-    const cluster = useCluster(3, 1, VIRTUAL);
+    const cluster = useCluster(3, 1, time);
     it('runs', judged, () => body(cluster));
   };
 }

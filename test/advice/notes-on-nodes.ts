@@ -2,14 +2,14 @@
 import { rejects } from 'node:assert';
 import { Redis } from 'ioredis';
 import { createCluster } from 'redis';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { useServer } from '../../src/hooks/vitest.js';
 import type { Cluster, ClusterSnapshot, Server, TestNode } from '../../src/index.js';
 import type { SetupOptions } from '../../src/project/options.js';
 import { vitestTestOf } from '../../src/runners/vitest-adapter.js';
 import { Installation } from '../../src/setup/installation.js';
 import { client, retry } from '../kit/virtual-time/helpers.js';
-import { clusterClient, onCluster, onServer, type ServerSetUp } from './cases.js';
+import { clusterClient, onCluster, onServer, REAL_TIME, type ServerSetUp, type Time } from './cases.js';
 import { type Case, failAnyway, type NoteRow } from './note-table.js';
 
 const ownerOf = (cluster: Cluster) => cluster.nodeForKey('cart');
@@ -36,6 +36,8 @@ interface Store {
   get(key: string): Promise<unknown>;
 }
 
+type Read = (cluster: Cluster, redis: Store) => unknown;
+
 const expectCart = async (redis: Store) => expect(await redis.get('cart')).toBe('book');
 
 async function storeCart<Client extends Store>(cluster: Cluster, redis: Client): Promise<Client> {
@@ -51,11 +53,34 @@ async function crash<Client extends Store>(cluster: Cluster, redis: Client): Pro
 }
 
 /** Lets `read` run after the master of the cart has crashed, beside a kept ioredis client. */
-function afterCrash(read: (cluster: Cluster, redis: Store) => unknown, maxRedirections = 16): Case {
-  return onCluster(async (cluster) =>
-    read(cluster, await crash(cluster, clusterClient(cluster, { maxRedirections }))),
+function afterCrash(read: Read, maxRedirections = 16, time?: Time): Case {
+  return onCluster(
+    async (cluster) => read(cluster, await crash(cluster, clusterClient(cluster, { maxRedirections }))),
+    time,
   );
 }
+
+const inRealTime = (read: Read): Case => afterCrash(read, 2, REAL_TIME);
+const readAtOnce: Read = (_, redis) => expectCart(redis);
+const handleError: Read = (_, redis) => expect(redis.get('cart')).rejects.toThrow();
+
+async function awaitAfterFailover(cluster: Cluster, redis: Store): Promise<void> {
+  const reply = redis.get('cart');
+  await Promise.allSettled([reply]);
+  await cluster.waitFor('ok');
+  await reply;
+}
+
+const crashAndRead = async (cluster: Cluster) => expectCart(await crash(cluster, clusterClient(cluster)));
+
+/** Matches a note that ends with the advice for virtual time, and so advises no wait. */
+const asInProduction = (cause: string): RegExp =>
+  new RegExp(
+    `${cause}\\. The test ran in virtual time, so the client would give up in production too\\. Give it more retries, or handle the error\\.$`,
+    'm',
+  );
+const GAVE_UP = 'gave up before the master \\S+ was replaced';
+const WAIT_AFTER_CRASH = new RegExp(`${GAVE_UP}\\. After a crash, await waitFor\\('ok'\\).* more retries`);
 
 async function readAfterFailover(cluster: Cluster, redis: Store): Promise<void> {
   await cluster.waitFor('ok');
@@ -162,37 +187,88 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     nearMisses: { 'another failure during that outage': withPausedReplica(failAnyway) },
   },
   {
-    name: 'a client that gives up before the failover',
-    note: /gave up before the master \S+ was replaced\. After a crash, await waitFor\('ok'\).* more retries/,
+    name: 'a client that gives up before the failover in real time',
+    note: WAIT_AFTER_CRASH,
     isSlow: true,
-    mistake: afterCrash((_, redis) => expectCart(redis)),
+    mistake: inRealTime(readAtOnce),
     remedies: {
-      "waitFor('ok')": afterCrash(readAfterFailover),
-      'more retries in virtual time': afterCrash((_, redis) => expectCart(redis), 1000),
+      "waitFor('ok')": afterCrash(readAfterFailover, 16, REAL_TIME),
+      'more retries in virtual time': afterCrash(readAtOnce, 1000),
     },
+    nearMisses: { 'another failure during the failover': inRealTime(failAnyway) },
+  },
+  {
+    name: 'a client that gives up in real time, after inVirtualTime() has ended',
+    note: WAIT_AFTER_CRASH,
+    isSlow: true,
+    mistake: onCluster(async (cluster) => {
+      await cluster.inVirtualTime(() => cluster.advance('1s'));
+      await crashAndRead(cluster);
+    }, REAL_TIME),
+    remedies: {},
+    nearMisses: {},
+  },
+  {
+    name: 'a client that gives up before the failover in virtual time',
+    note: asInProduction(GAVE_UP),
+    isSlow: true,
+    mistake: afterCrash(readAtOnce),
+    remedies: { 'more retries': afterCrash(readAtOnce, 1000), 'a handled error': afterCrash(handleError) },
     nearMisses: { 'another failure during the failover': afterCrash(failAnyway) },
   },
   {
-    name: 'a command that is sent before the failover and awaited after it',
+    name: 'a client that gives up inside inVirtualTime(), which ends before the test fails',
+    note: asInProduction(GAVE_UP),
+    isSlow: true,
+    mistake: onCluster((cluster) => {
+      vi.spyOn(console, 'error').mockReturnValue();
+      return cluster.inVirtualTime(() => crashAndRead(cluster));
+    }, REAL_TIME),
+    remedies: {},
+    nearMisses: {},
+  },
+  {
+    name: 'a command that is sent before the failover and awaited after it, in real time',
     note: /gave up during a failover\. Send the command only after waitFor\('ok'\)/,
     isSlow: true,
-    mistake: afterCrash(async (cluster, redis) => {
-      const reply = redis.get('cart');
-      await Promise.allSettled([reply, cluster.waitFor('ok')]);
-      await reply;
-    }),
-    remedies: { "the command after waitFor('ok')": afterCrash(readAfterFailover) },
+    mistake: inRealTime(awaitAfterFailover),
+    remedies: { "the command after waitFor('ok')": afterCrash(readAfterFailover, 16, REAL_TIME) },
+    nearMisses: {
+      'another failure after the failover': inRealTime((cluster) => cluster.waitFor('ok').then(failAnyway)),
+    },
+  },
+  {
+    name: 'a command that is sent before the failover and awaited after it, in virtual time',
+    note: asInProduction('gave up during a failover'),
+    isSlow: true,
+    mistake: afterCrash(awaitAfterFailover),
+    remedies: { 'more retries': afterCrash(awaitAfterFailover, 1000) },
     nearMisses: {
       'another failure after the failover': afterCrash((cluster) => cluster.waitFor('ok').then(failAnyway)),
     },
   },
   {
-    name: 'node-redis that waits for a dead master',
-    note: /node-redis keeps its commands for the stopped node .* retry the command.* create a new client/,
+    name: 'node-redis that waits for a dead master in real time',
+    note: /as on real servers\. Await waitFor\('ok'\) to skip to the end of the failover\. With node-redis 6/,
+    isSlow: true,
+    mistake: onCluster(async (cluster) => {
+      const redis = await crash(cluster, await nodeRedis(cluster));
+      await expectCart(redis.withCommandOptions({ timeout: 100 }));
+    }, REAL_TIME),
+    remedies: {},
+    nearMisses: {},
+  },
+  {
+    name: 'node-redis that waits for a dead master in virtual time',
+    note: /node-redis keeps its commands for the stopped node .* real servers\. The test ran in virtual time, so the client would give up in production too\. Give it more retries, or handle the error\. With node-redis 6, retry the command.* create a new client/,
     isSlow: true,
     mistake: onCluster(async (cluster) => expectCart(await crash(cluster, await nodeRedis(cluster)))),
     remedies: {
       'a retry': nodeRedisAfterFailover((redis) => retry(() => expectCart(redis))),
+      'retries during the outage': onCluster(async (cluster) => {
+        const redis = await crash(cluster, await nodeRedis(cluster));
+        await retry(() => expectCart(redis));
+      }),
       'a quicker reload of the slot map': nodeRedisAfterFailover((redis) => retry(() => expectCart(redis)), {
         topologyRefreshOnReconnectionAttemptStrategy: 50,
       }),

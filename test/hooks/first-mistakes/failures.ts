@@ -17,6 +17,8 @@ const MOVED =
   /^\S+ serves slot \d+, .* follows MOVED\. Use a cluster client, such as new Cluster\(.*useServer\(\)/;
 const GAVE_UP =
   /^The client gave up before the master \S+ was replaced\. After a crash, await waitFor\('ok'\)/;
+const GAVE_UP_IN_VIRTUAL_TIME =
+  /^The client gave up before the master \S+ was replaced\. The test ran in virtual time, .* in production too/;
 const NODE_REDIS =
   /^node-redis keeps its commands for the stopped node .* node-redis 6, retry .* 4 or 5, create a new client/;
 
@@ -186,7 +188,13 @@ export const FAILURES: readonly Failure[] = [
     code: `${ioredis()} await master.kill(); await redis.get('cart');`,
     isUnderEntry: true,
     error: /Too many Cluster redirections/,
-    note: GAVE_UP,
+    note: GAVE_UP_IN_VIRTUAL_TIME,
+  },
+  {
+    name: 'a crash without waitFor() inside inVirtualTime()',
+    code: `await cluster.inVirtualTime(async () => { ${ioredis()} await master.kill(); await redis.get('cart'); });`,
+    error: /Too many Cluster redirections/,
+    note: GAVE_UP_IN_VIRTUAL_TIME,
   },
   {
     name: 'MOVED under the setup entry',

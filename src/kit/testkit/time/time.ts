@@ -12,6 +12,7 @@ import { TimersInStep } from '../../../server/io/fake-timers.js';
 import type { ClockMode } from '../../../server/io/real-time-pump.js';
 import type { BackendTime, UnderWay } from '../../backends/backend.js';
 import { type Core, stopped } from '../core.js';
+import { beginsOutage } from '../events/begins-outage.js';
 import type { Events } from '../events/events.js';
 import { RunDates } from '../repeat/run-dates.js';
 import { clientDeadlines } from './client-deadlines.js';
@@ -46,6 +47,8 @@ export class Time {
    * it.
    */
   hasStoppedHalfway = false;
+  /** Whether the user's code has run in virtual time since the latest outage began. That time may have ended. */
+  wasOutageVirtual = false;
   readonly #kit: Parts;
   readonly #virtual: TimeControl;
   /** Moves the nodes' time. It is #virtual, unless the nodes are real servers with a clock of their own. */
@@ -69,6 +72,9 @@ export class Time {
     this.#virtual = new TimeControl(pump);
     this.#virtual.idleTime = idleTime;
     this.#control = kit.backend.createTime?.(inProgress) ?? this.#virtual;
+    kit.log.onEvent((entry) => {
+      if (beginsOutage(entry)) this.wasOutageVirtual = clockOwners.has(pump);
+    });
     pump.advanceSync = (targetMs) => idleTime.advanceSync(targetMs);
     pump.onShift = (byMs) => {
       network.shiftTime(byMs);
@@ -273,6 +279,7 @@ export class Time {
     this.#modeAfterHandOver = mode;
     clockOwners.set(pump, owner);
     pump.hasOwner = true;
+    this.wasOutageVirtual = true;
     this.idle.expireOnTime(true);
     return () => {
       const nextMode = this.#modeAfterHandOver ?? mode;
