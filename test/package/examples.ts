@@ -117,11 +117,6 @@ export function anchorsIn(markdown: string): string[] {
   );
 }
 
-/** README shows how explore() reports a bug. */
-export function failsOnPurpose({ name, code }: { name: string; code: string }): boolean {
-  return name.startsWith('README') && code.includes('exploreTest(');
-}
-
 /** The outputs of explore() that the manual shows, each with the test that its text describes. */
 export function shownExplorations(root: string) {
   const [tests, outputs] = [examplesIn(root, 'ts'), examplesIn(root, 'text')];
@@ -135,7 +130,6 @@ export function shownExplorations(root: string) {
     .replace("charge(redis, 'order-1')", "redis.set('order', 'paid')")
     .replace("get('charged')).toBe('1')", "get('order')).toBe('paid')");
   return [
-    { name: 'README-1', code: tests.find(failsOnPurpose)!.code },
     { name: 'explore-1', code: guide.replace(/redis\.eval\(.*/, "redis.incr('charged');") },
     { name: 'explore-2', code: onSentinel },
   ].map((one) => ({ ...one, shown: codeOf(outputs, one.name) }));

@@ -33,7 +33,6 @@ import {
   anchorsIn,
   examplesIn,
   examplesWithOwnSetup,
-  failsOnPurpose,
   isCompleteSetUp,
   isCompleteTest,
   linksIn,
@@ -577,11 +576,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     },
   ])('has a manual whose $what', { timeout: PROGRAM_TIMEOUT_MS }, ({ page, moreThan, env }) => {
     const tests = examplesIn(root, 'ts').filter(
-      (example) =>
-        example.name.startsWith(page) &&
-        isCompleteTest(example) &&
-        !failsOnPurpose(example) &&
-        !needsGlobalSetup(example),
+      (example) => example.name.startsWith(page) && isCompleteTest(example) && !needsGlobalSetup(example),
     );
     expect(tests.length).toBeGreaterThan(moreThan);
     const success = new RegExp(`Test Files +${tests.length} passed`);
@@ -601,6 +596,31 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(stdout + stderr).toMatch(success);
     expect(stdout + stderr).not.toMatch(UNUSED_FAULT);
     expect(status, stderr).toBe(0);
+  });
+
+  describe("README's test of a call during an outage", () => {
+    const { code } = examplesIn(root, 'ts').find(({ name }) => name === 'README-2')!;
+    const outputOf = (test: string): string => {
+      const command = ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=30000', '--reporter=default'];
+      const files = { 'outage.test.ts': test };
+      const runner = { name: 'outage', needs: USED_BY_EXAMPLES, files, command, success: /1 passed/ };
+      const { stdout, stderr } = runProject(runner, project, root);
+      return stdout + stderr;
+    };
+
+    it('passes without a warning', () => {
+      const output = outputOf(code);
+      expect(output).toMatch(/Tests +1 passed/);
+      expect(output).not.toMatch(/Warning|\[ioredis\]/);
+    });
+
+    it("fails with ioredis's default options, and is not advised to skip the outage", () => {
+      const output = outputOf(code.replace(/cluster\.seeds, \{.*?\}/s, 'cluster.seeds'));
+      expect(output).toMatch(/Tests +1 failed/);
+      expect(output).toContain('Too many Cluster redirections');
+      expect(output).toContain('would give up in production too');
+      expect(output).not.toContain("waitFor('ok')");
+    });
   });
 
   it.each(shownExplorations(root))('shows the real output of explore() in $name', ({ code, shown }) => {
