@@ -31,7 +31,7 @@ const NO_MASTER_ERRORS =
   /CLUSTERDOWN|Connection is closed|Command timed out|max retries per request|Last error: .*(MOVED|ECONNREFUSED)/;
 const ANY_OUTAGE_ERROR = new RegExp(`${NO_MASTER_ERRORS.source}|${NODE_REDIS_ERRORS.source}`);
 
-/** In virtual time the client has lived through the whole outage, so a wait before its command would hide a real bug. */
+/** In virtual time an outage lasts as long for the client as in production, so a wait before its command would hide a real bug. */
 const AS_IN_PRODUCTION =
   'The test ran in virtual time, so the client would give up in production too. Give it more retries, or handle the error.';
 
