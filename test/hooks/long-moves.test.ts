@@ -1,0 +1,36 @@
+/** A long move of slots in a file that runs in virtual time, where a timer can be all that watches it. */
+import { Cluster } from 'ioredis';
+import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { useCluster } from '../../src/hooks/vitest.js';
+import { afterEachStep, prepareMove } from '../kit/topologies/unwatched-moves.js';
+import { sleep } from '../kit/virtual-time/helpers.js';
+import { SLOW } from '../support/slow.js';
+
+describe('a long move beside an idle client', SLOW, () => {
+  const cluster = useCluster(3, 0, { virtualTime: { timeouts: 'real' } });
+  let redis: Cluster;
+  beforeEach(async () => {
+    redis ??= new Cluster(cluster.seeds);
+    await redis.ping();
+    // This lets the client's own timers end.
+    await sleep(5000);
+  });
+  afterAll(() => redis.disconnect());
+
+  it('takes large groups of slots', async () => {
+    const { from, move } = await prepareMove(cluster);
+    let mostOpen = 0;
+    afterEachStep(from, (open) => {
+      mostOpen = Math.max(mostOpen, open.length);
+    });
+    await move();
+    expect(mostOpen).toBe(16);
+  });
+
+  it('lasts long enough for a timer that crashes its source after 200 steps', async () => {
+    const { from, move } = await prepareMove(cluster);
+    const crash = sleep(200).then(() => from.kill());
+    await expect(move()).rejects.toMatchObject({ code: 'STOPPED' });
+    await crash;
+  });
+});
