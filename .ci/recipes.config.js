@@ -26,6 +26,11 @@ const LONG = [
   'until ioredis has resubscribed',
   'a black hole',
   'one slow shard',
+  'No retry',
+  'Retries end too soon',
+  'No timeout',
+  'A write without WAIT',
+  'ends at its first error ioredis:',
   // A hundred handshakes between the nodes take as long.
   'TLS clients verify',
 ];

@@ -48,4 +48,11 @@ describe('the cookbook', () => {
       expect(covered).toContain(number);
     },
   );
+
+  it('has a suite in bugs.test.ts for each row of its table of bugs', () => {
+    const page = readFileSync(join(folder, '../../../docs/cookbook.md'), 'utf8');
+    const rows = [...page.matchAll(/^\| (.+?) \|.*\) \|$/gm)].map(([, bug]) => bug);
+    const suites = [...readFileSync(join(folder, 'bugs.test.ts'), 'utf8').matchAll(/^describe\('(.+?)'/gm)];
+    expect(rows).toEqual(suites.map(([, title]) => title));
+  });
 });
