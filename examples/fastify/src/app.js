@@ -6,7 +6,13 @@ const retry = (send) => send().catch(send).catch(send);
 
 export function buildApp({ redisUrl, ...options }) {
   const app = Fastify(options);
-  const redis = createCluster({ rootNodes: [{ url: redisUrl }] });
+  const redis = createCluster({
+    rootNodes: [{ url: redisUrl }],
+    // With the default of 5 s, the three attempts of a request would wait 15 s for a master that is down.
+    commandOptions: { timeout: 1500 },
+    // Reloads the slot map soon enough for the last attempt to reach a new master.
+    topologyRefreshOnReconnectionAttemptStrategy: 500,
+  });
   redis.on('error', (error) => app.log.warn(error));
   app.addHook('onReady', async () => {
     await redis.connect();

@@ -25,11 +25,15 @@ test('a cart expires after 30 minutes', async () => {
   assert.deepEqual((await app.inject('/carts/ada')).json(), { item: null });
 });
 
-test('a cart survives a failover', async () => {
+test('a cart is unavailable during a failover, and unchanged after it', async () => {
   await app.inject().put('/carts/ada/book');
   await cluster.waitFor('in-sync');
   await cluster.nodeForKey('cart:ada').kill();
-  await cluster.waitFor('ok');
+  const crashedAt = cluster.now();
+  assert.equal((await app.inject('/carts/ada')).statusCode, 503);
+  assert.ok(cluster.now() - crashedAt < 5000, 'the user has waited too long');
+  assert.equal((await app.inject().put('/carts/ada/pen')).statusCode, 503);
+  await cluster.waitFor('ok'); // skips the rest of the outage
   assert.deepEqual((await app.inject('/carts/ada')).json(), { item: 'book' });
 });
 

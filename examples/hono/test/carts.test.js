@@ -20,11 +20,13 @@ test('a cart expires after 30 minutes', async () => {
   expect(await readCart()).toEqual({ item: null });
 });
 
-test('a cart survives a failover', async () => {
+test('a cart is unavailable during a failover, and unchanged after it', async () => {
   await app.request('/carts/ada/book', { method: 'PUT' });
   await cluster.waitFor('in-sync'); // the replica has the write
   await cluster.nodeForKey('cart:ada').kill();
-  await cluster.waitFor('ok');
+  expect((await app.request('/carts/ada')).status).toBe(503);
+  expect((await app.request('/carts/ada/pen', { method: 'PUT' })).status).toBe(503);
+  await cluster.waitFor('ok'); // skips the rest of the outage
   expect(await readCart()).toEqual({ item: 'book' });
 });
 

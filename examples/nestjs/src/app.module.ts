@@ -20,7 +20,8 @@ import { RemindersProcessor } from './reminders.processor';
       // The hash tag keeps the keys of a queue in one slot.
       useFactory: (redis: RedisService) => ({ connection: redis, prefix: '{bull}' }),
     }),
-    BullModule.registerQueue({ name: 'reminders' }),
+    // By default, a job gets one attempt, so a reminder that is due during a failover would be lost.
+    BullModule.registerQueue({ name: 'reminders', defaultJobOptions: { attempts: 5, backoff: 30_000 } }),
   ],
   controllers: [CartsController],
   providers: [RemindersProcessor],

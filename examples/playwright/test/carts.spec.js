@@ -25,9 +25,13 @@ test('a cart expires after 30 minutes', async ({ page }) => {
   await expect(page.getByRole('status')).toHaveText('Your cart is empty.');
 });
 
-test('a cart survives a failover', async ({ page }) => {
+test('a cart is unavailable during a failover, and unchanged after it', async ({ page }) => {
   await cluster.waitFor('in-sync');
   await cluster.nodeForKey('cart:ada').kill();
+  await page.getByRole('button', { name: 'Add a book' }).click();
+  await expect(page.getByRole('alert')).toHaveText('Try again later.');
+  await page.goto('/carts/ada');
+  await expect(page.getByRole('alert')).toHaveText('Try again later.');
   await cluster.advance('30s'); // a failover takes about 20 s
   await page.reload();
   await expect(page.getByRole('status')).toHaveText('Your cart has a book.');

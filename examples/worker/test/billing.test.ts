@@ -51,14 +51,18 @@ test('a receipt expires after 30 days', async () => {
   expect(await get('{ledger}:receipt:book')).toBeNull();
 });
 
-test("a batch is completed after a crash of the queue's master", async () => {
+test("orders wait while the queue's master is down, and are charged after the failover", async () => {
   for (let id = 0; id < 20; id++) await order(`pen-${id}`, 100);
   await revenueReaches(1000);
   expect(await revenue()).toBeLessThan(2000);
   await cluster.nodeForKey('{jobs}').kill();
+  await order('book', 1200);
+  await cluster.advance('500ms'); // less than the node timeout
+  expect(await revenue()).toBeLessThan(2000);
   await cluster.waitFor('ok');
-  await revenueReaches(2000);
-  expect(await revenue()).toBe(2000);
+  await revenueReaches(3200);
+  expect(await revenue()).toBe(3200);
+  expect(errors).toEqual([]); // the retries have outlasted the failover
 });
 
 test('orders are charged while their keys move to a new master', async () => {
