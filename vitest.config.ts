@@ -12,7 +12,7 @@ import { skippedReporter } from './test/support/skipped-reporter.js';
 
 interface Kind extends ProjectConfig {
   readonly name: string;
-  /** `--mode` selects tiers, joined by `+`. Without it all of them run. */
+  /** `--mode` selects tiers, joined by `+`. Without it all of them run, except `docker`. */
   readonly tier: string;
   readonly include: string[];
   /** Imports each source module separately, so that it can be replaced or reloaded. Takes seconds per file. */
@@ -49,6 +49,7 @@ const COMBINATIONS = [
 
 /** A file belongs to the first kind that matches it. */
 const KINDS: readonly Kind[] = [
+  { name: 'docker', tier: 'docker', include: [named('docker')], testTimeout: 120_000, hookTimeout: 120_000 },
   {
     name: 'matrix',
     tier: 'matrix',
@@ -95,6 +96,8 @@ const KINDS: readonly Kind[] = [
   { name: 'shared', tier: 'quick', include: ['test/**/*.test.ts'], isolate: false, execArgv: SHORT_RUNS },
 ];
 const TIERS = [...new Set(KINDS.map(({ tier }) => tier))];
+/** Only a run that names the tier `docker` may contact Docker or pull an image. */
+const DEFAULT_TIERS = TIERS.filter((tier) => tier !== 'docker');
 
 // Watch mode and coverage need each module separately.
 const isBundled = process.argv.includes('run') && !process.argv.some((word) => word.startsWith('--coverage'));
@@ -148,11 +151,11 @@ class LongestFirst extends BaseSequencer {
 }
 
 export default defineConfig(({ mode }) => {
-  // Vite's own modes select every tier. Knip reads this file with them.
-  const tiers = ['test', 'development', 'production'].includes(mode) ? TIERS : mode.split('+');
+  // Vite's own modes select the default tiers. Knip reads this file with them.
+  const tiers = ['test', 'development', 'production'].includes(mode) ? DEFAULT_TIERS : mode.split('+');
   const unknown = tiers.find((tier) => !TIERS.includes(tier));
   if (unknown !== undefined) throw new Error(`Unknown mode '${unknown}'. Valid modes: ${TIERS.join(', ')}.`);
-  const others = TIERS.filter((tier) => !tiers.includes(tier));
+  const others = DEFAULT_TIERS.filter((tier) => !tiers.includes(tier));
   const outputFile = process.env['TEST_RESULTS_FILE'];
   return {
     test: {
