@@ -153,7 +153,7 @@ export async function uiStateOf(
   const views = viewsOf(nodes);
   const shards = shardsOf(cluster);
   const clients = nodes.flatMap((node) => clientsOf(node));
-  const messages = cluster.inFlight();
+  const messages = cluster.parts.backend.capabilities.has('node-links') ? cluster.inFlight() : [];
   const uiNodes = nodes.map((node, index): UiNode => {
     const sentinel = group && uiSentinelOf(group, node);
     return {
