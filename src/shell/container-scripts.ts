@@ -4,9 +4,17 @@ import { quote } from './quote.js';
 /** A shell expression for the path of the server. An image has valkey-server, redis-server or both. */
 const SERVER = '$(command -v valkey-server || command -v redis-server)';
 
-/** The container's main process, which prints a line and waits for SIGTERM. */
-export const IDLE = 'trap exit TERM; echo ready; while :; do sleep 3600 & wait $!; done';
 export const PRINT_VERSION = `${SERVER} --version`;
+
+/**
+ * Returns the container's main process, which prints a line and runs until `file` is deleted. The servers end
+ * with it. If the file is missing from the beginning, the mount does not work. The container then stays for
+ * a minute, so that the start of the first server can report that.
+ */
+export function idleScript(file: string): string {
+  return `trap exit TERM; echo ready; [ -e ${quote(file)} ] || sleep 60
+while [ -e ${quote(file)} ]; do sleep 1 & wait $!; done`;
+}
 
 /**
  * Returns the script that starts the server in a real container. It bypasses the image's entrypoint, which
@@ -19,8 +27,9 @@ export function startScript(folder: string, configFile: string, flags: readonly 
 done && ${SERVER} ${[configFile, ...flags].join(' ')} --daemonize yes "$@"`;
 }
 
+/** Returns a script that sends the server a signal, unless it has exited. */
 export function signalScript(signal: string, pidFile: string): string {
-  return `kill -${signal.replace('SIG', '')} "$(cat ${quote(pidFile)})"`;
+  return `kill -${signal.replace('SIG', '')} "$(cat ${quote(pidFile)})" || true`;
 }
 
 /** Returns a script that kills the server, and waits up to half a second for it to exit. */

@@ -53,6 +53,8 @@ export interface Backend extends Abilities {
     plan: (addresses: readonly NodeAddress[]) => readonly NodePlan[],
     firstPort?: number,
   ): Promise<Instance[]>;
+  /** Lets new nodes in a container take over the ports of the stopped servers that are not in `instances`. */
+  reusePortsExcept?(instances: readonly Instance[]): void;
   /** Gives each node that is created from now on a made-up IP address of its own. */
   useOwnAddresses?(next: () => string): void;
   /** The nodes have TLS with a certificate that certify() can replace. */

@@ -4,13 +4,16 @@
  * https://node.testcontainers.org/features/containers/
  */
 
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { RedisTestClusterError } from '../../../base/error.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
-import { IDLE, PRINT_VERSION } from '../../../shell/container-scripts.js';
+import { idleScript, PRINT_VERSION } from '../../../shell/container-scripts.js';
 import { releaseOfText } from '../process/engine.js';
 import { type InnerPorts, Machine } from '../process/machine.js';
 import type { ServerDisk } from '../process/server-disk.js';
 import { ContainerServer, MOUNT } from './container-server.js';
+import { PortPool, SPARE_SERVERS } from './port-pool.js';
 import { askForRealContainer } from './real-container.js';
 
 /** The parts of testcontainers' API that are used here. */
@@ -37,14 +40,17 @@ interface Testcontainers {
   readonly Wait: { forLogMessage(message: string): unknown };
 }
 
-/** Ports are mapped in advance for this many nodes that join later. */
-const SPARE_SERVERS = 4;
+/**
+ * The container runs while this file is in the cluster's directory. The guard deletes that directory when this
+ * process has ended, even by SIGKILL, but not while it is paused in a debugger.
+ */
+const KEEP_RUNNING = 'keep-running';
 export const LOOPBACK = '127.0.0.1';
 
 export class ContainerMachine extends Machine {
   readonly #image: string;
   readonly #servers: number;
-  readonly #freePorts: InnerPorts[] = [];
+  readonly #pool = new PortPool();
   #container: StartedContainer | null = null;
 
   /** @param servers the number of servers at the start. */
@@ -56,13 +62,13 @@ export class ContainerMachine extends Machine {
 
   async begin(): Promise<RedisVersion> {
     const { GenericContainer, Wait } = await testcontainers();
-    while (this.#freePorts.length < this.#servers + SPARE_SERVERS)
-      this.#freePorts.push(await super.takePorts());
+    while (this.#pool.all.length < this.#servers + SPARE_SERVERS) this.#pool.add(await super.takePorts());
+    writeFileSync(join(this.guard.directory, KEEP_RUNNING), '');
     const user = process.getuid === undefined ? null : `${process.getuid()}:${process.getgid?.() ?? 0}`;
     const container = new GenericContainer(this.#image)
       .withEntrypoint(['sh', '-c'])
-      .withCommand([IDLE])
-      .withExposedPorts(...this.#freePorts.map(({ port }) => ({ container: port, host: port })))
+      .withCommand([idleScript(`${MOUNT}/${KEEP_RUNNING}`)])
+      .withExposedPorts(...this.#pool.all.map(({ port }) => ({ container: port, host: port })))
       .withBindMounts([{ source: this.guard.directory, target: MOUNT, mode: 'rw' }])
       .withWaitStrategy(Wait.forLogMessage('ready') as never);
     bindToLoopback(container);
@@ -76,14 +82,19 @@ export class ContainerMachine extends Machine {
   }
 
   override takePorts(): Promise<InnerPorts> {
-    const ports = this.#freePorts.shift();
-    if (ports !== undefined) return Promise.resolve(ports);
-    const message = `at most ${SPARE_SERVERS} nodes can be added to a container, because its ports are fixed at the start`;
-    return Promise.reject(failed(message));
+    return Promise.resolve().then(() => this.#pool.take());
   }
 
-  runnerOf(disk: ServerDisk): ContainerServer {
-    return new ContainerServer(disk, (script) => this.#run(script));
+  override keepOnlyPorts(ports: readonly number[]): void {
+    this.#pool.keepOnly(ports);
+  }
+
+  runnerOf(disk: ServerDisk, { port }: InnerPorts): ContainerServer {
+    return new ContainerServer(
+      disk,
+      (script) => this.#run(script),
+      () => this.#pool.occupy(port),
+    );
   }
 
   /**

@@ -20,7 +20,9 @@ export abstract class Machine {
 
   /** Prepares the machine, and returns the release of its servers. */
   abstract begin(): Promise<RedisVersion>;
-  abstract runnerOf(disk: ServerDisk): ServerRunner;
+  abstract runnerOf(disk: ServerDisk, ports: InnerPorts): ServerRunner;
+  /** Lets takePorts() return the ports of stopped servers again, except these. Only a container runs out of ports. */
+  keepOnlyPorts?(ports: readonly number[]): void;
 
   /** Ports for one more server. */
   async takePorts(host?: string): Promise<InnerPorts> {

@@ -4,11 +4,12 @@ import { unsupported } from '../../../api/refusals.js';
 import { escaped } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { redactText } from '../../../base/secrets.js';
-import { holdProcessFor } from '../../../runtime/natives.js';
+import { holdProcessFor, realNowMs } from '../../../runtime/natives.js';
 import { NODE_ID_LENGTH } from '../../../server/cluster/constants.js';
 import type { NodePorts } from '../../../server/io/node-ports.js';
 import type { ProcessState } from '../../../server/virtual-network/node-process.js';
 import type { BackendOptions, Instance, NodeAddress, NodePlan } from '../backend.js';
+import { textWithRelayAddresses } from '../proxy/sentinel-addresses.js';
 import { restoreLastData, saveLastData } from './last-data.js';
 import { eventOfLog, eventOfSentinelLog } from './log-events.js';
 import type { Place } from './place.js';
@@ -43,6 +44,8 @@ export class ManagedServer extends ServerProcess implements Instance {
   readonly bus: Place;
   readonly addressForNodes: NodeAddress;
   finishLoading: Instance['finishLoading'];
+  /** The real time at which the server last stopped. */
+  killedAtMs = 0;
   protected readonly replyTimeoutMs: number;
   readonly #runner: ServerRunner;
   readonly #configuration: () => string;
@@ -106,9 +109,10 @@ export class ManagedServer extends ServerProcess implements Instance {
     if (!this.isRunning) return;
     const data = this.#isPaused || this.#isSentinel ? 'discard' : this.#dataAtKill;
     this.#dataAtKill = 'backup';
+    this.killedAtMs = realNowMs();
     this.disconnect(data === 'discard' ? undefined : (control) => saveLastData(this.disk, control));
     if (data === 'keep') this.#loadLastData();
-    this.enqueue(() => this.#runner.end());
+    void this.enqueue(() => this.#runner.end());
   }
 
   /**
@@ -209,7 +213,7 @@ export class ManagedServer extends ServerProcess implements Instance {
 
   #loadLastData(): void {
     const isForOneStart = this.#isKeptForOneStart;
-    this.enqueue(() => {
+    void this.enqueue(() => {
       const restore = restoreLastData(this.disk);
       this.disk.restoreRdb = isForOneStart ? restore : null;
     });
@@ -220,9 +224,17 @@ export class ManagedServer extends ServerProcess implements Instance {
   }
 
   #signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
-    const sent = this.#runner.signal(signal);
-    this.enqueue(() => sent);
     this.#isPaused = signal === 'SIGSTOP';
+    if (!this.#runner.hasSlowSignals) {
+      void this.#runner.signal(signal);
+      return;
+    }
+    // pause() and resume() return nothing to await, so the clients must not notice the delay. The commands for
+    // other servers wait too, because a replica that still runs would acknowledge their writes.
+    const delivered = this.enqueue(() => this.#runner.signal(signal));
+    for (const server of this.backend.servers)
+      if (server.isRunning) server.node.relay.holdCommands(delivered);
+    this.node.relay.holdReplies(this.#isPaused);
   }
 
   #newNodesConf(): string {
@@ -237,7 +249,15 @@ export class ManagedServer extends ServerProcess implements Instance {
     const [, mark = '*', text = line] = /^\d+:\w .*?\.\d{3} ([.*#-]) (.*)$/.exec(line) ?? [];
     this.log(({ '.': 'debug', '-': 'verbose', '#': 'warning' } as const)[mark] ?? 'notice', text);
     if (this.isRunning) this.node.onLogged(text);
-    const event = this.#isSentinel ? eventOfSentinelLog(text) : eventOfLog(text);
+    const event = this.#isSentinel ? eventOfSentinelLog(this.#withNodePorts(text)) : eventOfLog(text);
     if (event !== null) this.emit(event);
+  }
+
+  /** Replaces the ports inside a container with those by which the test knows its nodes. */
+  #withNodePorts(text: string): string {
+    const { backend } = this;
+    return backend.hidesAddresses
+      ? textWithRelayAddresses(text, (_host, port) => backend.relayAt?.(port))
+      : text;
   }
 }

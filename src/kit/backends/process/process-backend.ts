@@ -14,6 +14,7 @@ import {
   type Backend,
   type BackendOptions,
   directive,
+  type Instance,
   type NodeAddress,
   type NodeObserver,
   type NodePlan,
@@ -131,6 +132,10 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     return sites.map((site, index) => this.#createServer(site, plans[index] ?? {}));
   }
 
+  reusePortsExcept(instances: readonly Instance[]): void {
+    this.#machine.keepOnlyPorts?.(instances.map(({ addressForNodes }) => addressForNodes.port));
+  }
+
   async close(): Promise<void> {
     this.time.stopPolling();
     for (const server of this.servers) {
@@ -167,13 +172,22 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
   }
 
   relayOf(id: string): AdvertisedAddress | undefined {
-    return [...this.servers].find(
+    return this.#latestServer(
       (server) => (server.isRunning ? server.node.cluster?.state.myself : server.lastIdentity)?.id === id,
     )?.ports;
   }
 
   #serverAt(port: number): ManagedServer | undefined {
-    return [...this.servers].find(({ addressForNodes }) => addressForNodes.port === port);
+    return this.#latestServer(({ addressForNodes }) => addressForNodes.port === port);
+  }
+
+  /**
+   * The matching server that runs, or else the one that ran last. Several servers have had the same node id after
+   * changeAddress(), and the same port in a container.
+   */
+  #latestServer(matches: (server: ManagedServer) => boolean): ManagedServer | undefined {
+    const found = [...this.servers].filter(matches);
+    return found.find(({ isRunning }) => isRunning) ?? found.sort((a, b) => b.killedAtMs - a.killedAtMs)[0];
   }
 
   /**
@@ -231,7 +245,7 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
     const place = { host: announced.ip, port: inner.port, tls: this.tls?.client ?? null };
     const server = new ManagedServer(this, {
       ...plan,
-      runner: this.#machine.runnerOf(disk),
+      runner: this.#machine.runnerOf(disk, inner),
       ports,
       place,
       bus: { ...place, port: inner.busPort },

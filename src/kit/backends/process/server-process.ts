@@ -30,6 +30,7 @@ import { keyCountsOf } from './server-view.js';
 export interface ServerOwner extends RelayBackend, Pick<Backend, 'version' | 'pump' | 'network' | 'random'> {
   readonly topology: TopologyKind;
   readonly observer: NodeObserver;
+  readonly servers: ReadonlySet<ServerProcess>;
   /** The arguments of AUTH for this package's own connections; empty if they need no login. */
   readonly login: readonly ByteString[];
 }
@@ -172,7 +173,7 @@ export abstract class ServerProcess implements RelayHost {
       TOPOLOGIES[this.backend.topology].hasClusterMode ? this.nodesConf() : null,
     );
     this.#node = node;
-    this.enqueue(() => this.#run(node, loadingMs));
+    void this.enqueue(() => this.#run(node, loadingMs));
   }
 
   deliver(run: () => void): void {
@@ -271,7 +272,7 @@ export abstract class ServerProcess implements RelayHost {
     node.polling = null;
     node.relay.stop();
     this.emit({ kind: 'stopped' });
-    this.enqueue(async () => {
+    void this.enqueue(async () => {
       const control = this.#control;
       this.#control = null;
       if (control !== null) await Promise.resolve(lastWork?.(control)).finally(() => control.close());
@@ -279,10 +280,12 @@ export abstract class ServerProcess implements RelayHost {
     this.ports.close().catch(() => undefined);
   }
 
-  protected enqueue(step: () => void | Promise<void>): void {
+  /** Runs a step after the earlier ones. Resolves when it has ended; settled() reports its error. */
+  protected enqueue(step: () => void | Promise<void>): Promise<void> {
     this.#work = this.#work.then(step).catch((error: unknown) => {
       this.#failure ??= error;
     });
+    return this.#work;
   }
 
   async #run(node: PolledNode, loadingMs: number): Promise<void> {

@@ -17,6 +17,8 @@ export interface ServerRunner {
   readonly replyTimeoutMs: number;
   /** Real time within which a started server has to reply for the first time. */
   readonly startLimitMs: number;
+  /** Whether a signal takes effect only when the promise of signal() resolves, instead of at once. */
+  readonly hasSlowSignals?: boolean;
   /** Whether the server's process exists, if that is known. */
   readonly isAlive?: boolean;
   /**

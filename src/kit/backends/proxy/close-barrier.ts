@@ -1,7 +1,8 @@
 /**
  * Keeps the order when client A disconnects and client B then sends a command. Our proxy forwards both to the
  * real server within microseconds. A server that reads them together may still give a job or a message to A.
- * So B's command waits until the server has closed A's connection.
+ * So B's command waits until the server has closed A's connection. Commands can also be held until a signal has
+ * reached a server in a container.
  */
 import { startRealTimer } from '../../../runtime/natives.js';
 
@@ -12,41 +13,46 @@ import { startRealTimer } from '../../../runtime/natives.js';
 const LONGEST_WAIT_MS = 250;
 
 interface Step {
-  readonly isClose: boolean;
+  readonly isHold: boolean;
   readonly run: () => void;
 }
 
 export class CloseBarrier {
   #waiting: Step[] = [];
-  /** Closes that the server has not confirmed. */
+  /** Closes that the server has not confirmed, and holds that have not ended. */
   #pending = 0;
 
   /** Runs `send` now, or when the server has confirmed all earlier closes. */
   send(send: () => void): void {
     if (this.#pending === 0 && this.#waiting.length === 0) send();
-    else this.#waiting.push({ isClose: false, run: send });
+    else this.#waiting.push({ isHold: false, run: send });
   }
 
   /** Runs `close` after all earlier sends. @param confirmed resolves when the server has closed its end. */
   close(close: () => void, confirmed: Promise<void>): void {
-    const run = (): void => {
+    this.hold(() => {
       close();
-      this.#pending++;
-      void this.#releaseAfter(confirmed);
-    };
-    if (this.#waiting.length === 0) run();
-    else this.#waiting.push({ isClose: true, run });
+      return new Promise<void>((resolve) => {
+        const timer = startRealTimer(LONGEST_WAIT_MS, resolve);
+        void confirmed.then(() => timer.cancel()).then(resolve);
+      });
+    });
   }
 
-  async #releaseAfter(confirmed: Promise<void>): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const timer = startRealTimer(LONGEST_WAIT_MS, resolve);
-      void confirmed.then(() => timer.cancel()).then(resolve);
-    });
+  /** Runs `begin` after all earlier sends. Later sends wait for its promise, which must not reject. */
+  hold(begin: () => Promise<void>): void {
+    const run = (): void => void this.#holdUntil(begin());
+    if (this.#waiting.length === 0) run();
+    else this.#waiting.push({ isHold: true, run });
+  }
+
+  async #holdUntil(end: Promise<void>): Promise<void> {
+    this.#pending++;
+    await end;
     this.#pending--;
     let released = 0;
-    for (const { isClose, run } of this.#waiting) {
-      if (this.#pending > 0 && !isClose) break;
+    for (const { isHold, run } of this.#waiting) {
+      if (this.#pending > 0 && !isHold) break;
       released++;
       run();
     }

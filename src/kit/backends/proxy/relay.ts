@@ -33,6 +33,7 @@ export class Relay {
   readonly #withInput = new Set<ClientSession>();
   readonly #withOutput = new Set<ClientSession>();
   #lastId = 0;
+  #releaseReplies: () => void = () => undefined;
 
   constructor(host: RelayHost) {
     this.#host = host;
@@ -41,6 +42,7 @@ export class Relay {
       clientAddresses: new ClientAddresses(),
       observers: this.observers,
       barrier: new CloseBarrier(),
+      replyBarrier: new CloseBarrier(),
     };
     const { clock } = host.network;
     // A no-op for the callbacks of client sessions that concern logins, output limits and statistics. The
@@ -138,6 +140,21 @@ export class Relay {
     await Promise.all(
       [...this.observers.listeners].map((session) => this.#connectionOf(session).roundTrip()),
     );
+  }
+
+  /** Keeps the commands that arrive from now on from the server, until `end` resolves. */
+  holdCommands(end: Promise<void>): void {
+    this.#context.barrier.hold(() => end);
+  }
+
+  /** Begins or ends keeping the server's output from its clients. */
+  holdReplies(isHeld: boolean): void {
+    this.#releaseReplies();
+    if (!isHeld) return;
+    const end = new Promise<void>((resolve) => {
+      this.#releaseReplies = resolve;
+    });
+    this.#context.replyBarrier.hold(() => end);
   }
 
   stop(): void {

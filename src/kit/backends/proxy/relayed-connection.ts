@@ -66,10 +66,12 @@ export class RelayedConnection {
         const onServer = { address: this.#link.localAddress, localAddress: this.#link.remoteAddress };
         if (!session.closed) context.clientAddresses.add(session, onServer);
       },
-      onData: (chunk) => this.#receive(chunk),
+      onData: (chunk) => context.replyBarrier.send(() => this.#receive(chunk)),
       onClosed: () => {
         this.#onLinkClosed();
-        context.host.input(() => this.#output.add(() => session.endWith('close')));
+        context.replyBarrier.send(() =>
+          context.host.input(() => this.#output.add(() => session.endWith('close'))),
+        );
       },
     });
     session.onHalfClose = () => {

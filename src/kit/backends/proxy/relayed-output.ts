@@ -40,6 +40,8 @@ export interface RelayContext {
   readonly clientAddresses: ClientAddresses;
   readonly observers: TimeObservers;
   readonly barrier: CloseBarrier;
+  /** Holds the output of a paused server in a container, which runs until the signal has reached it. */
+  readonly replyBarrier: CloseBarrier;
 }
 
 type Part = ReplyPart<RelayedCommand>;

@@ -26,11 +26,15 @@ export function withRelayAddresses(frame: ReplyFrame, relayAt: RelayAt): ReplyFr
   return [encodeItem(reply)];
 }
 
-function rewrite(item: ReplyItem, relayAt: RelayAt): void {
-  item.text &&= item.text.replace(ADDRESS, (address, host: string, separator: string, port: string) => {
+export function textWithRelayAddresses(text: string, relayAt: RelayAt): string {
+  return text.replace(ADDRESS, (address, host: string, separator: string, port: string) => {
     const relay = relayAt(host, Number(port));
     return relay === undefined ? address : `${relay.host}${separator}${relay.port}`;
   });
+}
+
+function rewrite(item: ReplyItem, relayAt: RelayAt): void {
+  item.text &&= textWithRelayAddresses(item.text, relayAt);
   const items = item.items ?? [];
   const fieldOf = (name: string): ReplyItem | undefined =>
     items.find((_, index) => index % 2 === 1 && items[index - 1]?.text === name);
