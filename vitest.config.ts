@@ -4,6 +4,7 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type ProjectConfig, type TestSpecification } from 'vitest/node';
 import { buildTestedSources, testedSources } from './scripts/build/tested-sources.js';
+import { containerMethodsReporter } from './test/support/container-methods-reporter.js';
 import { RETRIES } from './test/support/needs.js';
 import { progressReporter } from './test/support/progress-reporter.js';
 import { setCertificatesAside } from './test/support/registry.js';
@@ -166,6 +167,7 @@ export default defineConfig(({ mode }) => {
         // The quick tests have hundreds of files, so only those that fail are listed.
         ...(mode === 'quick' && isBundled ? ['minimal', progressReporter()] : ['default']),
         ...(outputFile ? ['json'] : []),
+        ...(tiers.includes('docker') ? [containerMethodsReporter()] : []),
         skippedReporter(others.map((tier) => (tier === 'quick' ? 'test' : `test:${tier}`))),
       ],
       ...(outputFile && { outputFile }),

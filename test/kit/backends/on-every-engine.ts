@@ -1,0 +1,337 @@
+/** What real servers do, as processes of this machine and in a container alike. */
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { connect as connectTls } from 'node:tls';
+import { Cluster as IoRedis } from 'ioredis';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import {
+  type Cluster,
+  type ClusterOptions,
+  keyForSlot,
+  startCluster,
+  type TestNode,
+} from '../../../src/index.js';
+import type { ServerDisk } from '../../../src/kit/backends/process/server-disk.js';
+import { ApiSession } from '../../../src/kit/control/http/api-session.js';
+import type { UiState } from '../../../src/kit/report/ui-state.js';
+import { Time } from '../../../src/kit/testkit/time/time.js';
+import { nextLoopTurn } from '../../../src/runtime/natives.js';
+import { Random } from '../../../src/server/time/random.js';
+import { closed, failure, isListening, openSocket, read, startFor } from '../testkit/testkit.js';
+import { clientOf, serverFor } from '../topologies/standalone/standalone.js';
+
+type Engine = NonNullable<ClusterOptions['engine']>;
+
+const key = keyForSlot(0);
+
+function ioredis(cluster: Cluster): IoRedis {
+  const redis = new IoRedis(cluster.seeds);
+  redis.on('error', () => undefined);
+  onTestFinished(() => redis.disconnect());
+  return redis;
+}
+
+const slotCountOf = ({ slots }: TestNode): number =>
+  slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+
+export function behavesAsCluster(engine: Engine): void {
+  const start = (options: ClusterOptions = {}) => startFor({ engine, ...options });
+
+  it("counts keys for the web UI without using the connection of a node's command()", async () => {
+    await using cluster = await startCluster(1, 0, { engine });
+    const node = cluster.nodeForSlot(0);
+    await node.command('SET', key, 'value');
+    await node.command('MULTI');
+    const picture = (await new ApiSession(cluster).call('picture', {})) as UiState;
+    expect(await node.command('EXEC')).toEqual([]);
+    expect([picture.keys.total, picture.nodes[0]?.keys]).toEqual([1, 1]);
+  });
+
+  it('serves commands, fails over, migrates slots and resets', async () => {
+    const cluster = await start();
+    const redis = ioredis(cluster);
+    await redis.set(key, 'value');
+    expect(cluster.counters.commands('SET')).toBe(1);
+    const [first, second] = cluster.masters;
+    const move = await cluster.migrateSlot({ slot: 0, to: second as never });
+    expect(move.movedKeys).toEqual([key]);
+    expect(await redis.get(key)).toBe('value');
+    const picture = (await new ApiSession(cluster).call('picture', {})) as UiState;
+    expect(picture.keys).toMatchObject({ total: 1, fullest: [[0, 1]] });
+    expect(picture.commands.map(({ text }) => text)).toContain(`SET ${key} value`);
+    expect(picture.nodes.filter(({ isLinked }) => isLinked)).toHaveLength(3);
+    const { promoted, demoted } = await cluster.failover(first as never);
+    expect([promoted.role, demoted.role]).toEqual(['master', 'replica']);
+    await cluster.reset();
+    expect(cluster.masters).toContain(first);
+    expect(cluster.nodeForSlot(0)).toBe(first);
+    expect(await first?.command('DBSIZE')).toBe(0);
+  });
+
+  it('never takes the master of another shard for the successor of a source', async () => {
+    const cluster = await start({ replicas: 0 });
+    // CLUSTER NODES has no shard ids, so those in the views of real servers are made up, and can be equal.
+    vi.spyOn(Random.prototype, 'hex').mockImplementation((length) => 'a'.repeat(length));
+    for (const to of [1, 0, 1].map((index) => cluster.masters[index] as TestNode)) {
+      await cluster.migrateSlot({ slot: 0, to });
+      expect(cluster.nodeForSlot(0)).toBe(to);
+    }
+  });
+
+  it('aborts a migration whose promoted source has its own copy of a key', async () => {
+    const cluster = await start();
+    const [source, to] = cluster.masters as [TestNode, TestNode];
+    await source.command('SET', key, 'old');
+    await cluster.waitFor('in-sync');
+    source.replicas[0]?.pauseReplication();
+    const move = await cluster.migrateSlot({ slot: 0, to, pauseAt: { keys: 1 } });
+    const { promoted } = await cluster.failover(source, { mode: 'crash' });
+    await move.abort();
+    expect([await promoted.command('DBSIZE'), await to.command('DBSIZE')]).toEqual([1, 0]);
+  });
+
+  it('lets no wait run out in a crash failover to a replica that is in sync', async () => {
+    const cluster = await start();
+    using waits = vi.spyOn(Time.prototype, 'runUntil');
+    const { promoted } = await cluster.failover(cluster.nodeForSlot(0), { mode: 'crash' });
+    expect(cluster.nodeForSlot(0)).toBe(promoted);
+    expect(waits.mock.settledResults.map(({ value }) => value)).not.toContain(false);
+  });
+
+  it('injects client and bus faults', async () => {
+    const cluster = await start();
+    const redis = ioredis(cluster);
+    await redis.set(key, 1);
+    cluster.inject({ error: 'LOADING' }, { command: 'GETDEL', times: 1 });
+    await expect(redis.call('GETDEL', key)).rejects.toThrow('LOADING');
+    const master = cluster.nodeForSlot(0);
+    using cut = cluster.partition([master]);
+    await cluster.waitFor(() => cluster.nodeForSlot(0) !== master);
+    expect(cut.hits).toBeGreaterThan(0);
+    expect(master.role).toBe('master');
+    cut.heal();
+    await cluster.waitFor(() => master.role === 'replica');
+  });
+
+  it('ages TTLs immediately, and refuses what a real server cannot do', async () => {
+    const cluster = await start({ masters: 1, replicas: 1 });
+    const [master, replica] = cluster.nodes as [TestNode, TestNode];
+    await master.command('SET', key, 'value', 'EX', 86_460);
+    await master.command('SET', 'short', 'value', 'EX', 60);
+    await cluster.advance('1d');
+    expect(await master.command('TTL', key)).toSatisfy((left: number) => left > 50 && left <= 60);
+    expect(await master.command('DBSIZE')).toBe(1);
+    expect(cluster.hasVirtualTime).toBe(false);
+    expect(() => cluster.pause()).toThrow(expect.objectContaining(failure('UNSUPPORTED')));
+    expect(() => cluster.lostWrites()).toThrow(expect.objectContaining(failure('UNSUPPORTED')));
+    replica.pause();
+    await expect(cluster.advance('1d')).rejects.toMatchObject(failure('UNSUPPORTED', 'waitFor()'));
+    await replica.kill();
+    await master.restart({ data: 'kept', loadingFor: '1s' });
+    await expect(master.command('PING')).rejects.toThrow('LOADING');
+    await cluster.when(async () => (await master.command('GET', key).catch(() => null)) === 'value');
+    expect(await master.command('DBSIZE')).toBe(1);
+    await master.restart({ data: 'kept', loadingFor: '20s' });
+    await cluster.reset();
+    expect(await master.command('DBSIZE')).toBe(0);
+  });
+
+  it('gives clients the current port of a node after changeAddress(), and after reset()', async () => {
+    const cluster = await start({ masters: 2, replicas: 0 });
+    const [moved, other] = cluster.masters as [TestNode, TestNode];
+    const first = moved.name;
+    await cluster.changeAddress(moved);
+    expect(moved.name).not.toBe(first);
+    await expect(other.command('GET', key)).rejects.toThrow(`MOVED 0 ${moved.name}`);
+    expect(await ioredis(cluster).set(key, 1)).toBe('OK');
+    await moved.kill();
+    expect(await other.command('CLUSTER', 'NODES')).toContain(`${moved.id} ${moved.name}@`);
+    await cluster.reset();
+    await expect(other.command('GET', key)).rejects.toThrow(`MOVED 0 ${first}`);
+    await moved.kill();
+    expect(await other.command('CLUSTER', 'NODES')).toContain(`${moved.id} ${first}@`);
+  });
+
+  it('keeps the data while slots go to a new master, back, and to all alike', async () => {
+    const cluster = await start({ masters: 2, replicas: 0 });
+    await cluster.setData({ [key]: 'value' });
+    const [from, added] = [cluster.nodeForKey(key), await cluster.addNode()];
+    await cluster.reshard({ from, to: added, slots: 10 });
+    expect(await added.commandBuffer('GET', key)).toEqual(Buffer.from('value'));
+    await cluster.removeNode(added);
+    await cluster.rebalance({ threshold: 0 });
+    expect(cluster.masters.map(slotCountOf)).toEqual([8192, 8192]);
+    expect([await cluster.keys(), await cluster.getData()]).toEqual([[key], { [key]: 'value' }]);
+    await cluster.flush();
+    expect(await cluster.keys()).toEqual([]);
+  });
+
+  it('adds a replica to a master without slots', async () => {
+    const cluster = await start({ replicas: 0, config: { 'cluster-allow-replica-migration': 'no' } });
+    const master = await cluster.addNode();
+    expect((await cluster.addNode({ replicaOf: master })).master).toBe(master);
+    await cluster.waitFor('ok');
+    expect(cluster.problem('ok')).toBeNull();
+  });
+
+  it('copies the functions to a new master', async () => {
+    const cluster = await start({ masters: 1, replicas: 0 });
+    const [master] = cluster.masters as [TestNode];
+    const code = '#!lua name=shop\nredis.register_function("one", function() return 1 end)';
+    await master.command('FUNCTION', 'LOAD', code);
+    expect(await (await cluster.addNode({ functions: true })).command('FCALL', 'one', 0)).toBe(1);
+  });
+
+  it('supports TLS, pushes and mapped addresses', async () => {
+    const cluster = await start({ tls: true });
+    const tls = { ca: cluster.tls?.ca as string };
+    const natMap = cluster.mapAddresses((_node, index) => `10.0.0.${index + 1}:6379`);
+    const redis = new IoRedis(cluster.seeds, { natMap, redisOptions: { tls } });
+    redis.on('error', () => undefined);
+    onTestFinished(() => redis.disconnect());
+    expect(await redis.set(key, 1)).toBe('OK');
+    const [first, second] = cluster.masters as [TestNode, TestNode];
+    await expect(second.command('GET', key)).rejects.toThrow('MOVED 0 10.0.0.1:6379');
+    await expect(first.command('CONFIG', 'SET', 'tls-auth-clients', 'yes')).rejects.toThrow('cannot change');
+    expect(cluster.resetConnections()).toBeGreaterThan(0);
+    expect(await redis.get(key)).toBe('1');
+
+    const client = connectTls({ ...first.address, ...tls });
+    onTestFinished(() => void client.destroy());
+    const texts: string[] = [];
+    client.on('data', (chunk: Buffer) => texts.push(chunk.toString()));
+    client.write('HELLO 3\r\n');
+    await cluster.when(() => texts.join('').includes('modules'));
+    cluster.push(['invalidate', ['cart']]);
+    await cluster.when(() => texts.join('').endsWith('>2\r\n$10\r\ninvalidate\r\n*1\r\n$4\r\ncart\r\n'));
+  });
+
+  it("freezes a node's view with staleView()", async () => {
+    const cluster = await start({ masters: 3, replicas: 0 });
+    const [from, to, stale] = cluster.masters as [TestNode, TestNode, TestNode];
+    const view = cluster.staleView(stale);
+    await cluster.migrateSlot({ slot: 0, to, pauseAt: 'node-src' });
+    await view.whenHit();
+    await expect(stale.command('GET', key)).rejects.toThrow(`MOVED 0 ${from.name}`);
+    view.dispose();
+    await cluster.waitFor('converged');
+    await expect(stale.command('GET', key)).rejects.toThrow(`MOVED 0 ${to.name}`);
+  });
+
+  it('leaves no process, no port and no directory', async () => {
+    const cluster = await start({ masters: 1, replicas: 1 });
+    const [first] = cluster.nodes as [TestNode];
+    const { path } = first.instance.disk as ServerDisk;
+    const ports = cluster.nodes.map(({ port }) => port);
+    await cluster.stop();
+    expect(existsSync(path)).toBe(false);
+    expect(await Promise.all(ports.map((port) => isListening(port)))).toEqual([false, false]);
+  });
+}
+
+/** These need no cluster mode, and a server without it starts at once. */
+export function controlsServer(engine: Engine): void {
+  const start = (replicas = 0) => serverFor({ engine, replicas, clock: 'flowing' });
+
+  it('answers nothing between pause() and resume()', async () => {
+    const server = await start();
+    const { primary } = server;
+    const redis = clientOf(server);
+    await Promise.all([redis.ping(), primary.command('PING')]);
+    const justBefore = primary.command('PING');
+    primary.pause();
+    const replies = [justBefore, redis.incr('visits')];
+    let hasReply = false;
+    void Promise.race(replies).then(() => {
+      hasReply = true;
+    });
+    expect(await server.runUntil(() => hasReply, { timeout: '1s' })).toBe(false);
+    primary.resume();
+    expect(await Promise.all(replies)).toEqual(['PONG', 1]);
+  });
+
+  it('gets no acknowledgement from a replica right after its pause()', async () => {
+    const server = await start(1);
+    const redis = clientOf(server);
+    await redis.ping();
+    const [replica] = server.replicas as [TestNode];
+    replica.pause();
+    expect(await Promise.all([redis.set('a', 1), redis.wait(1, 500)])).toEqual(['OK', 0]);
+    replica.resume();
+    expect(await redis.wait(1, 0)).toBe(1);
+  });
+
+  it('applies pause() and resume() in order, also during a restart', async () => {
+    const server = await start();
+    const { primary } = server;
+    for (let round = 0; round < 4; round++) {
+      for (let flap = 0; flap < 2; flap++) {
+        primary.pause();
+        primary.resume();
+      }
+      expect(await primary.command('PING')).toBe('PONG');
+    }
+    await primary.kill();
+    const restarted = primary.restart();
+    while (!primary.isRunning) await nextLoopTurn();
+    primary.pause();
+    primary.resume();
+    await restarted;
+    expect(await primary.command('PING')).toBe('PONG');
+  });
+
+  it('restarts a crashed primary as a replica', async () => {
+    const server = await start(1);
+    const { promoted, demoted } = await server.failover({ mode: 'crash', oldMaster: 'replica' });
+    await promoted.command('SET', 'a', 1);
+    await server.waitFor('in-sync');
+    expect([demoted.master, await demoted.command('GET', 'a')]).toEqual([promoted, '1']);
+  });
+
+  it('reports blocked clients and recorded commands, also over HTTP', async () => {
+    const server = await start();
+    const { primary } = server;
+    using _recording = server.record({ commands: { command: 'BLPOP' } });
+    const job = clientOf(server).blpop('jobs', 0);
+    await server.whenBlocked('jobs');
+    expect(server.blockedClients).toHaveLength(1);
+    expect(server.timeline()).toContain('BLPOP');
+    const url = new URL((await server.openControl()).address);
+    url.pathname = '/v1/blockedClients';
+    expect(await (await fetch(url)).text()).toContain('jobs');
+    await server.node(primary.port).command('RPUSH', 'jobs', 'one');
+    expect(await job).toEqual(['jobs', 'one']);
+  });
+
+  it('serves connections without sockets, and ages data up to a date', async () => {
+    const server = await start();
+    await server.primary.command('SET', 'a', 1, 'EX', 3600);
+    server.resume();
+    await server.advanceTo(server.now() + 3_600_000);
+    for (const stream of [server.connect(), server.primary.createConnection()]) {
+      stream.write('EXISTS a\r\n');
+      expect(String(await once(stream, 'data'))).toBe(':0\r\n');
+      stream.destroy();
+    }
+  });
+
+  it("applies a node's client faults and pushes", async () => {
+    const server = await start();
+    const { primary } = server;
+    const socket = await openSocket(primary.port);
+    socket.write('HELLO 3\r\n');
+    await once(socket, 'data');
+    const expectNext = async (text: string) => expect(await read(socket, text.length)).toBe(text);
+    server.offerMaintenanceNotices();
+    const fault = primary.inject({ error: 'ERR no' }, { command: 'GET' });
+    socket.write('CLIENT MAINT_NOTIFICATIONS ON\r\nGET a\r\n');
+    await expectNext('+OK\r\n-ERR no\r\n');
+    expect(server.faults).toContain(fault);
+    server.heal();
+    expect(primary.push(['news'])).toBe(1);
+    await expectNext('>1\r\n$4\r\nnews\r\n');
+    const ended = closed(socket);
+    expect(primary.resetConnections()).toBe(1);
+    await ended;
+  });
+}
