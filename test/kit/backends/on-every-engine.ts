@@ -253,7 +253,8 @@ export function controlsServer(engine: Engine): void {
   it('gets no acknowledgement from a replica right after its pause()', async () => {
     const server = await start(1);
     const redis = clientOf(server);
-    await redis.ping();
+    await redis.set('a', 0);
+    expect(await redis.wait(1, 0)).toBe(1);
     const [replica] = server.replicas as [TestNode];
     replica.pause();
     expect(await Promise.all([redis.set('a', 1), redis.wait(1, 500)])).toEqual(['OK', 0]);
