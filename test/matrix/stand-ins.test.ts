@@ -83,6 +83,11 @@ describe.each([10, 11, 12])('the stand-ins of Testcontainers %i', LONG, (release
     const { stdout, stderr } = await run('real', ['--no-stand-ins']);
     expect(stdout, stderr).toBe('["Docker"]\n');
   });
+
+  it('leave an image of another name to Docker, and its port 6379 is reached', async () => {
+    const { stdout, stderr } = await run('otherImage');
+    expect(stdout, stderr).toBe('["Docker"]\n');
+  });
 });
 
 describe('the stand-ins of Testcontainers 10.13 under an alias of npm', LONG, () => {

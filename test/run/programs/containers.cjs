@@ -158,4 +158,5 @@ main({
     return { ...result, docker: await inDocker(generic().withCommand(['--loadmodule', '/cell.so'])) };
   },
   real: async () => [await inDocker(generic())],
+  otherImage: async () => [await inDocker(generic('shop-cache'))],
 });

@@ -17,7 +17,7 @@ import type { Journal } from '../../member/journal.js';
 import { machineMs } from '../../member/protocol.js';
 import type { Redirects } from '../../member/redirects.js';
 import { findProgram, programsIn, READY_FILE, writeProgram } from './program-files.js';
-import type { Builder, Library } from './testcontainers.js';
+import type { Builder, Library, WaitArguments } from './testcontainers.js';
 
 /**
  * Matches the files to hook in Testcontainers and redis-memory-server. Package names are left out, because an
@@ -71,6 +71,7 @@ function hookTestcontainers(module: LoadedModule, member: Library['member']): vo
   const { GenericContainer } = Object(module.exports);
   if (typeof GenericContainer?.prototype?.start !== 'function') return;
   let library: Library;
+  let waits: object;
   try {
     // These modules are required now, because Jest can reset its module registry later. Their imports are
     // circular, so the reaper's exports may still be empty.
@@ -85,6 +86,7 @@ function hookTestcontainers(module: LoadedModule, member: Library['member']): vo
       reaper: module.require('../reaper/reaper'),
       tar: () => module.require('tar-fs'),
     } as Library;
+    waits = module.require('../wait-strategies/wait-for-container') as object;
     // The function is patched at once, because the suite may import it by name before it starts a container.
     hook('testcontainers.getContainerRuntimeClient', () => library.findClient(), client);
   } catch {
@@ -99,6 +101,11 @@ function hookTestcontainers(module: LoadedModule, member: Library['member']): vo
     );
   };
   hook('GenericContainer.prototype.start', startOrStandIn, GenericContainer);
+  const waitAndAllowPorts: Handler = async (real, self, args) => {
+    const { waitForContainer } = await import('./testcontainers.js');
+    return await waitForContainer(library, args as WaitArguments, () => real.apply(self, args));
+  };
+  hook('testcontainers.waitForContainer', waitAndAllowPorts, waits);
 }
 
 /** Gives redis-memory-server a stand-in script instead of a download, unless its `systemBinary` is set. */

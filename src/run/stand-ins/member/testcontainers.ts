@@ -6,6 +6,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { resolve } from 'node:path';
 import { types } from 'node:util';
+import { REDIS_PORT, SENTINEL_PORT } from '../../../kit/addresses/urls.js';
 import { wantsRealContainer } from '../../../kit/backends/container/real-container.js';
 import { canonicalHost } from '../../../kit/routing/hosts.js';
 import { Patches } from '../../../runtime/patches.js';
@@ -33,17 +34,29 @@ export interface Builder {
   readonly filesToCopy?: Copies;
   readonly directoriesToCopy?: Copies;
   readonly contentsToCopy?: readonly { readonly content: unknown; readonly target: string }[];
-  start(this: Builder): Promise<Started>;
-}
-
-interface Started {
-  readonly boundPorts?: { iterator(): Iterable<readonly [unknown, number]> };
-  getHost(): string;
+  start(this: Builder): Promise<object>;
 }
 
 interface Client {
   readonly container: object;
 }
+
+interface DockerClient extends Client {
+  readonly info: { readonly containerRuntime: { readonly host: string } };
+  readonly container: {
+    inspect(container: object): Promise<{
+      readonly Config?: { readonly Image?: string; readonly Labels?: Record<string, string> | null };
+    }>;
+  };
+}
+
+/** The arguments of the library's waitForContainer(). A port is 6379 in release 10, and '6379/tcp' from 11 on. */
+export type WaitArguments = [
+  client: DockerClient,
+  container: object,
+  strategy: WaitStrategy,
+  ports: { iterator(): Iterable<readonly [inContainer: number | string, onHost: number]> },
+];
 
 /** One loaded copy of Testcontainers. */
 export interface Library {
@@ -56,6 +69,8 @@ export interface Library {
 }
 
 const HOST = { host: 'localhost', hostIps: [{ address: '127.0.0.1', family: 4 }] };
+const REDIS_IMAGE = /redis|valkey/i;
+const REDIS_PORTS = [REDIS_PORT, SENTINEL_PORT].flatMap((port) => [port, `${port}/tcp`]);
 
 const clients = new WeakMap<Library, Client>();
 /** Holds the fake Docker client while Testcontainers works on an emulated container. */
@@ -65,11 +80,10 @@ let openScopes = 0;
 export async function startContainer(
   library: Library,
   builder: Builder,
-  start: () => Promise<Started>,
-): Promise<Started> {
+  start: () => Promise<object>,
+): Promise<object> {
   const { folder, redirects } = library.member;
-  const image = String(builder.createOpts?.Image);
-  const mayBeRedis = /redis|valkey/i.test(image);
+  const mayBeRedis = REDIS_IMAGE.test(String(builder.createOpts?.Image));
   const isOffered = mayBeRedis && redirects.services.hasStandIns && !wantsRealContainer(builder);
   if (isOffered && (await callLauncher(folder, 'accepts', requestOf(builder)).result)) {
     const client = clientOf(library);
@@ -81,30 +95,56 @@ export async function startContainer(
   }
   // This container needs real Docker. A hook of an emulated container may be starting it, so make sure that
   // it does not inherit that container's fake Docker client.
-  const started = await (openScopes > 0 ? within(undefined, start) : start());
-  const allowPorts = (): void => {
-    const host = canonicalHost(started.getHost());
-    for (const [, port] of started.boundPorts?.iterator() ?? [])
-      redirects.boundary.book.own.opened({ host, port });
-  };
-  // Clients may reach a real Redis container that the suite has started. Its ports are registered again after
-  // a restart, which may change them.
-  if (mayBeRedis) afterEach(started, 'restart', allowPorts)();
-  return started;
+  return await (openScopes > 0 ? within(undefined, start) : start());
 }
 
-function afterEach(owner: object, name: string, then: () => void): () => void {
-  const method = Reflect.get(owner, name) as (...args: unknown[]) => Promise<unknown>;
-  define(owner, name, (...args: unknown[]) => method.apply(owner, args).finally(then));
-  return then;
+/**
+ * Lets clients reach a real Redis container. The library waits for a container whenever it has learnt its
+ * ports: at a start, a reuse and a restart, and for each service of a DockerComposeEnvironment.
+ */
+export async function waitForContainer(
+  library: Library,
+  [client, container, strategy, ports]: WaitArguments,
+  wait: () => unknown,
+): Promise<unknown> {
+  const published = [...ports.iterator()];
+  if (client === clients.get(library) || published.length === 0) return await wait();
+  // Other ports are left alone, because no time is skipped after a connection to a real Redis.
+  const hasRedisImage = REDIS_IMAGE.test(await imageOf(client, container));
+  const host = canonicalHost(client.info.containerRuntime.host);
+  const allowPorts = (): void => {
+    for (const [inContainer, port] of published)
+      if (hasRedisImage || REDIS_PORTS.includes(inContainer))
+        library.member.redirects.boundary.book.own.opened({ host, port });
+  };
+  // A wait strategy of the suite may use a Redis client, so it needs the ports first. The library's own probes
+  // must not count as connections to Redis, or no time would be skipped beside a service that no test uses.
+  const probes = includes(strategy, 'HostPortWaitStrategy') || includes(strategy, 'HttpWaitStrategy');
+  if (!probes) allowPorts();
+  const result = await wait();
+  if (probes) allowPorts();
+  return result;
+}
+
+/** Returns the name of a container's image, without the project's name that Compose gives the images it builds. */
+async function imageOf(client: DockerClient, container: object): Promise<string> {
+  // If the container is gone already, the wait strategy reports that.
+  const { Config } = await client.container.inspect(container).catch(() => ({ Config: undefined }));
+  const [image, project] = [Config?.Image ?? '', Config?.Labels?.['com.docker.compose.project']];
+  return image.startsWith(`${project}-`) ? image.slice(`${project}-`.length) : image;
+}
+
+function strategiesIn(strategy?: WaitStrategy): WaitStrategy[] {
+  return strategy?.waitStrategies?.flatMap(strategiesIn) ?? (strategy ? [strategy] : []);
+}
+
+function includes(strategy: WaitStrategy | undefined, className: string): boolean {
+  return strategiesIn(strategy).some((one) => one.constructor.name === className);
 }
 
 function requestOf(builder: Builder): ContainerRequest {
   const { filesToCopy = [], directoriesToCopy = [], contentsToCopy = [], networkMode = 'bridge' } = builder;
-  const flat = (one?: WaitStrategy): WaitStrategy[] =>
-    one?.waitStrategies?.flatMap(flat) ?? (one ? [one] : []);
-  const strategies = flat(builder.waitStrategy);
-  const waitsFor = (name: string): boolean => strategies.some((one) => one.constructor.name === name);
+  const waitsFor = (className: string): boolean => includes(builder.waitStrategy, className);
   const needs = [
     networkMode !== 'bridge' &&
       'it is on a Docker network, where other containers could not reach a stand-in',
@@ -121,7 +161,9 @@ function requestOf(builder: Builder): ContainerRequest {
           : [],
       ),
     ),
-    scripts: strategies.flatMap(({ command }) => (typeof command === 'string' ? command : [])),
+    scripts: strategiesIn(builder.waitStrategy).flatMap(({ command }) =>
+      typeof command === 'string' ? command : [],
+    ),
     needs: needs.find((need) => need !== false) ?? null,
   };
 }
