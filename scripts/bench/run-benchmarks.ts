@@ -36,6 +36,7 @@ import { benchSetup } from './parts/setup.js';
 import { benchSnapshots } from './parts/snapshots.js';
 import { benchStart } from './parts/start.js';
 import { benchSuite } from './parts/suite.js';
+import { benchTestcontainers } from './parts/testcontainers.js';
 import { benchThroughput } from './parts/throughput.js';
 import { benchTimeSeries } from './parts/timeseries.js';
 import { benchValues } from './parts/values.js';
@@ -83,6 +84,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   engines: benchEngines,
   relay: benchRelay,
   profile: benchProfile,
+  testcontainers: benchTestcontainers,
 };
 
 /** There is nothing to show without a comparison. */

@@ -40,11 +40,14 @@ export const PARTS = [
   'engines',
   'relay',
   'profile',
+  'testcontainers',
 ] as const;
 export type Part = (typeof PARTS)[number];
 
 /** A quick run has them only when they are named. */
 const NOT_QUICK: ReadonlySet<Part> = new Set(['failover', 'profile']);
+/** It contacts Docker, so every run has it only when it is named. */
+const NEEDS_DOCKER: Part = 'testcontainers';
 
 export interface Settings {
   readonly parts: readonly Part[];
@@ -62,7 +65,7 @@ export interface Settings {
 
 export const USAGE = `Usage: npm run bench [-- [--quick] [--large] [--json FILE] [part ...]]
        npm run bench -- --against REVISION|BUILT_FOLDER [--quick] [first-test|setup|virtual-time]
-  parts    ${PARTS.join(', ')} (default: all)
+  parts    ${PARTS.join(', ')} (default: all but ${NEEDS_DOCKER}, which needs Docker)
   --quick  fewer repetitions and commands; profile and failover only by name, the real one at 1 s node timeout
   --large  also start 300 and 1,000 nodes, which takes minutes
   --json   write all rows to that file too
@@ -90,7 +93,7 @@ export function readSettings(args: readonly string[], hasRedis: boolean): Settin
     return {
       parts:
         positionals.length === 0
-          ? PARTS.filter((part) => !(values.quick === true && NOT_QUICK.has(part)))
+          ? PARTS.filter((part) => part !== NEEDS_DOCKER && !(values.quick === true && NOT_QUICK.has(part)))
           : PARTS.filter((part) => positionals.includes(part)),
       quick: values.quick === true,
       large: values.large === true,
