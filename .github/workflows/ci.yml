@@ -45,6 +45,24 @@ jobs:
         env:
           TEST_SEED: ${{ inputs.seed }}
 
+  docker:
+    # The runner has an engine and Compose, so this job needs no container, and pulls the official images.
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - if: inputs.renew
+        run: npm run renew
+      - run: .ci/run docker
+        env:
+          DOCKER_ENGINE: running
+          TEST_SEED: ${{ inputs.seed }}
+
   other-systems:
     # Only Linux decides about a release: see the platforms in docs/limits.md.
     if: github.ref_type != 'tag' && !inputs.seed && !inputs.renew

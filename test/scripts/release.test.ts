@@ -54,7 +54,7 @@ it('publishes no page that installs the package from a clone', () => {
 
 it('has a job in the workflow for each part of .ci/run', () => {
   const [, parts] = /^all_parts='(.+)'/m.exec(readFileSync(join(root, '.ci/run'), 'utf8'))!;
-  expect(readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8')).toContain(
-    `part: [${parts!.replaceAll(' ', ', ')}]`,
-  );
+  const workflow = readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8');
+  const jobs = [...workflow.matchAll(/(?:part: \[|run: \.ci\/run )([a-z, -]+)/g)];
+  expect(jobs.flatMap(([, names]) => names!.split(', '))).toEqual(parts!.split(' '));
 });
