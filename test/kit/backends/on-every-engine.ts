@@ -293,7 +293,9 @@ export function controlsServer(engine: Engine): void {
     const server = await start();
     const { primary } = server;
     using _recording = server.record({ commands: { command: 'BLPOP' } });
+    const seen = server.whenCommand('BLPOP');
     const job = clientOf(server).blpop('jobs', 0);
+    expect(await seen).toHaveLength(1);
     await server.whenBlocked('jobs');
     expect(server.blockedClients).toHaveLength(1);
     expect(server.timeline()).toContain('BLPOP');
