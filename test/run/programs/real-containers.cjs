@@ -28,7 +28,8 @@ async function withCompose(services, use, project = `shop-${randomUUID()}`) {
 
 /** Builds an image, whose name does not show what it was made from. */
 async function withImage(dockerfile, use, name = `shop-${randomUUID()}`) {
-  writeFileSync('Dockerfile', dockerfile);
+  // Docker would wait ten seconds for a program that ignores SIGTERM.
+  writeFileSync('Dockerfile', `${dockerfile}\nSTOPSIGNAL SIGKILL`);
   const { GenericContainer, getContainerRuntimeClient } = library();
   const builder = await GenericContainer.fromDockerfile('.').build(name);
   try {
