@@ -1,6 +1,7 @@
 /** attachCluster() on built-in nodes that are set up like a managed service. */
 import { Cluster } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
+import { ApiSession } from '../../../src/kit/control/http/api-session.js';
 import { failure, startFor } from '../testkit/testkit.js';
 import { attach, exchange, inline } from './relay.js';
 
@@ -24,6 +25,14 @@ it('works with host names, without CONFIG, DEBUG and COMMAND, and with a passwor
   await cluster.reset();
   await cluster.restore(snapshot);
   expect(await redis.get('b')).toBe('1');
+});
+
+it('gives the web UI its state, without messages between nodes', async () => {
+  const cluster = await attach((await startFor({ masters: 1, replicas: 0 })).seeds);
+  expect(await new ApiSession(cluster).call('picture', {})).toMatchObject({
+    nodes: [{ name: cluster.nodes[0]?.name }],
+    messages: [],
+  });
 });
 
 it('aborts a transaction with a refused command', async () => {
