@@ -23,7 +23,7 @@ export const Todo = {
   SAVE_CONFIG: 4,
   FSYNC_CONFIG: 8,
   HANDLE_MANUAL_FAILOVER: 16,
-  /** Send a PONG to all nodes once the configuration is saved. */
+  /** Broadcast a PONG once the configuration is saved. */
   BROADCAST: 32,
   HANDLE_SLOT_MIGRATION: 64,
 } as const;
@@ -35,7 +35,7 @@ export interface ElectionState {
   votes: number;
   sent: boolean;
   rank: number;
-  /** The rank of this replica's master among all failed masters (Valkey 8.1). */
+  /** The rank of this replica's master among failed masters (Valkey 8.1). */
   failedMasterRank: number;
   epoch: number;
   /** Why the replica's last attempt to fail over has stalled, for the rate-limited log line. */

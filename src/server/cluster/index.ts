@@ -1,5 +1,5 @@
 /**
- * Exports the code that only cluster nodes need. The built package loads it on first use, so other nodes start without
+ * Exports code that only cluster nodes need. The built package loads it on first use, so other nodes start without
  * it.
  */
 export {

@@ -1,6 +1,6 @@
 /**
- * The cluster state machine of one node. It takes ticks, messages and commands, acts through `ClusterHost`, and never
- * waits or does IO.
+ * The cluster state machine of one node. It takes ticks, messages and commands, acts through `ClusterHost`, and does
+ * no IO itself.
  */
 
 import { since } from '../releases/since.js';

@@ -17,7 +17,7 @@ import type { BusMessage, PingMessage, PublishMessage } from './message.js';
 
 const logsHeartbeats = since({ valkey: '9.1.0' });
 
-/** Sends PING, PONG or MEET. Only a PING on an outbound link starts the timeout of the failure detection. */
+/** Sends PING, PONG or MEET. A PING on an outbound link starts the timeout of the failure detection. */
 export function sendPing(state: ClusterState, link: BusLink, type: PingMessage['type']): void {
   if (state.host.config.loglevel === 'debug' && logsHeartbeats(state.version)) {
     const name = link.node === null ? '<unknown> (<unknown>)' : loggedName(state, link.node);

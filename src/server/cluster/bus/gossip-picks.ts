@@ -1,6 +1,6 @@
 /**
  * The gossip section of one ping, in a compact form for preconfigured nodes. A pick names one node, usually
- * by its row (see membership/node-rows.ts). Full entries are built only when a receiver needs them.
+ * by its row (see membership/node-rows.ts). A row's full entry is built on demand.
  */
 
 import { startOfSecond, wholeSeconds } from '../../time/seconds.js';

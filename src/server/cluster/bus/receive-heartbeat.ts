@@ -166,7 +166,7 @@ function takeRole(state: ClusterState, sender: ClusterNode, header: MessageHeade
   if ((wasMaster || hasNewMaster) && sender !== state.myself) {
     state.host.emit({ kind: 'role-seen', node: sender.id, role: 'replica', of: header.replicaOf });
   }
-  // The new master's own claim will change no slot, so nothing else would make this node follow it.
+  // The new master's own claim will change no slot, so this node follows it here.
   if (isFailover && state.myself.replicaOf === sender) followGrandmaster(state);
 }
 

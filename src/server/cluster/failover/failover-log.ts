@@ -29,7 +29,7 @@ export function logStalledFailover(state: ClusterState, reason: StalledReason): 
   if (reason === election.stalledReason && elapsedS < relogPeriodS(state, reason)) return;
   election.stalledReason = reason;
 
-  // After the master's failure, Redis logs nothing until the failover has taken longer than usual.
+  // After the master's failure, Redis logs no stall until the failover has taken longer than usual.
   const master = myself.replicaOf;
   const quietMs = host.config['cluster-node-timeout'] + STALLED_LOG_DELAY_MS;
   if (master?.isFailing && nowMs - master.failTimeMs < quietMs && !logsEverySecond(state.version)) return;

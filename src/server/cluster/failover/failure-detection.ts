@@ -3,8 +3,8 @@
  * clearNodeFailureIfNeeded; specification, "Failure detection").
  *
  * A node flags another PFAIL when that has been silent for the node timeout since a ping (periodic/cron.ts). That may
- * be a local problem, so PFAIL becomes FAIL only when a majority of the masters agree. A FAIL message then tells all
- * nodes.
+ * be a local problem, so it waits for a majority of the masters to agree. It then sets FAIL and broadcasts a FAIL
+ * message.
  */
 import { wordsOf } from '../../releases/releases.js';
 import { inValkey, since } from '../../releases/since.js';

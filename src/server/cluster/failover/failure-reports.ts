@@ -33,7 +33,7 @@ export function addFailureReport(state: ClusterState, failing: ClusterNode, repo
 
 /** Withdraws the report of `reporter` about `node`. @returns false if there was none. */
 export function deleteFailureReport(state: ClusterState, node: ClusterNode, reporter: ClusterNode): boolean {
-  // This runs for nearly every gossip entry. `hasFailReports` comes first, because reading `failReports` allocates a map.
+  // This runs for many gossip entries. `hasFailReports` comes first, because reading `failReports` allocates a map.
   if (!node.hasFailReports || !node.failReports.delete(reporter)) return false;
   dropOldReports(state, node);
   return true;
@@ -56,13 +56,13 @@ function dropOldReports(state: ClusterState, node: ClusterNode): void {
   }
 }
 
-/** The size from which a cluster counts as large. Below it, gossip spreads every failure report within minutes. */
+/** The size from which a cluster counts as large. Below it, gossip spreads failure reports within minutes. */
 const LARGE_CLUSTER_NODES = 17;
 const OLD_FAILURE_MS = 60_000;
 
 /**
  * Whether a node of a large cluster has been FAIL for over a minute. Reports about it keep arriving for hours. They
- * decide nothing, so they are stored without an event, and skipping idle time does not wait for them.
+ * rarely matter, so they are stored without an event, and skipping idle time does not wait for them.
  */
 export function isOldFailure({ nodes, host }: ClusterState, node: ClusterNode): boolean {
   return (

@@ -199,7 +199,7 @@ export class ClusterNode {
     return false;
   }
 
-  /** Moves all timestamps after a shift of the clock. */
+  /** Moves this entry's timestamps after a shift of the clock. */
   shiftTime(byMs: number): void {
     for (let which = 0; which < TIMES; which++) this.#setTime(which, shifted(this.#time(which), byMs));
     this.pingSentMs = shifted(this.pingSentMs, byMs);

@@ -131,7 +131,7 @@ export class NodeRows {
 const ROWS = 64;
 let rows = new NodeRows(ROWS);
 
-/** Returns arrays with a free row, for a node that was not preconfigured. All node tables share them. */
+/** Returns arrays with a free row, for a node that was not preconfigured. Node tables share them. */
 export function rowsWithRoom(): NodeRows {
   if (rows.isFull) rows = new NodeRows(ROWS);
   return rows;

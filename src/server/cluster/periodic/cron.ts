@@ -24,7 +24,7 @@ import { replicateFrom } from '../shards/roles.js';
 
 const logsPfailAsNotice = since({ valkey: '8.0.0' });
 /**
- * A cluster's only master turns PFAIL into FAIL by itself. Since Valkey 8.1, every voter checks the quorum on PFAIL.
+ * A cluster's only voter turns PFAIL into FAIL by itself. Since Valkey 8.1, every voter checks the quorum on PFAIL.
  */
 const singleMasterMarksFail = since({ redis: '7.4.0', valkey: '7.2.6' });
 const countsReportsAtOnce = since({ valkey: '8.1.0' });
@@ -40,7 +40,7 @@ const RANDOM_PING_SAMPLES = 5;
 
 export function runCron(state: ClusterState): void {
   state.cronIteration++;
-  // Redis reads its announced hostname in each run, but the other announced values only after CONFIG SET.
+  // Redis reads its announced hostname in each run, but the other announced values after CONFIG SET.
   updateMyHostname(state);
   state.host.slotMigrations?.proceed();
   if (!state.skipsReconnects) reconnect(state);

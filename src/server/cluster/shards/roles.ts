@@ -17,7 +17,7 @@ import { setShardId } from './shards.js';
 const keepsStateInShardFailover = since({ valkey: '8.0.0' });
 /** A change of master or config epoch is broadcast immediately. */
 export const announcesChanges = since({ valkey: '8.1.0' });
-/** A node tells all others at once that it has a new master, whatever the reason. */
+/** A node broadcasts at once that it has a new master, whatever the reason. */
 const announcesNewMaster = since({ redis: '8.6.0' });
 const dropsChannelsOfOtherShards = since({ redis: '7.4.0', valkey: '8.0.0' });
 const logsRoleChanges = since({ valkey: '9.0.0' });

@@ -11,7 +11,7 @@ import { type SlotRange, slotsOf } from './slot-ranges.js';
 
 export function takeOverSlots(state: ClusterState, ranges: readonly SlotRange[]): void {
   const { host, myself } = state;
-  // Other nodes accept the new owner only with a greater config epoch.
+  // A greater config epoch makes other nodes accept the new owner.
   bumpConfigEpoch(state);
   let slotCount = 0;
   let from: string | null = null;

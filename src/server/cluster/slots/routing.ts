@@ -216,7 +216,7 @@ export interface BlockedRequest {
   readonly readonlyMode: boolean;
 }
 
-/** The error that ends a wait for keys which this node will never get; null when the client may go on waiting. */
+/** The error that ends a wait for keys which this node cannot serve; null when the client may go on waiting. */
 export function redirectForBlockedClient(
   state: ClusterState,
   request: BlockedRequest,

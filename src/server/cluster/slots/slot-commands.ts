@@ -76,7 +76,7 @@ export function setSlotNode(state: ClusterState, slot: number, node: ClusterNode
   if (isMyShardEmpty && (myself.isMaster || movesReplicasToo(state.version))) followSlot(state, node);
   const isImported = node === myself || (node === myself.replicaOf && movesReplicasToo(state.version));
   if (isImported && slots.importingFrom.delete(slot) && node === myself) {
-    // Other nodes accept the new owner only with a greater epoch, and an election per slot would be too slow.
+    // A greater epoch makes other nodes accept the new owner, and an election per slot would be too slow.
     const bumped = announcesChanges(state.version) ? 'ConfigEpoch' : 'configEpoch';
     if (bumpConfigEpoch(state)) host.log('notice', `${bumped} updated after importing slot ${slot}`);
     if (announcesEpochs(state.version)) state.doBeforeSleep(Todo.BROADCAST);

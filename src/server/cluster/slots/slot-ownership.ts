@@ -88,7 +88,7 @@ function applyClaimToMyself(
 ): void {
   const { host, myself } = state;
   const isOfMyShard = isInSameShard(owner, myself);
-  // A master without slots can be failed over too, and only the greater epoch shows that.
+  // A master without slots can be failed over too, and the greater epoch shows that.
   const replacesEmpty =
     isOfMyShard &&
     claimed.count === 0 &&
@@ -115,8 +115,7 @@ function applyClaimToMyself(
 }
 
 /**
- * Without cluster-allow-replica-migration, a node only follows a master that claims just the slots that its shard has
- * lost.
+ * Without cluster-allow-replica-migration, the claim must be for just the slots that this node's shard has lost.
  */
 function mayFollow(state: ClusterState, claimed: SlotSet, lost: number): boolean {
   return state.host.config['cluster-allow-replica-migration'] || claimed.count === lost;

@@ -1,4 +1,4 @@
-/** The arguments of every command, for COMMAND DOCS. */
+/** The arguments of commands, for COMMAND DOCS. */
 
 import { REDIS_VERSIONS, type RedisVersion, releaseOf } from '../../releases/releases.js';
 import { isSince } from '../../releases/since.js';

@@ -37,7 +37,7 @@ export const basicCommands = [
     run({ session }, argv) {
       if (argv.length > 2) return wrongArity('ping');
       const text = argv[1];
-      // A RESP2 subscriber expects only messages, so the reply is shaped like one.
+      // A RESP2 subscriber expects messages, so the reply is shaped like one.
       if (session.protocol === 2 && isSubscriber(session)) return ['pong', text ?? ''];
       return text ?? PONG;
     },

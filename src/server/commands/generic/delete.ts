@@ -6,7 +6,7 @@ import type { Command } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { allKeys } from '../key-specs.js';
 
-/** Nothing is freed in the background here, so DEL and UNLINK differ only in statistics. */
+/** Nothing is freed in the background here, so lazy deletion only changes statistics. */
 function runDel(context: CommandContext, argv: readonly ByteString[]): Reply {
   const { db, node, command } = context;
   const isLazy = command.fullName === 'unlink' || node.config.values['lazyfree-lazy-user-del'];
