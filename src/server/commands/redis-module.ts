@@ -1,4 +1,4 @@
-/** Everything that a node needs to know about a module. Each one is a folder in modules/ and a line in modules/index.ts. */
+/** What a node needs to know about a module. The modules are listed in modules/index.ts. */
 import type { ConfigurableModule } from '../config/directives.js';
 import type { ModuleType } from '../keyspace/values/module-value.js';
 import type { CommandGroupTable } from './command.js';

@@ -89,7 +89,7 @@ export interface Session {
   readonly kind: 'normal' | 'master-link' | 'aof' | 'script' | 'import';
   /** The client is a replica of ours (it sent PSYNC or SYNC). */
   isReplica: boolean;
-  /** The atomic slot migration that handles all of this session's input; null for an ordinary client. */
+  /** The atomic slot migration that handles this session's requests; null for an ordinary client. */
   migration: MigrationInput | null;
   /** MONITOR was sent. */
   isMonitor?: boolean;

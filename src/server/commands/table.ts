@@ -28,7 +28,7 @@ export class ResolvedCommand implements KnownCommand {
   readonly keySpecs: readonly KeySpec[];
   /** By lower-case name; empty unless this is a container command. */
   readonly subcommands = new Map<string, ResolvedCommand>();
-  // The flags that are checked for every request, as plain properties.
+  // Frequently checked flags, as plain properties.
   readonly isWrite: boolean;
   readonly isReadonly: boolean;
   readonly isProtected: boolean;

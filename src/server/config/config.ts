@@ -73,17 +73,17 @@ const IGNORED = new Map<string, ReleaseTrait>([
   ['lua-enable-deprecated-api', allOf(since('7.0'), until('7.2'))],
 ]);
 
-/** A release's defaults. They are the prototype of each node's values, so a node stores only what differs. */
+/** A release's defaults. They are the prototype of each node's values, so a node stores only what was set. */
 interface Defaults {
   readonly values: MutableValues;
   readonly texts: ReadonlyMap<DirectiveName, ByteString>;
-  /** Caches the defaults' CONFIG REWRITE lines, because a Sentinel rewrites its file at every step of a failover. */
+  /** Caches the defaults' CONFIG REWRITE lines, because a Sentinel rewrites its file repeatedly during a failover. */
   readonly rewritten: Map<string, RewrittenDirective>;
 }
 
 const defaultsByEntries = new Map<ReadonlyMap<string, DirectiveEntry>, Defaults>();
 
-/** The defaults of all directives, including those that only other releases know. */
+/** The defaults, including those of directives that only other releases know. */
 function defaultsOf(version: RedisVersion, entries: ReadonlyMap<string, DirectiveEntry>): Defaults {
   let defaults = defaultsByEntries.get(entries);
   if (defaults === undefined) {

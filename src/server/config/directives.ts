@@ -1,4 +1,4 @@
-// Every directive of every release by its name, and the type of all values.
+// The directives of the supported releases by name, and the type of their values.
 
 import type { RedisVersion } from '../releases/releases.js';
 import { isSince } from '../releases/since.js';
@@ -21,7 +21,7 @@ export const DIRECTIVES = {
 
 export type DirectiveName = keyof typeof DIRECTIVES;
 
-/** The value of every directive: yes/no as boolean, numbers in the directive's own unit, choices as their words, unset texts as ''. */
+/** The values of DIRECTIVES: yes/no as boolean, numbers in the directive's own unit, choices as their words, unset texts as ''. */
 export type ConfigValues = { readonly [N in DirectiveName]: ValueOf<(typeof DIRECTIVES)[N]> };
 
 export const DIRECTIVE_NAMES: readonly DirectiveName[] = Object.keys(DIRECTIVES) as DirectiveName[];
@@ -46,7 +46,7 @@ export interface ConfigurableModule {
 
 const entriesByVersion = new Map<string, ReadonlyMap<string, DirectiveEntry>>();
 
-/** All names that a version knows with these modules, aliases too, by lower-case name. */
+/** The CONFIG names that a version knows with these modules, aliases too, by lower-case name. */
 export function directiveEntries(
   version: RedisVersion,
   modules: readonly ConfigurableModule[] = [],

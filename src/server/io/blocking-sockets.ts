@@ -38,7 +38,7 @@ type Request =
 type Answer = 'connected' | ConnectFailure | 'written' | 'closed' | { readonly line: ByteString };
 
 /**
- * The worker thread's source. It is a CommonJS string, so that it works in every build and bundle of this
+ * The worker thread's source. It is a CommonJS string, so that it works in the builds and bundles of this
  * package. The worker answers each request once.
  */
 const THREAD = `

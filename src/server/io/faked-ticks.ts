@@ -1,6 +1,5 @@
 /**
- * Explains a timeout under fake timers. This is a separate file so that it can load on demand. fake-timers.ts
- * is always loaded.
+ * Explains a timeout under fake timers. This is separate from fake-timers.ts so that it can load on demand.
  */
 import { EXCLUDE_NEXT_TICK, type FakeClock, timersOf } from './fake-timers.js';
 

@@ -1,6 +1,6 @@
 /**
  * Finds the Lua interpreter, a WebAssembly file of the package wasmoon-lua5.1, and starts it on first use.
- * All nodes share it.
+ * Nodes share it.
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

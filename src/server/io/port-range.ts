@@ -69,7 +69,7 @@ const choice = new Random(realNowMs() * 1000 + process.pid * 7919 + threadId * 1
  * @param attempt counted from 1.
  * @param host the node's listening address.
  * @param probes false if the caller tests the port by listening, which is cheaper for a single port.
- * @returns a client port that is probably free; no other call returns it before giveBackPort().
+ * @returns a client port that is probably free; this thread holds it until giveBackPort().
  * @throws RedisTestClusterError START_FAILED when this thread holds all ports that are left.
  */
 export async function choosePort(attempt: number, host: string = HOST, probes = true): Promise<number> {

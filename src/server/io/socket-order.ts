@@ -2,8 +2,8 @@
  * Restores the order in which clients acted on their sockets. Node.js reports the end of a socket one turn of
  * the event loop after its last data, even if both had arrived together. In between, a closed client still
  * looks connected. If it was blocked, as in BLPOP, it would take the element that another client pushes. So
- * data that closely follows another socket's data waits for one turn. A single client never waits, except
- * while advance() with `suspend` keeps all data waiting.
+ * data that closely follows another socket's data waits for one turn. Data also waits during advance()
+ * with `suspend`.
  */
 import { nextTurn } from '../../runtime/natives.js';
 import type { RealTimePump } from './real-time-pump.js';

@@ -19,7 +19,7 @@ import type { RealTimePump } from './real-time-pump.js';
 import { commandNamesIn } from './request-names.js';
 
 /**
- * Commands that are run only to load the code that they need. They run once per process, on a temporary node.
+ * Commands that are run only to load the code that they need. They run once, on a temporary node.
  */
 type Rehearsal = readonly (readonly string[])[];
 
@@ -85,8 +85,8 @@ export function warmUpOf(pump: RealTimePump): (request: Uint8Array, node: Node) 
 }
 
 /**
- * Loads all code in advance, for a process that does nothing but run nodes.
- * @param nodes the nodes that get Lua states.
+ * Loads the core commands and Lua in advance, for a process dedicated to nodes.
+ * @param nodes up to MAX_LUA_STATES of them get Lua states.
  */
 export function warmUpFully(version: RedisVersion, nodes: readonly Node[] = []): void {
   warmUpWith([SCRIPTS, FUNCTIONS, PAYLOADS, FLOATS, EVERYDAY, ALL_GROUPS], version, nodes);

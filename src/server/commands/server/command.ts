@@ -1,4 +1,4 @@
-/** COMMAND with its subcommands, all from the command table. https://redis.io/docs/latest/commands/command/ */
+/** COMMAND and its subcommands, which describe the command table. https://redis.io/docs/latest/commands/command/ */
 
 import { allOf, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';

@@ -136,7 +136,7 @@ function rewriteFile({ node }: CommandContext): Reply {
   return OK;
 }
 
-/** DEBUG CONFIG-REWRITE-FORCE-ALL: as CONFIG REWRITE, with every directive. */
+/** DEBUG CONFIG-REWRITE-FORCE-ALL: as CONFIG REWRITE, including default values. */
 export function rewriteAll({ node }: CommandContext): Reply {
   const file = node.configFile ?? null;
   if (file === null) return configFileNotForced('Bad address');

@@ -11,7 +11,7 @@ import { parseRange, type RangeForm, type RangeKind } from './range-arguments.js
 import { entriesReply, sortedSetForRead, sortedSetLimits, storeResult } from './sorted-set-lookup.js';
 
 /**
- * In Redis 7.2 and Valkey before 7.2.6, ZRANGESTORE by score or lex always stores a skiplist, as the length is not known in
+ * In Redis 7.2 and Valkey before 7.2.6, ZRANGESTORE by score or lex stores a skiplist, as the length is not known in
  * advance.
  */
 const fearsTheUnknown = allOf(since('7.2'), until({ redis: '7.4.0', valkey: '7.2.6' }));

@@ -25,7 +25,7 @@ import { parseStreamId } from './id-arguments.js';
 import { keyPositionsOfRead, parseReadArguments, type ReadArguments, streamKeys } from './read-arguments.js';
 import { countChange, entriesReply, streamForRead } from './stream-lookup.js';
 
-/** Valkey 8 refuses the ID `+` for a stream that never had an entry. */
+/** Valkey 8 refuses the ID `+` for a stream whose last ID is 0-0. */
 const refusesUnusedStream = allOf(inValkey, until({ valkey: '9.0.0' }));
 
 /** Before 7.2, XREADGROUP with `>` creates its consumer only when there is a new entry. */

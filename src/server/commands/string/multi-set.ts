@@ -135,7 +135,7 @@ export const msetex = {
   keySpecs: MSETEX_KEYS,
   keyPositions: positionsOfSpecs(MSETEX_KEYS),
   tips: ['request_policy:multi_shard', 'response_policy:all_succeeded'],
-  // Valkey never redirects MSETEX: it writes the keys whatever their slots are.
+  // Valkey does not route MSETEX: it writes the keys whatever their slots are.
   variants: [[inValkey, { keyPositions: () => [] }]],
   takesLongAt: (position) => position % 2 === 1,
   run: runMsetex,

@@ -63,7 +63,7 @@ export function populate({ db }: CommandContext, argv: readonly ByteString[]): R
     if (db.lookupWrite(key) !== undefined) continue;
     const text = `value:${number}`;
     db.set(key, textValue(size === 0 ? text : text.slice(0, size).padEnd(size, '\0')));
-    // No changes are counted, so nothing is replicated.
+    // No changes are counted, so the command is not replicated.
     db.signalModified(key, 0);
   }
   return OK;

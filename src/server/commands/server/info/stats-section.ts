@@ -82,7 +82,7 @@ function kilobytes(bytes: number): string {
   return (bytes / 1024).toFixed(2);
 }
 
-/** INFO debug, since 7.2. Only commands take time here, so the AOF and cron durations are 0. */
+/** INFO debug, since 7.2. Only commands are timed here, so the AOF and cron durations are 0. */
 export function debugSection({ node }: CommandContext): InfoLines {
   return [
     ['eventloop_duration_aof_sum', 0],
