@@ -164,7 +164,7 @@ export class Database implements WatchedData {
     return this.#keys.get(key)?.value;
   }
 
-  /** The packed value of a key that nothing has used since `restore`; otherwise null. */
+  /** The packed value from `restore`, until it is decoded or replaced; otherwise null. */
   peekPacked(key: ByteString): PackedValue | null {
     return this.#keys.get(key)?.packed ?? null;
   }
@@ -266,7 +266,7 @@ export class Database implements WatchedData {
       ownExpiries.add(this.index, key);
   }
 
-  /** Moves the expiry of each key and hash field, so that the TTLs survive a change of date. It signals nothing. */
+  /** Moves key and hash field expiries, except bigint ones, so that TTLs survive a change of date. It signals nothing. */
   shiftExpiries(byMs: number): void {
     if (this.#expiry.size + this.#fieldExpiry.size === 0) return;
     for (const [key, entry] of this.#keys.all()) {
@@ -468,7 +468,7 @@ export class Database implements WatchedData {
     return this.#fieldExpiry.firstDueAt(nowMs);
   }
 
-  /** When the expiry cycle next has work on a key or hash field, in Unix ms; null if never. */
+  /** When the expiry cycle next has work on a key or hash field, in Unix ms; null if it has none. */
   get nextExpiryAtMs(): number | null {
     const keyAtMs = this.#expiry.nextCycleAtMs;
     const fieldAtMs = this.#fieldExpiry.nextDueAtMs;

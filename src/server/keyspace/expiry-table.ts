@@ -79,7 +79,7 @@ export class ExpiryTable {
     return dueAtMs === null || dueAtMs > nowMs ? null : (this.#due?.nextName ?? null);
   }
 
-  /** When the expiry cycle next has work in this table; null if never. */
+  /** When the expiry cycle next has work in this table; null if it has none. */
   get nextCycleAtMs(): number | null {
     return this.nextDueAtMs;
   }

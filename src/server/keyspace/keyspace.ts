@@ -182,7 +182,7 @@ export class Keyspace implements DatabaseOwner {
     });
   }
 
-  /** When the expiry cycle next has work in any database; null if never. */
+  /** When the expiry cycle next has work in a database; null if it has none. */
   get nextExpiryAtMs(): number | null {
     let earliest: number | null = null;
     for (const { nextExpiryAtMs } of this.databases) {

@@ -30,7 +30,7 @@ export abstract class PackedValue implements ValueMeasures {
   abstract unpack(): StoredValue;
 
   /**
-   * Computes a result from the value, once for each `id`. All callers share the result, so none may change
+   * Computes a result from the value, and caches it by `id`. Callers share the result, so none may change
    * it. The result must not depend on the times within the value, which differ from test to test.
    */
   abstract derive<Result>(id: string, compute: (value: StoredValue) => Result): Result;

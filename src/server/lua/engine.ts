@@ -101,7 +101,7 @@ export class LuaEngine implements Interpreter<LuaState> {
     this.scratch = malloc(SCRATCH_BYTES);
   }
 
-  /** A new state without libraries. Close it: nothing else frees its memory. */
+  /** A new state without libraries. Close it to free its memory. */
   newState(): LuaState {
     const pointer = this.exports.luaL_newstate();
     const state = new LuaState(this, pointer);

@@ -10,7 +10,7 @@ import { StreamIdMap } from '../../structures/stream-id-map.js';
 /** The group does not know how many entries were read (SCG_INVALID_ENTRIES_READ). */
 export const UNKNOWN_ENTRIES_READ = -1n;
 
-/** The `activeAtMs` of a consumer that never got an entry. */
+/** The `activeAtMs` of a consumer that has not been active. */
 export const NEVER_ACTIVE = -1;
 
 /** An entry that was delivered and not acknowledged; its group and its consumer share the object. */
@@ -27,7 +27,7 @@ export interface Consumer {
   readonly name: ByteString;
   /** Last attempt to read or claim, successful or not; in 7.0 the last successful one. Unix ms. */
   seenAtMs: number;
-  /** The last successful read or claim, in Unix ms; NEVER_ACTIVE if there was none. */
+  /** The last successful claim, or read without NOACK, in Unix ms; NEVER_ACTIVE if there was none. */
   activeAtMs: number;
   readonly pending: StreamIdMap<PendingEntry>;
 }

@@ -1,4 +1,4 @@
-/** A value that belongs to a module. The shared code sees only this class, so a new type changes nothing outside modules/. */
+/** A value that belongs to a module. Keyspace and RDB code use this class, so they need not know its subclasses. */
 import type { ByteString } from '../../resp/byte-string.js';
 
 /** Reads the fields of a value from RDB data. Each method throws RdbFormatError if the next field is of another kind. */

@@ -1,4 +1,4 @@
-/** The ACL check for an index: the user needs read access to every key that it can hold. */
+/** The ACL check for an index: the user needs read access to its key prefixes. */
 import type { CommandContext } from '../../commands/context.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { globMatches } from '../../structures/glob.js';

@@ -1,5 +1,5 @@
 /**
- * Runs a search command on every shard. While a master is dead, it behaves as a real Redis 8.8 cluster was seen to: the
+ * Runs a search command across the shards. While a master is dead, it behaves as a real Redis 8.8 cluster was seen to: the
  * list of shards stays out of date until the dead node returns or is forgotten.
  */
 import type { ClusterNode } from '../../cluster/membership/cluster-node.js';

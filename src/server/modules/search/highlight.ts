@@ -7,7 +7,7 @@ import type { Field, Schema } from './indexing/schema.js';
 import { wordSpansOf } from './indexing/words.js';
 
 export class Highlight {
-  /** The fields to highlight; empty for all fields. */
+  /** The fields to highlight; empty for all indexed TEXT fields. */
   readonly names: ReadonlySet<ByteString>;
   readonly #schema: Schema;
   readonly #tags: readonly [open: ByteString, close: ByteString] = ['<b>', '</b>'];

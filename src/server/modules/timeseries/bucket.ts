@@ -47,7 +47,7 @@ export const isNumber = ({ value }: Sample): boolean => !Number.isNaN(value);
 
 export class Bucket {
   start: bigint;
-  /** The number of samples that are not NaN. Only `nanCount` includes NaN samples. */
+  /** The number of samples that are not NaN. `nanCount` counts the others. */
   count = 0;
   nanCount = 0;
   sum = 0;

@@ -8,7 +8,7 @@ import { Neighbours } from './neighbours.js';
 import type { Sample } from './samples.js';
 import type { Rule, Series } from './series.js';
 
-/** Applies the compaction rules after a sample was stored that is newer than all others. */
+/** Applies the compaction rules after a sample was stored that advances the series' `newest`. */
 export function compactAppended(context: CommandContext, source: Keyed, sample: Sample): void {
   for (const { rule, key, series } of destinationsOf(context, source)) {
     const start = bucketStart(sample.time, rule);

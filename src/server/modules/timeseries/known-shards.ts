@@ -1,4 +1,4 @@
-/** The masters that a node asks in a query by label. As in Redis, only timeseries.REFRESHCLUSTER sets them, and a restart forgets them. */
+/** The masters that a node asks in a query by label. As in Redis, timeseries.REFRESHCLUSTER sets them, and a restart forgets them. */
 import type { NodeContext } from '../../commands/context.js';
 import type { ModulePart } from '../../commands/modules-port.js';
 import { type Shard, shardOf, slotOwners } from '../ask-shards.js';

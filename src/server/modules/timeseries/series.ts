@@ -71,9 +71,7 @@ export class Series extends ModuleValue {
   readonly samples: Samples;
   rules: Rule[] = [];
   source: ByteString | null = null;
-  /**
-   * The sample that TS.GET and retention use. Only in a compaction destination can it differ from the last; see backfill().
-   */
+  /** The sample that TS.GET and retention use. After a compaction's backfill(), it can differ from the last. */
   newest: Sample | undefined;
   #settings: Settings;
   #labelBytes = 0;

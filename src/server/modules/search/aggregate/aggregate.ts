@@ -89,7 +89,7 @@ export class Aggregate implements ShardedRead<Part> {
     ];
   }
 
-  /** Merges the shards' rows. The reply's total covers all shards; we have no recording of a real cluster's total. */
+  /** Merges the shards' rows. The reply's total is counted after merging; we have no recording of a real cluster's total. */
   merge(parts: readonly Part[]): Reply {
     const { nearest } = this.#request.query;
     const all = parts.flatMap(([rows]) => rows);

@@ -65,7 +65,7 @@ export function openCursor(
   return nextPage(context, cursors, id, { ...options, pages, reader, usedAtMs: context.nowMs });
 }
 
-/** Reads a page. Only a short page or an error ends the cursor, so the last page can be empty. */
+/** Reads a page. A full page leaves the cursor open, so the last page can be empty. */
 function nextPage(
   { session: { protocol }, nowMs }: CommandContext,
   cursors: Map<number, Cursor>,

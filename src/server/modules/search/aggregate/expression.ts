@@ -63,7 +63,7 @@ const COMPARISONS: Readonly<Record<string, readonly number[]>> = {
 const LEVELS = [['||'], ['&&'], ['==', '!='], ['<', '<=', '>', '>='], ['+', '-'], ['*', '/', '%'], ['^']];
 const EQUALITY_LEVEL = 2;
 const ORDER_LEVEL = 3;
-/** The functions whose arguments are strings. For substr(), only the first is. */
+/** These functions read their arguments as text, but substr() only its first. */
 const STRING_FUNCTIONS = ['lower', 'upper', 'strlen', 'startswith', 'contains', 'substr', 'format', 'split'];
 export const VALUE_NOT_FOUND = 'SEARCH_VALUE_NOT_FOUND';
 

@@ -1,6 +1,6 @@
 /**
  * Checks the steps of FT.AGGREGATE and FT.HYBRID against an index, and builds their pipeline. Shards load the columns, and
- * the node that got the command runs the stages on all rows.
+ * the node that got the command runs the stages on the merged rows.
  */
 import type { ByteString } from '../../../resp/byte-string.js';
 import type { Random } from '../../../time/random.js';
@@ -23,7 +23,7 @@ type StepOf<Kind> = Step & { readonly kind: Kind };
  * How far rows are read ahead of the reply, which decides the total number of results that it reports.
  * - `all`: to the end.
  * - `batches`: LOAD reads as many keys as the page still needs, as Redis's worker threads do.
- * - `rows`: not at all.
+ * - `rows`: LOAD does not read ahead.
  */
 export type Counting = 'all' | 'batches' | 'rows';
 

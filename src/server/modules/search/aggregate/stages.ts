@@ -1,4 +1,4 @@
-/** The stages of a running aggregation. Each one pulls rows from the one before it, and only as many as it needs. */
+/** The stages of a running aggregation. Each one pulls rows from the one before it. */
 import type { ByteString } from '../../../resp/byte-string.js';
 import { overLimit } from '../errors.js';
 import type { Page } from '../query/request.js';

@@ -101,7 +101,7 @@ function withScores(loaded: Row, { score, parts }: Fused, args: HybridArguments)
 
 /**
  * Builds the steps so that rows have the text score, the loaded fields, the vector score and the fused score, in this order.
- * With `LOAD *`, the loaded fields and the text and vector scores are only for the reply.
+ * With `LOAD *`, the loaded fields and the text and vector scores are not declared to later steps.
  */
 function stepsOf({ text, vector, fusion, steps }: HybridArguments): Step[] {
   const declare = (...names: (ByteString | null)[]): Step => ({

@@ -1,7 +1,7 @@
 /**
  * Parses the arguments of FT.HYBRID. https://redis.io/docs/latest/commands/ft.hybrid/
- * That page shows forms that Redis rejects, so we accept only forms seen in a recorded reply or a client's test. The
- * others get an error that names them.
+ * That page shows forms that Redis rejects, so we follow recorded replies and clients' tests. Unsupported
+ * forms get an error that names them.
  */
 import { type ByteString, toLowerAscii, toUpperAscii } from '../../../resp/byte-string.js';
 import type { Step } from '../aggregate/steps.js';

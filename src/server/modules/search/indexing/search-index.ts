@@ -152,7 +152,7 @@ export class SearchIndex {
   }
 
   /**
-   * Reads the document of a PackedValue once, for all nodes and tests that share it. Such a value always has the same
+   * Caches the document of a PackedValue for the nodes and tests that share it. This relies on the value keeping its
    * key.
    */
   #readPacked(key: ByteString, packed: PackedValue): Document | null {

@@ -22,11 +22,11 @@ export type Params = ReadonlyMap<ByteString, ByteString>;
 export interface IndexView {
   readonly index: SearchIndex;
   readonly config: SearchConfig;
-  /** In dialect 3, a JSON path gives the JSON array of all its matches. */
+  /** In dialect 3, a path loaded from JSON gives an array of matches. */
   readonly listsMatches: boolean;
 }
 
-/** Everything that decides which documents are found, and with which scores. */
+/** The inputs that decide which documents are found, and with which scores. */
 export interface Selection extends MatchOptions, Pick<IndexView, 'index' | 'config'> {
   readonly query: Query;
   /** Further conditions, from the options FILTER and GEOFILTER. */
@@ -107,7 +107,7 @@ export class Request implements IndexView, Selection {
       if (toUpperAscii(format) === 'EXPAND') unsupported(`FORMAT ${format}`);
       if (toUpperAscii(format) !== 'STRING') badArguments(`FORMAT ${format} is not supported`);
     } else if (REFUSED.includes(word)) unsupported(word);
-    // WITHCOUNT is accepted and ignored, because the total of FT.SEARCH is always exact.
+    // WITHCOUNT is accepted and ignored, because FT.SEARCH counts its matches anyway.
     else if (word !== 'WITHCOUNT') unknownArgument(option, position);
   }
 }
