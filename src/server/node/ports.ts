@@ -1,4 +1,4 @@
-/** What a node needs from its process. All side effects go through here: connections, storage, time, randomness, logs. */
+/** What a node needs from its process, such as connections, storage, time, randomness and logs. */
 import type { BusLink } from '../cluster/bus/bus-link.js';
 import type { AdvertisedAddresses } from '../cluster/describe/endpoint.js';
 import type { ClusterEvent } from '../cluster/events.js';

@@ -1,6 +1,6 @@
 /** The parts of an RDB file besides values: versions, signature, opcodes and AUX fields (rdb.h). */
 
-/** Redis 7.0 writes 10 and Redis 7.2 writes 11; each reads everything up to its own version. */
+/** Redis 7.0 writes 10 and Redis 7.2 writes 11; each also reads older versions. */
 export const RDB_VERSION_70 = 10;
 export const RDB_VERSION_72 = 11;
 /** Redis 7.4: hashes may have fields that expire. */

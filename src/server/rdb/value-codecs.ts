@@ -23,7 +23,7 @@ const collectionCodecs = (): readonly RdbValueCodec[] => [
   hashCodec,
   sortedSetCodec,
   streamCodec,
-  // The module and array codecs load only with the first value of their type.
+  // These wrappers delay loading the module and array codecs until they are used.
   {
     types: [RDB_TYPE.module2],
     handles: (value) => typeOfValue(value) === 'module',

@@ -49,7 +49,7 @@ export class ServerConfig {
     this.stdin = commandLine.readsStdin ? (source?.stdin ?? readText('/dev/stdin', '-')) : '';
   }
 
-  /** All directives, in their order; the working directory comes first. @throws ConfigError, UnreadableConfig. */
+  /** The directives in their order, but with a single `dir` first. @throws ConfigError, UnreadableConfig. */
   read(): ConfigLine[] {
     const text = this.path === null ? '' : this.#readFiles(this.path).join('');
     const parsed = parseConfigFile(

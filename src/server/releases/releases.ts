@@ -1,6 +1,6 @@
 /** The releases that a node can behave as. */
 
-/** Valkey is a fork of Redis 7.2.4, so both families have everything up to that version. */
+/** Valkey is a fork of Redis 7.2.4, so both families share the history up to that version. */
 export type ReleaseFamily = 'redis' | 'valkey';
 
 export interface Release {

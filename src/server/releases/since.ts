@@ -1,7 +1,7 @@
 /**
  * Declares which releases have a command or a behaviour:
  *
- * - `since: '6.2.0'`: from Redis 6.2 on, and in Valkey, which has all that Redis had until 7.2
+ * - `since: '6.2.0'`: from Redis 6.2 on, and in Valkey, which is a fork of Redis 7.2
  * - `since: { redis: '8.4.0', valkey: '9.1.0' }`: from these on; a family that is not named does not have it
  * - `const countsTwice = until('7.2')`: a predicate on releases, as in `if (countsTwice(node.version))`
  * - `const WORD = perRelease('master', [inValkey, 'primary'])`: a value that differs, `WORD(node.version)`

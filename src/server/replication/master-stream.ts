@@ -68,7 +68,7 @@ export class MasterStream {
     this.#execute(argv);
   }
 
-  /** Executes `first`, then all buffered commands. */
+  /** Executes `first`, then the buffered commands, until one is held back. */
   #execute(first: readonly ByteString[] | null): void {
     for (let argv = first; argv !== null; argv = this.#decoder.next()) {
       if (this.#handlers.isHeldBack(argv)) {

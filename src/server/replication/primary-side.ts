@@ -29,7 +29,7 @@ export interface SkippedPings {
 export class PrimarySide {
   readonly #host: ReplicationHost;
   readonly #history: ReplicationHistory;
-  /** Every session that sent REPLCONF, PSYNC or SYNC. */
+  /** The open sessions that sent REPLCONF, PSYNC or SYNC. */
   readonly #known = new Map<ReplicaSession, Replica>();
   /** The replicas that have sent PSYNC or SYNC, oldest first. */
   readonly #attached: Replica[] = [];

@@ -22,8 +22,8 @@ export type LinkState = 'none' | 'connect' | 'connecting' | 'handshake' | 'sync'
  */
 const REPORTED_RETRIES_MS = 30_000;
 /**
- * These releases download the RDB in a thread, and retry a failed download only in the cron. Others reconnect at once,
- * over and over if the master refuses them.
+ * These releases download the RDB to disk in a thread, and retry a failed download only in the cron. Others reconnect
+ * at once, over and over if the master refuses them.
  */
 const downloadsInThread = since({ valkey: '9.0' });
 const HEARTBEAT = /^(?:ping|replconf)$/i;

@@ -162,7 +162,7 @@ export class Replication {
     this.#link.skipHeartbeats(0, 0);
   }
 
-  /** Moves all timestamps after a shift of the clock. */
+  /** Moves timestamps after a shift of the clock. */
   shiftTime(byMs: number): void {
     this.#primary.shiftTime(byMs);
     this.#link.shiftTime(byMs);

@@ -9,7 +9,7 @@ import type { ReplicationHost, SnapshotOutcome } from './ports.js';
 import type { PrimarySide } from './primary-side.js';
 import type { Replica } from './replica.js';
 
-/** The capacity of the pipe from the child, which can exit only when less than this is left to send. */
+/** The capacity of the pipe from the child, which can exit only when at most this is left to send. */
 const PIPE_BYTES = 64 * 1024;
 
 export interface Snapshot {

@@ -1,5 +1,5 @@
 /**
- * Decodes a stream of RESP2 or RESP3 replies. Every byte is read once, however the stream is split into chunks.
+ * Decodes a stream of RESP2 or RESP3 replies in linear time, however the stream is split into chunks.
  * https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
 import type { ByteString } from './byte-string.js';

@@ -39,7 +39,7 @@ const runsAgain = since('7.2');
 
 /**
  * In these releases, a node that gets a master redirects some blocked clients and lets others wait, instead
- * of closing them all.
+ * of closing them.
  */
 const sendsBlockedOn = since({ valkey: '9.0.0' });
 

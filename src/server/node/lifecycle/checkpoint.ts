@@ -1,6 +1,6 @@
 /**
  * The fast path of reset(): a node that has only served data is emptied, and its counters are restored. The checks are an allow
- * list, and a node that has done anything else is replaced. So forgetting a new command or new state costs time, not correctness.
+ * list, and a node that fails them is replaced. So forgetting a new command group costs time, not correctness.
  */
 import type { CommandStats } from '../../commands/context.js';
 import { LatencyHistogram } from '../../structures/latency-histogram.js';
@@ -8,9 +8,7 @@ import type { Node } from '../node.js';
 import { NodeRates } from '../statistics/rates.js';
 import { renewSession } from './client-handover.js';
 
-/**
- * Commands of these groups change only keys and their own connection, with the exceptions in isDataCommand().
- */
+/** A node can be rewound after commands of these groups, with the exceptions in isDataCommand(). */
 const DATA_GROUPS = new Set(
   'generic string list set sorted-set hash stream geo bitmap hyperloglog transactions pubsub connection'.split(
     ' ',

@@ -68,7 +68,7 @@ export class ClientsCron {
   }
 
   /**
-   * Catches up on skipped ticks before `deadlineMs`, which would only shrink buffers. Two rounds of visits suffice for
+   * Catches up on skipped ticks before `deadlineMs`, which would only resize buffers. Two rounds of visits suffice for
    * that.
    */
   pass(ticks: number, lastTickMs: number): void {
@@ -160,7 +160,7 @@ function mayTimeOut({ isReplica, isMonitor, subscriptions }: ClientSession): boo
   return !isReplica && !isMonitor && subscriptions === null;
 }
 
-/** Whether the client's memory usage can change only through its own input or output. */
+/** Whether the client's memory usage counts as constant until its next input or output. */
 function keepsItsMemory(session: ClientSession): boolean {
   return (
     !session.isReplica &&

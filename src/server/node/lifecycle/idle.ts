@@ -5,7 +5,7 @@ import { skipHeartbeats } from '../../cluster/index.js';
 import type { SkippedPings } from '../../replication/primary-side.js';
 import type { Node } from '../node.js';
 
-/** Whether nothing is in progress on the node and no client watches its heartbeats. Cluster state is not checked. */
+/** Whether the cron, replication and MIGRATE links are idle and no client watches heartbeats. Cluster state is not checked. */
 export function isIdle({ cron, replication, migrationLinks, monitors }: Node): boolean {
   if (cron.isBusy || migrationLinks.count > 0 || replication.idleUntil() === null) return false;
   // On a replica, MONITOR shows the master's pings, so they cannot be skipped.

@@ -1,4 +1,4 @@
-/** Runs a node's periodic work (serverCron in server.c), and sleeps through ticks that would do nothing. */
+/** Runs a node's periodic work (serverCron in server.c), and sleeps through idle ticks. */
 import { CRON_PERIOD_MS } from '../../cluster/constants.js';
 import type { ClusterStateMachine } from '../../cluster/state-machine.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -139,7 +139,7 @@ export class ServerCron {
       this.#version = this.#clusterVersion;
       this.#armExpiry();
     } else if (!isHeartbeat || this.#clusterVersion !== this.#version) {
-      // A Sentinel has no keys, files or replicas, so nothing is urgent before its next full second.
+      // A Sentinel has no dataset or replicas, so its cron can wait for its next full second.
       if (this.#node.sentinel === null) this.wake();
     }
   }
@@ -181,7 +181,7 @@ export class ServerCron {
     this.#timer = clock.scheduleHeartbeat(clock.nowMs() + delayMs, this.#tick);
   }
 
-  /** How many of the next ticks will do nothing. */
+  /** How many of the next ticks can be slept through. */
   #idleTicks(): number {
     const { cluster, sessions, persistence, limits } = this.#node;
     const toReplicationCron = (TICKS_PER_SECOND - (this.#ticks % TICKS_PER_SECOND)) % TICKS_PER_SECOND;

@@ -106,7 +106,7 @@ function fromPairs(
     const member = pairs[index]!;
     if (set.has(member)) throw new RdbFormatError(broken);
     // As with strtod, a score that does not begin with a number is 0.
-    // Every release keeps the stored text of a score, so a -0 that Redis 6.2 has written survives.
+    // A loaded listpack keeps the stored text of a score, so a -0 that Redis 6.2 has written survives.
     set.add(member, parseLooseDouble(pairs[index + 1]!) ?? 0, true);
   }
   if (set.size > maxListpackEntries) set.convertToSkiplist();
