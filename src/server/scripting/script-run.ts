@@ -22,7 +22,7 @@ export interface ScriptRun {
   protocol: 2 | 3;
   /** Set by redis.set_repl(). */
   replicationFlags: number;
-  /** Runs a command for redis.call() or redis.pcall(), with all checks. */
+  /** Checks and runs a command for redis.call() or redis.pcall(). */
   call(argv: readonly ByteString[]): Reply | CallRefusal;
   /** Whether ACLs let the script's user run the command; null if there is no such command. */
   mayRun(argv: readonly ByteString[]): boolean | null;

@@ -151,9 +151,8 @@ export function onPromoted(state: SentinelState, replica: Replica, failover: Fai
 }
 
 /**
- * The order in which replicas are reconfigured. Redis uses that of a hash table, which differs in each process. It
- * matters only if a silent replica holds up those after it. The order then depends on the Sentinel's id, and so on
- * the seed.
+ * The order in which replicas are reconfigured. Redis uses that of a hash table, which differs in each process. Here
+ * it varies only if a silent replica could hold up others. It then depends on the Sentinel's id, and so on the seed.
  */
 function inOrderOfReconfiguration({ myId, nowMs, periods }: SentinelState, promoted: Replica): Replica[] {
   const replicas = [...promoted.primary.replicas.values()].filter((replica) => replica !== promoted);

@@ -2,8 +2,8 @@
  * Lets a test's virtual time skip a Sentinel's heartbeats: PING, INFO, hellos, questions to other Sentinels, and
  * attempts to reconnect.
  *
- * A heartbeat that was exchanged after the last change to any node, and changed nothing, will change nothing the next
- * time either. What is left are the Sentinel's timeouts, which are known in advance.
+ * A heartbeat that was exchanged after the last change to any node, and changed nothing, is expected to change nothing
+ * next time. What is left are the Sentinel's timeouts, which are known in advance.
  */
 import type { Node } from '../node/node.js';
 import { HELLO_CHANNEL } from '../replication/primary-side.js';
@@ -52,7 +52,7 @@ function deadlineMs(state: SentinelState, instance: Instance, changedAtMs: numbe
   // still there, so the Sentinel is busy until then.
   if (!isSdown && link.isDisconnected && link.reconnectedAtMs <= link.pongAtMs) return 0;
   const answers = isAnswering(instance);
-  // A hello is overdue if it was refused. The Sentinel then repeats it on every tick, and so is not idle.
+  // A hello is overdue if it was refused. The Sentinel then keeps repeating it, and so is not idle.
   if (answers && nowMs - instance.helloSentAtMs > 2 * state.periods['publish-period']) return 0;
   if (instance.kind === 'sentinel') {
     const hasAnswer = instance.saysPrimaryIsDown || instance.leader !== null;

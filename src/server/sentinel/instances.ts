@@ -1,4 +1,4 @@
-/** What a Sentinel knows about a primary, its replicas and the other Sentinels that monitor it. Timestamps are 0 for "never". */
+/** What a Sentinel knows about a primary, its replicas and the other Sentinels that monitor it. A timestamp of 0 is unset. */
 import type { ByteString } from '../resp/byte-string.js';
 import type { Address } from './address.js';
 import { Link, type ReplyHandler } from './link.js';

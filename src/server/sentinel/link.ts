@@ -76,7 +76,7 @@ export class Connection {
   }
 }
 
-/** The connections to one instance, and the times of its pings. A timestamp of 0 means never. */
+/** The connections to one instance, and the times of its pings. A timestamp of 0 is unset. */
 export class Link {
   commands: Connection | null = null;
   /** The connection that is subscribed to the hello channel. Only a link to a data node has one. */

@@ -122,8 +122,8 @@ export class Sentinel extends SentinelState implements SentinelPart<Node> {
   }
 
   /**
-   * Enters or leaves TILT mode. After a stall or a clock jump, timestamps are unreliable, so the Sentinel only observes
-   * for a while.
+   * Enters or leaves TILT mode. After a stall or a clock jump, timestamps are unreliable, so failure detection and
+   * failovers pause for a while.
    */
   #checkTilt(nowMs: number): void {
     const hasLostTime = this.#hasLostTime(nowMs);

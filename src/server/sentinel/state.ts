@@ -1,4 +1,4 @@
-/** The state that all parts of a Sentinel share, with its events and its configuration file. */
+/** The shared state of a Sentinel, with its events and its configuration file. */
 import type { Node } from '../node/node.js';
 import type { LogLevel, NodeHost } from '../node/ports.js';
 

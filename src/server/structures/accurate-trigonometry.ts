@@ -1,5 +1,5 @@
 /**
- * Sine, cosine, arcsine and arctangent, rounded as the C library rounds them in all but a handful of cases. JavaScript's may be
+ * Sine, cosine, arcsine and arctangent, usually rounded as the C library rounds them. JavaScript's may be
  * wrong in the last digit, which shows in the distances that GEOSEARCHSTORE stores as scores. The numbers are computed as
  * unevaluated sums of two doubles (T. J. Dekker, A floating-point technique for extending the available precision, 1971),
  * and rounded once at the end.

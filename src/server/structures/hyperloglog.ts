@@ -159,7 +159,7 @@ export class HyperLogLog {
 
   /** Estimates the cardinality, and caches it in the header. Throws CorruptedHyperLogLog. */
   count(): bigint {
-    // For a count, every release validates all runs strictly.
+    // This count validates the runs strictly in every release.
     if (this.isSparse) this.runs(true);
     const registers = new Uint8Array(REGISTERS);
     this.mergeInto(registers);

@@ -1,6 +1,6 @@
 /** 64-bit integer arithmetic with overflow checks, for values that are long long in Redis. */
 
-/** A bigint only where a number would not be exact. */
+/** The functions below return a bigint only for an unsafe integer. */
 export type Int64 = bigint | number;
 
 export const INT64_MAX = 2n ** 63n - 1n;

@@ -1,5 +1,5 @@
 /**
- * Sorts only a requested range of an array. Equal items end up in the same order as in Redis (pqsort.c), whose
+ * Sorts an array partially, for a requested range. Equal items end up in the same order as in Redis (pqsort.c), whose
  * quicksort groups the items equal to its pivot (Bentley and McIlroy, Engineering a sort function, 1993).
  */
 

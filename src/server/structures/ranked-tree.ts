@@ -22,8 +22,8 @@ interface Inner {
   readonly isLeaf: false;
   readonly items: TreeNode[];
   /**
-   * For each child, a bound that is at most its first entry and above all entries of earlier children. bounds[0] is
-   * not read.
+   * For each child but the first, a bound that is at most its first entry and above all entries of earlier children.
+   * Lookups ignore bounds[0].
    */
   readonly bounds: RankedEntry[];
   size: number;

@@ -134,7 +134,7 @@ export class ScanIndex {
   }
 }
 
-/** 32-bit FNV-1a with a final mix: stable, so that a cursor means the same in every run. */
+/** 32-bit FNV-1a with a final mix: stable, so that cursors are reproducible. */
 export function scanHash(member: string, seed = 0): number {
   let hash = 0x811c9dc5 ^ seed;
   for (let index = 0; index < member.length; index++) {

@@ -1,5 +1,5 @@
 /**
- * The Clock interface, the only source of time for all layers below io/. Values are Unix times, in milliseconds unless
+ * The Clock interface, the source of time for the layers below io/. Values are Unix times, in milliseconds unless
  * a name says otherwise.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The clock shared by all nodes that were started together. It moves only when real time or a test advances
+ * The clock shared by nodes that were started together. It stands still until real time or a test advances
  * it, like tokio's paused clock.
  */
 import type { Clock, Timer } from './clock.js';

@@ -20,7 +20,7 @@ export interface ClientSocket {
   readonly allowsHalfOpen?: boolean;
   /** The client's largest write, from which the node's receive window is computed. */
   readonly largestWrite?: number;
-  /** When the client last read data, in monotonic time. It is set only if replies take time to arrive. */
+  /** When the client last read data, in monotonic time. Only in-memory sockets record it. */
   readonly readAtMs?: number;
   /** Ends the socket with ETIMEDOUT. */
   timeOut(): void;
@@ -83,11 +83,11 @@ export class ClientTcp {
   #hasClientEnded = false;
   #isCarrierClosed = false;
   /**
-   * Whether the node has accepted the connection. Keep-alive starts only then, so a new connection to a
+   * Whether the node has accepted the connection. Its keep-alive starts only then, so a new connection to a
    * frozen node gets no probes from it.
    */
   #isAccepted = false;
-  /** The node has closed, but the client keeps its socket half open. Only the client's keep-alive still runs. */
+  /** The node has closed, but the client keeps its socket half open. The node's keep-alive is off. */
   #isOutlived = false;
   #isOver = false;
   #timer: Timer | null = null;

@@ -14,7 +14,7 @@ import { BUFFER_BYTES, sendBufferBytes } from './socket-buffers.js';
 export interface ConnectionHandlers {
   /**
    * If true, connecting takes only the network latency, even if that is below MIN_CONNECT_MS. This is for
-   * callers that never reconnect by themselves.
+   * callers without a reconnect loop.
    */
   readonly connectsAtOnce?: boolean;
   /** The connection carries a module's queries or an atomic slot migration, and no replication stream. */

@@ -13,7 +13,7 @@ export type HostId = string;
  */
 export type Traffic = 'bus' | 'replication' | 'migration' | 'clients';
 
-/** The one host that stands for all clients. */
+/** The one host that stands for external clients. */
 export const CLIENTS: HostId = 'clients';
 
 export interface FrameInfo {
@@ -61,8 +61,8 @@ export function hasFleetingNews({ traffic, payload }: FrameInfo): boolean {
 }
 
 /**
- * What a fault's rule does with a frame. `hold` keeps back the frame and all later frames in that direction
- * until the rules change, like a cut cable on which TCP keeps retrying.
+ * What a fault's rule does with a frame. `hold` keeps back the frame and its connection's later frames in that
+ * direction until the rules change, like a cut cable on which TCP keeps retrying.
  */
 export type Verdict = 'pass' | 'drop' | 'hold' | { readonly delayMs: number };
 
@@ -79,8 +79,8 @@ export interface DelayingRule {
 }
 
 /**
- * What the rules of all injected faults together do with a frame. Any rule can hold or drop a frame, and
- * delays add up.
+ * What the rules of all injected faults together do with a frame. One rule suffices to hold or drop it,
+ * and delays add up.
  */
 export type CombinedVerdict = 'pass' | 'drop' | 'hold' | readonly DelayingRule[];
 

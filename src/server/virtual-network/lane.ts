@@ -30,7 +30,7 @@ export interface WaitingFrame {
   readonly sentAtMs: number;
   /** The virtual time at which the frame arrives; null while it is held. */
   readonly dueAtMs: number | null;
-  /** Delivers the frame now, after all earlier frames of its connection. Does nothing if it is no longer in flight. */
+  /** Delivers the frame now, after the earlier frames of its lane. Does nothing if it is no longer in flight. */
   deliver(): void;
   /** Drops the frame, so that later frames can continue. @returns false if it is no longer in flight. */
   drop(): boolean;
@@ -143,7 +143,7 @@ export class Lane {
     this.#arm();
   }
 
-  /** Moves all timestamps after a shift of the clock. */
+  /** Moves the frames' timestamps after a shift of the clock. */
   shiftTime(byMs: number): void {
     for (const entry of entriesFrom(this.#first)) {
       entry.sentAtMs += byMs;
@@ -222,8 +222,8 @@ export class Lane {
   }
 
   /**
-   * Decides whether a closed socket's data is dropped or retransmitted. This needs no timer, because nothing
-   * can arrive before the fault rules change.
+   * Decides whether a closed socket's data is dropped or retransmitted. This needs no timer, because the
+   * data is held until the fault rules change.
    */
   #expireOrphan(): void {
     if (this.#givesUpAtMs === null || this.#first === null) return;
@@ -357,8 +357,8 @@ export class Lane {
       this.#timer = null;
       this.#drain();
     };
-    // A Sentinel's hello message is scheduled as a heartbeat. With a lag of a second or more, a hello is
-    // always in flight. An ordinary timer for it would keep the clock from skipping idle time.
+    // A Sentinel's hello message is scheduled as a heartbeat. With a lag of a second or more, hellos can be
+    // in flight continuously. Ordinary timers for them would keep the clock from skipping idle time.
     this.#waitsForHeartbeat = isSentinelHello((this.#first as Entry).frame);
     this.#timer = this.#waitsForHeartbeat
       ? clock.scheduleHeartbeat(dueAtMs, run)

@@ -95,7 +95,7 @@ export class Network implements ConnectionNetwork {
    * application's addresses to these nodes.
    */
   surroundings: Surroundings | null = null;
-  /** Open connections to an address that drops all packets. Nothing arrives on them, not even a close. */
+  /** Open connections to or from an address that drops all packets. Nothing arrives on them, not even a close. */
   readonly lost = new Set<Connection>();
   /**
    * For each partition, a predicate that tells whether a frame crosses it. Calling the predicate does not
@@ -146,7 +146,7 @@ export class Network implements ConnectionNetwork {
     return this.strict !== false;
   }
 
-  /** One-way latency of every frame, ms. */
+  /** One-way latency between nodes, in ms. */
   get latencyMs(): number {
     return this.#latencyMs;
   }
@@ -236,7 +236,7 @@ export class Network implements ConnectionNetwork {
     for (const process of this.processes) process.wakeCron();
   }
 
-  /** Moves all stored timestamps after a shift of the clock. */
+  /** Applies a clock shift to lanes, `heldUntil` and running processes. */
   shiftTime(byMs: number): void {
     for (const lane of this.waitingLanes) lane.shiftTime(byMs);
     for (const [held, untilMs] of this.heldUntil) this.heldUntil.set(held, untilMs + byMs);
@@ -403,7 +403,7 @@ export class Network implements ConnectionNetwork {
     this.#connectionCount--;
   }
 
-  /** Drops all connections without notifying their ends. */
+  /** Forgets the hosts' connections without notifying their ends. */
   forgetConnections(): void {
     for (const giveUp of this.#handshakes.values()) giveUp();
     this.#handshakes.clear();
@@ -428,7 +428,7 @@ export class Network implements ConnectionNetwork {
     return this.#add(this.#cuts, rule);
   }
 
-  /** Adds a listener for every frame. @returns a function that removes it. */
+  /** Adds a listener for delivered and dropped frames. @returns a function that removes it. */
   addFrameListener(frameListener: FrameListener): () => void {
     this.#frameListeners.add(frameListener);
     this.changes++;
@@ -488,18 +488,19 @@ export class Network implements ConnectionNetwork {
       if (frameListener(frame, fate) !== false) this.notable++;
   }
 
-  /** All frames that injected faults hold or delay, grouped by connection and direction. */
+  /** The frames that wait in lanes, grouped by connection and direction. */
   get waiting(): WaitingFrame[] {
     return [...this.waitingLanes].flatMap((lane) => [...lane.waiting]);
   }
 
-  /** Closes every connection of a host whose process died, and notifies the peers as TCP would. */
+  /** Closes a dead process's connections to other nodes, and notifies them as TCP would. */
   dropConnectionsOf(host: HostId): void {
     for (const connection of this.#connectionsOf(host)) connection.abortEndOf(host);
   }
 
   /**
-   * Breaks every connection of a running host, as a middlebox does: both ends are notified, and data in flight is lost.
+   * Breaks a running host's connections to other nodes, as a middlebox does: both ends are notified, and data in flight
+   * is lost.
    */
   breakConnectionsOf(host: HostId): void {
     this.makeLazyConnections(host);

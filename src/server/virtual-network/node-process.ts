@@ -241,7 +241,7 @@ export class NodeProcess implements NodeHost {
     if (this.#node !== null) renewContacts(this.#node);
   }
 
-  /** Moves all timestamps after a shift of the cluster's clock. Unlike jumpClock(), this affects no timeout. */
+  /** Follows a shift of the cluster's clock. Unlike jumpClock(), this also moves timestamps, such as those of heartbeats. */
   shiftTime(byMs: number): void {
     this.#clock.onShifted(byMs);
     this.#inputs?.shiftTime(byMs);
@@ -265,7 +265,7 @@ export class NodeProcess implements NodeHost {
   }
 
   /**
-   * Restarts the process's timing, so that it depends only on the seed from now on.
+   * Restarts the process's timing and its random sequence, for a repeatable run.
    * @param startedAtMs the time at which its bus links count as opened.
    */
   beginRun(startedAtMs: number): void {
@@ -292,7 +292,8 @@ export class NodeProcess implements NodeHost {
   }
 
   /**
-   * Until when a blocking call, as in MIGRATE or DEBUG SLEEP, freezes the process; 0 if it was never frozen.
+   * Until when a blocking call, as in MIGRATE or DEBUG SLEEP, freezes the process; 0 if it is stopped, or
+   * was not frozen since its start.
    */
   get frozenUntilMs(): number {
     return this.#inputs?.frozenUntilMs ?? 0;
@@ -629,7 +630,7 @@ export class NodeProcess implements NodeHost {
   }
 
   log(level: LogLevel, text: string): void {
-    // Nothing is logged while a killed process is torn down.
+    // Nothing is logged while kill() stops the node.
     if (!this.#isEnding) this.#observer.onLog(this, level, text);
   }
 

@@ -43,7 +43,7 @@ const HEADER_BYTES = 2256;
 const GOSSIP_ENTRY_BYTES = 104;
 
 export interface LinkOwner {
-  /** The process is running, and has handled everything that has arrived. */
+  /** The process has not exited, and its inbox is empty. */
   readonly isCaughtUp: boolean;
   /** When the process started, by its own clock. */
   readonly startedAtMs: number;

@@ -8,7 +8,7 @@ export const CLOSED_PORT = -1;
 
 /**
  * An address that drops all packets. It stands in for addresses such as one that a node of another cluster
- * has left. Nothing really listens there.
+ * has left. No node listens there.
  */
 export const SILENT_ADDRESS = { host: '127.255.255.254', port: 1 } as const;
 

@@ -19,7 +19,7 @@ interface Silence {
 /**
  * Checks whether MIGRATE must wait for its target.
  * @param ip the target's resolved address.
- * @returns null if the target answers now, never will, or is not in this network.
+ * @returns null if the target answers or refuses now, is this node, has a dead address, or is outside this network.
  */
 export function silenceOf(
   network: Network,

@@ -1,5 +1,5 @@
 /**
- * One end of a TCP connection, with the timers of Linux. It models only three events: segments are lost, a
+ * One end of a TCP connection, with the timers of Linux. It models three events: segments are lost, a
  * program does not read, or a program closes its socket. Half-open connections, late resets and partial
  * pipelines follow from that.
  *
