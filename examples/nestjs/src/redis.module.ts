@@ -5,7 +5,8 @@ import { Cluster } from 'ioredis';
 @Injectable()
 export class RedisService extends Cluster implements OnApplicationShutdown {
   constructor(config: ConfigService) {
-    super([config.getOrThrow<string>('REDIS_URL')]);
+    // With the ready check, connect() can stay pending beside a dead master, which stops BullMQ's worker for good.
+    super([config.getOrThrow<string>('REDIS_URL')], { enableReadyCheck: false });
     this.on('error', (error) => Logger.warn(error.message, RedisService.name));
   }
 
