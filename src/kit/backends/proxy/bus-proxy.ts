@@ -2,9 +2,11 @@
 
 import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
+import { takesLightMessages } from '../../../server/cluster/bus/light-messages.js';
 import type { BusMessage } from '../../../server/cluster/bus/message.js';
 import { decodeMessage } from '../../../server/cluster/wire/decode-message.js';
 import { encodeMessage } from '../../../server/cluster/wire/encode-message.js';
+import { UNTOLD_HEADER } from '../../../server/cluster/wire/header-codec.js';
 import { PacketReader } from '../../../server/cluster/wire/packet-reader.js';
 import { onListening } from '../../../server/io/listening.js';
 import type { BusPorts } from '../../../server/io/node-ports.js';
@@ -104,7 +106,7 @@ class BusLinkProxy {
   }
 
   #pipe(from: Socket, to: Socket, isInbound: boolean): RuledPipe {
-    const reader = new PacketReader();
+    const reader = new PacketReader(takesLightMessages(this.#receiver.version));
     const pipe = new RuledPipe(this.#receiver.network);
     from.on('data', (chunk) =>
       this.#owner.pump.input(() => {
@@ -128,7 +130,8 @@ class BusLinkProxy {
       return;
     }
     const isFirst = this.#peer === '';
-    if (isInbound) {
+    // A message with Valkey's light header does not name its sender.
+    if (isInbound && message.sender !== UNTOLD_HEADER.sender) {
       this.#opener = [...this.#owner.servers].find(
         (server) => server.isRunning && server.node.cluster?.state.myself.id === message.sender,
       );

@@ -1,0 +1,19 @@
+/** The proxy on the cluster bus of real servers. */
+import { Redis } from 'ioredis';
+import { expect, it, onTestFinished } from 'vitest';
+import { needs, server } from '../../support/needs.js';
+import { startFor } from '../testkit/testkit.js';
+
+const valkey = server('valkey-server-9.1');
+
+it("passes on a short PUBLISH, which has Valkey's light header", needs(valkey), async () => {
+  const cluster = await startFor({ engine: valkey.path, masters: 2, replicas: 0 });
+  const [publisher, other] = cluster.masters;
+  const subscriber = new Redis(other!.port, other!.host);
+  onTestFinished(() => subscriber.disconnect());
+  const received: string[] = [];
+  await subscriber.on('message', (_channel, text) => received.push(text)).subscribe('news');
+  const texts = [1, 100, 3000].map((length) => 'x'.repeat(length));
+  for (const text of texts) await publisher!.command('PUBLISH', 'news', text);
+  await expect.poll(() => received).toEqual(texts);
+});
