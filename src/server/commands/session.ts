@@ -93,7 +93,7 @@ export interface Session {
   migration: MigrationInput | null;
   /** MONITOR was sent. */
   isMonitor?: boolean;
-  /** Bytes of replies that are queued but not yet written to the connection. */
+  /** Bytes of replies that are queued, and written to the connection after the current request or timer. */
   readonly queuedBytes?: number;
   /** The connection is closed once the replies queued so far are out. */
   closeAfterReply: boolean;

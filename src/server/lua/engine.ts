@@ -70,7 +70,7 @@ export class LuaEngine implements Interpreter<LuaState> {
   readonly #functions: HostFunction[] = [];
   readonly #functionIds = new Map<HostFunction, number>();
   #memory: ValueMemory;
-  /** Caches the last lookup in `#states`. */
+  /** Caches the last lookup in `#states`, because the same Lua state usually calls again. */
   #lastGlobal = 0;
   #lastState: LuaState | null = null;
   #words: Uint32Array;

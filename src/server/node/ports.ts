@@ -126,7 +126,7 @@ export interface NodeHost {
   freeze(durationMs: number): void;
   /** The pid. In-process nodes have made-up ones. */
   readonly processId: number;
-  /** Starts a placeholder process for a background save; null if there is none. */
+  /** Starts a placeholder process for a background save; null if none is started, as when spawning fails. */
   spawnChild?(onKilled: (signal: number) => void): ChildProcess | null;
   onErrorReply?(command: string, error: string): void;
   /** A client or a script has sent an unknown command or subcommand. */

@@ -79,7 +79,7 @@ function isHeaderFailure({ message }: RdbFormatError): boolean {
   return message.startsWith('Wrong signature') || message.startsWith("Can't handle RDB");
 }
 
-/** The line of rdb.c in Redis 7.2.4 that the log message names. */
+/** The line number of rdb.c for the log message. It only approximates that of Redis 7.2. */
 function lineOf(message: string): number {
   return message.startsWith('Unexpected EOF') ? 3364 : 3340;
 }

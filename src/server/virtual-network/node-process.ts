@@ -682,7 +682,7 @@ export class NodeProcess implements NodeHost {
     return configFileFor(this.options);
   }
 
-  /** The address that this process dials for a host that is not in the table of hostnames. */
+  /** The address on the virtual network of a host that is not in the table of hostnames. */
   #ipOf(host: string): string {
     if (this.ownIp !== null && isLoopback(host)) return this.ownIp;
     return host === 'localhost' ? this.options.ip : host;

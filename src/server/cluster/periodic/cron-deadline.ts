@@ -8,7 +8,7 @@ import { mayMigrate } from '../shards/replica-migration.js';
 import { ITERATIONS_PER_RANDOM_PING } from './cron.js';
 
 /**
- * Above this many nodes, some ping is due on nearly every tick, so looking for a deadline costs more than it saves.
+ * Above this many nodes, pings are usually due so often that looking for a deadline costs more than it saves.
  */
 const MAX_NODES = 64;
 

@@ -50,7 +50,7 @@ export function byteReader(value: StringValue | null): (index: number) => number
 }
 
 /**
- * Parses a bit offset. One from a client must lie within proto-max-bulk-len.
+ * Parses a bit offset. For a client, its byte must lie within proto-max-bulk-len.
  * @param fieldBits the BITFIELD width, by which `#n` is multiplied.
  */
 export function parseBitOffset(

@@ -6,7 +6,7 @@ import { OK } from '../../resp/reply.js';
 import type { Command, CommandHandler } from '../command.js';
 import { inClusterMode } from './subcommand.js';
 
-/** Since Valkey 8, READONLY and READWRITE also work outside cluster mode, for clients with CLIENT CAPA redirect. */
+/** Since Valkey 8, READONLY and READWRITE are also accepted outside cluster mode, where they matter with CLIENT CAPA redirect. */
 const worksWithoutCluster = since({ valkey: '8.0' });
 
 const setReadonly =

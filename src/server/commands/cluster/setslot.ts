@@ -88,7 +88,7 @@ function applyAfterReplicas(context: CommandContext, apply: () => Reply, timeout
   context.forcePropagation('replicas');
   const waiter = {
     kind: 'memory' as const,
-    // Replicas acknowledge whole commands, so acknowledging the next byte means that they have this SETSLOT.
+    // Replicas acknowledge whole commands, so, like Valkey, wait only for the next byte of the stream.
     offset: replication.streamOffset + 1,
     replicas,
     local: false,

@@ -82,7 +82,7 @@ function addFromCell(
   }
 }
 
-/** Sorts and limits the results. COUNT without an order or ANY returns the nearest. */
+/** Sorts and limits the results. With COUNT, but neither an order nor ANY, it returns the nearest. */
 function ordered(found: Found[], { count, any, order }: SearchRequest): Found[] {
   const isLimited = count > 0 && count < found.length;
   const sorting = order === 'none' && count > 0 && !any ? 'asc' : order;

@@ -1,9 +1,9 @@
 /**
  * Sessions blocked on lists, sorted sets and streams (blocked.c). A handler that finds no data returns
  * `context.blockOnKeys(...)`, or the timeout reply if `context.mayBlock` is false. A key becomes ready when
- * it is created with the awaited type, or through `signalReady`. After the current command, transaction or
+ * it is created with the awaited type, or through `signalReady` or `signalRemoved`. After the current command, transaction or
  * script, the waiting sessions are served in the order in which they blocked: their command runs again with
- * all checks (since 7.2), or for the ready key only (before 7.2). A command that still finds nothing blocks again
+ * all checks (since 7.2), or for the ready key only (before 7.2). A command that runs and finds nothing blocks again
  * at the end of the queue.
  */
 import type { AwaitedType, KeyWait, KeyWaiters } from '../../commands/context.js';
