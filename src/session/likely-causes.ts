@@ -32,8 +32,7 @@ const NO_MASTER_ERRORS =
 const ANY_OUTAGE_ERROR = new RegExp(`${NO_MASTER_ERRORS.source}|${NODE_REDIS_ERRORS.source}`);
 
 /** In virtual time an outage lasts as long for the client as in production, so a wait before its command would hide a real bug. */
-const AS_IN_PRODUCTION =
-  'The test ran in virtual time, so the client would give up in production too. Give it more retries, or handle the error.';
+const AS_IN_PRODUCTION = 'The test ran in virtual time, so the client would give up in production too.';
 
 /** The first cause that has evidence gives the note. */
 const CAUSES: readonly Cause[] = [
@@ -111,7 +110,7 @@ function waitingNodeRedis(kit: Kit, { isTimeout }: Failure): string | undefined 
   if (lost === undefined || (isTimeout && (hasNodeRedisFollowed(kit) || isNodeRedisBlocked(kit))))
     return undefined;
   let first = '';
-  if (kit.time.wasOutageVirtual) first = isTimeout ? '' : ` ${AS_IN_PRODUCTION}`;
+  if (kit.time.wasOutageVirtual) first = isTimeout ? '' : ` ${AS_IN_PRODUCTION} Handle the error.`;
   else if (lostMasters(kit).includes(lost))
     first = " Await waitFor('ok') to skip to the end of the failover.";
   return `node-redis keeps its commands for the stopped node ${lost.name}, and never sends them to another, as on real servers.${first} With node-redis 6, retry the command: the client reloads its slot map after 5 s, or sooner with the option topologyRefreshOnReconnectionAttemptStrategy: 50. With node-redis 4 or 5, create a new client.`;
@@ -138,7 +137,7 @@ function isNodeRedisBlocked({ members }: Kit): boolean {
 function impatientClient(kit: Kit, { error }: Failure): string | undefined {
   const remedy = (wait: string): string =>
     kit.time.wasOutageVirtual
-      ? AS_IN_PRODUCTION
+      ? `${AS_IN_PRODUCTION} Give it more retries, or handle the error.`
       : `${wait} To test the outage itself, give the client more retries, and run it in virtual time.`;
   const [master] = lostMasters(kit);
   if (master !== undefined)

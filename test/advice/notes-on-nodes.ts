@@ -260,7 +260,7 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
   },
   {
     name: 'node-redis that waits for a dead master in virtual time',
-    note: /node-redis keeps its commands for the stopped node .* real servers\. The test ran in virtual time, so the client would give up in production too\. Give it more retries, or handle the error\. With node-redis 6, retry the command.* create a new client/,
+    note: /node-redis keeps its commands for the stopped node .* real servers\. The test ran in virtual time, so the client would give up in production too\. Handle the error\. With node-redis 6, retry the command.* create a new client/,
     isSlow: true,
     mistake: onCluster(async (cluster) => expectCart(await crash(cluster, await nodeRedis(cluster)))),
     remedies: {

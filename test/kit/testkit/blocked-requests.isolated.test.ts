@@ -185,6 +185,31 @@ describe('a blocked client causes no warning', () => {
     expect(warnings).toEqual([]);
   });
 
+  it('if it is node-redis, which rejects the command at once, also in another process', async () => {
+    const cluster = await startFor();
+    const socket = await openSocket(cluster.nodeForKey('jobs').port);
+    socket.on('error', ignore).write('CLIENT SETINFO LIB-NAME node-redis\r\nBLPOP jobs 0\r\n');
+    await cluster.whenBlocked('jobs');
+    await crash(cluster);
+    expect(warnings).toEqual([]);
+  });
+
+  it('if it has given up, after another one was blocked during a restart', async () => {
+    await using server = await startServer();
+    for (const [retryMs, end] of [
+      [HOUR_MS, 'restart'],
+      [null, 'kill'],
+    ] as const) {
+      closed(new Redis(server.url, { retryStrategy: () => retryMs }))
+        .blpop('jobs', 0)
+        .catch(ignore);
+      await server.whenBlocked('jobs');
+      await server.primary[end]();
+    }
+    await server.advance('20s');
+    expect(warnings).toEqual([]);
+  });
+
   it('if another master crashes', async () => {
     const cluster = await startFor();
     const master = await block(cluster, 'a');

@@ -6,13 +6,14 @@
 
 import { inspect } from 'node:util';
 import { promiseHooks } from 'node:v8';
+import { LIBRARIES } from '../../../runtime/libraries.js';
 import type { Session } from '../../../server/commands/session.js';
 import type { TestNode } from '../nodes/test-node.js';
 
 type Stop = () => void;
 
 export class BlockedRequests {
-  /** The number of such requests that each node had when it last stopped. */
+  /** The number of such requests that each stopped node had. */
   readonly #counts = new Map<TestNode, number>();
   /** The promises that were created before the first such request lost its node, and have settled since. */
   #settled: object[] = [];
@@ -20,12 +21,16 @@ export class BlockedRequests {
 
   onStopping(node: TestNode, sessions: readonly Session[]): void {
     // If the node's packets are dropped, its clients stay blocked, as they would in production.
-    const count = node.isDark ? 0 : sessions.filter(isBlockedForEver).length;
-    if (count === 0) this.#counts.delete(node);
-    else {
-      this.#counts.set(node, count);
-      this.#followPromises();
-    }
+    const count = node.isDark ? 0 : sessions.filter(isBlockedForEver).filter(mayResend).length;
+    if (count === 0) return;
+    this.#counts.set(node, count);
+    this.#followPromises();
+  }
+
+  /** Forgets the requests of a node that runs again. The promise hook slows every await, so it ends with the last of them. */
+  onStarted(name: string): void {
+    for (const node of this.#counts.keys()) if (node.name === name) this.#counts.delete(node);
+    if (this.#counts.size === 0) this.clear();
   }
 
   /** The number of requests that were blocked on those of these nodes that are still stopped. */
@@ -35,7 +40,7 @@ export class BlockedRequests {
   }
 
   /**
-   * The most requests that their clients can have given up since, as node-redis does at once. The promise of a blocked
+   * The most requests that their clients can have given up since. The promise of a blocked
    * request is unknown, so every rejected promise from before the stop counts.
    */
   get mostFailed(): number {
@@ -64,6 +69,11 @@ export class BlockedRequests {
 
 function isBlockedForEver({ blocked }: Session): boolean {
   return (blocked?.kind === 'keys' || blocked?.kind === 'wait') && blocked.timeoutAtMs === 0;
+}
+
+/** ioredis sends the command again, while node-redis rejects it at once. Older clients and nodes have no library name. */
+function mayResend({ libName }: Session): boolean {
+  return libName === '' || LIBRARIES.ioredis.libName.test(libName);
 }
 
 /** Reads the state without adding a handler, which would hide an unhandled rejection. */

@@ -50,6 +50,7 @@ export class TwoClocks {
     this.#kit = kit;
     kit.log.onEvent((entry) => {
       if (beginsOutage(entry)) this.expectOutage();
+      if (entry.event.kind === 'started') this.#blocked.onStarted(entry.node);
     });
   }
 
