@@ -46,6 +46,14 @@ describe('a container that runs in Docker under run', needs(docker()), () => {
     },
   );
 
+  it('lets time be skipped if it is a tool of Compose with redis in its name', needs(compose()), async () => {
+    expect(await resultOf('besideTool')).toEqual([200, 'an hour later']);
+  });
+
+  it('is reached only at the address to which its port is bound', needs(compose()), async () => {
+    expect(await resultOf('oneAddress')).toEqual(['Docker', 'the launcher']);
+  });
+
   it('lets time be skipped if only another port than its 6379 is used', async () => {
     expect(await resultOf('besideOtherPort')).toEqual([200, 'an hour later']);
   });

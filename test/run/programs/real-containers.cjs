@@ -17,8 +17,12 @@ const mark = (container, port = 6379) => container.exec(`redis-cli -p ${port} SE
 
 async function withCompose(services, use, project = `shop-${randomUUID()}`) {
   writeFileSync('compose.json', JSON.stringify({ services }));
-  const { DockerComposeEnvironment } = library();
-  const environment = await new DockerComposeEnvironment('.', 'compose.json').withProjectName(project).up();
+  const { DockerComposeEnvironment, Wait } = library();
+  const environment = await new DockerComposeEnvironment('.', 'compose.json')
+    .withProjectName(project)
+    // The default wait probes localhost, where the service `bound` has no port.
+    .withWaitStrategy('bound-1', Wait.forLogMessage('Ready to accept'))
+    .up();
   try {
     return await use((name) => environment.getContainer(`${name}-1`));
   } finally {
@@ -130,6 +134,26 @@ main({
       () => withCompose(services, (service) => useAndSleep(service('database'), 5432), project),
       services.database.image,
     );
+  },
+
+  besideTool() {
+    const tool = { image: `redis-exporter-${randomUUID()}`, ports: ['9121'] };
+    return withImage(
+      `FROM ${OTHER_IMAGE}\nCMD ${JSON.stringify(webServer(9121))}`,
+      () => withCompose({ tool }, (service) => useAndSleep(service('tool'), 9121)),
+      tool.image,
+    );
+  },
+
+  oneAddress() {
+    const bound = { image: IMAGE, ports: ['127.0.0.2::6379'] };
+    return withCompose({ bound }, async (service) => {
+      await Promise.all([mark(service('bound')), connect().set('owner', 'the launcher')]);
+      const port = service('bound').getMappedPort(6379);
+      const urls = { REDIS_URL: `redis://127.0.0.2:${port}`, OTHER_URL: `redis://localhost:${port}` };
+      Object.assign(process.env, urls);
+      return await Promise.all(Object.values(urls).map(ownerAt));
+    });
   },
 
   besideOtherPort: () =>

@@ -43,10 +43,14 @@ interface Client {
 
 interface DockerClient extends Client {
   readonly info: { readonly containerRuntime: { readonly host: string } };
-  readonly container: {
-    inspect(container: object): Promise<{
-      readonly Config?: { readonly Image?: string; readonly Labels?: Record<string, string> | null };
-    }>;
+  readonly container: { inspect(container: object): Promise<Inspection> };
+}
+
+/** The parts of `docker inspect` that are used here. */
+interface Inspection {
+  readonly Config?: { readonly Image?: string; readonly Labels?: Record<string, string> | null };
+  readonly NetworkSettings?: {
+    readonly Ports?: Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>;
   };
 }
 
@@ -70,6 +74,7 @@ export interface Library {
 
 const HOST = { host: 'localhost', hostIps: [{ address: '127.0.0.1', family: 4 }] };
 const REDIS_IMAGE = /redis|valkey/i;
+const SERVER_IMAGE = /(^|\/)(redis|valkey)(-(stack|server|cluster|sentinel|bundle))*([:@][^/]*)?$/i;
 const REDIS_PORTS = [REDIS_PORT, SENTINEL_PORT].flatMap((port) => [port, `${port}/tcp`]);
 
 const clients = new WeakMap<Library, Client>();
@@ -109,13 +114,14 @@ export async function waitForContainer(
 ): Promise<unknown> {
   const published = [...ports.iterator()];
   if (client === clients.get(library) || published.length === 0) return await wait();
+  // If the container is gone already, the wait strategy reports that.
+  const inspection = await client.container.inspect(container).catch((): Inspection => ({}));
   // Other ports are left alone, because no time is skipped after a connection to a real Redis.
-  const hasRedisImage = REDIS_IMAGE.test(await imageOf(client, container));
-  const host = canonicalHost(client.info.containerRuntime.host);
+  const isRedis = hasRedisImage(inspection);
   const allowPorts = (): void => {
     for (const [inContainer, port] of published)
-      if (hasRedisImage || REDIS_PORTS.includes(inContainer))
-        library.member.redirects.boundary.book.own.opened({ host, port });
+      if (isRedis || REDIS_PORTS.includes(inContainer))
+        library.member.redirects.boundary.book.own.opened({ host: hostOf(client, inspection, port), port });
   };
   // A wait strategy of the suite may use a Redis client, so it needs the ports first. The library's own probes
   // must not count as connections to Redis, or no time would be skipped beside a service that no test uses.
@@ -126,12 +132,25 @@ export async function waitForContainer(
   return result;
 }
 
-/** Returns the name of a container's image, without the project's name that Compose gives the images it builds. */
-async function imageOf(client: DockerClient, container: object): Promise<string> {
-  // If the container is gone already, the wait strategy reports that.
-  const { Config } = await client.container.inspect(container).catch(() => ({ Config: undefined }));
+/** Compose files also have tools such as redis_exporter, so there the image must be named like a server. */
+function hasRedisImage({ Config }: Inspection): boolean {
   const [image, project] = [Config?.Image ?? '', Config?.Labels?.['com.docker.compose.project']];
-  return image.startsWith(`${project}-`) ? image.slice(`${project}-`.length) : image;
+  if (project === undefined) return REDIS_IMAGE.test(image);
+  // Compose names an image that it builds after the project and the service.
+  return SERVER_IMAGE.test(image.startsWith(`${project}-`) ? image.slice(`${project}-`.length) : image);
+}
+
+/**
+ * The host at which a published port is reached. If the port is bound to one address such as 127.0.0.2, localhost
+ * must stay redirected, because the developer's own Redis can listen there.
+ */
+function hostOf(client: DockerClient, { NetworkSettings }: Inspection, port: number): string {
+  const engine = canonicalHost(client.info.containerRuntime.host);
+  const hosts = Object.values(NetworkSettings?.Ports ?? {})
+    .flatMap((bindings) => bindings ?? [])
+    .filter(({ HostPort }) => Number(HostPort) === port)
+    .map(({ HostIp }) => canonicalHost(HostIp));
+  return engine !== 'localhost' || hosts.includes('localhost') ? engine : (hosts[0] ?? engine);
 }
 
 function strategiesIn(strategy?: WaitStrategy): WaitStrategy[] {
