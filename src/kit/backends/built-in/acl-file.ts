@@ -12,6 +12,8 @@ import { type BackendOptions, directive } from '../backend.js';
  */
 export function filesWithAclFile({ config, files }: BackendOptions): BackendOptions['files'] {
   const path = directive(config, 'aclfile');
+  // The playground runs this in a browser, which has no node:path.
+  if (path === '') return files;
   const onNode = (name: string): string => posix.resolve('/data', directive(config, 'dir'), name);
   if (!isAbsolute(path) || Object.keys(files).some((name) => onNode(name) === onNode(path))) return files;
   try {
