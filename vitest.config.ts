@@ -1,8 +1,9 @@
 // The name or folder of a test file decides which npm script runs it, and how. See test/README.md.
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type ProjectConfig, type TestSpecification } from 'vitest/node';
+import { writePart } from './scripts/build/parts.js';
 import { buildTestedSources, testedSources } from './scripts/build/tested-sources.js';
 import { containerMethodsReporter } from './test/support/container-methods-reporter.js';
 import { RETRIES } from './test/support/needs.js';
@@ -103,6 +104,8 @@ const DEFAULT_TIERS = TIERS.filter((tier) => tier !== 'docker');
 // Watch mode and coverage need each module separately.
 const isBundled = process.argv.includes('run') && !process.argv.some((word) => word.startsWith('--coverage'));
 const bundled = isBundled ? await buildTestedSources() : null;
+// Reports and the control server read the web page from dist/, which a fresh clone lacks.
+if (!existsSync('dist/page/index.html')) await writePart('pages');
 setCertificatesAside();
 
 const COMMON: ProjectConfig = {

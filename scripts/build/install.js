@@ -13,7 +13,7 @@ const NPM_CI = [
   '--include=dev',
   // In a clone inside a workspace, npm would otherwise replace the node_modules of that workspace.
   '--workspaces=false',
-  // The script `prepare` would build the package, which the demonstration and the quick tests do not need.
+  // The script `prepare` would build the whole package. The demonstration needs none of it, and the tests build what they use.
   '--ignore-scripts',
   // A failure prints its reason even after `npm start --silent`.
   '--loglevel=error',
