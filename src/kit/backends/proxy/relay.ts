@@ -13,11 +13,11 @@ import type { ByteString } from '../../../server/resp/byte-string.js';
 import { ErrorReply } from '../../../server/resp/reply.js';
 import type { NodeView } from '../backend.js';
 import { ClientAddresses } from './client-addresses.js';
-import { CloseBarrier } from './close-barrier.js';
 import { holdCutMigration } from './cut-migration.js';
 import type { RelayHost } from './relay-host.js';
 import { RelayedConnection } from './relayed-connection.js';
 import type { RelayContext } from './relayed-output.js';
+import { SendBarrier } from './send-barrier.js';
 import { TimeObservers } from './time-observers.js';
 
 /** Real time after which a client with an unanswered blocking command counts as blocked. */
@@ -41,8 +41,8 @@ export class Relay {
       host,
       clientAddresses: new ClientAddresses(),
       observers: this.observers,
-      barrier: new CloseBarrier(),
-      replyBarrier: new CloseBarrier(),
+      barrier: new SendBarrier(),
+      replyBarrier: new SendBarrier(),
     };
     const { clock } = host.network;
     // A no-op for the callbacks of client sessions that concern logins, output limits and statistics. The

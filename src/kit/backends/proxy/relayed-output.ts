@@ -14,10 +14,10 @@ import {
   withAdvertisedRedirection,
 } from './advertised-addresses.js';
 import type { ClientAddresses } from './client-addresses.js';
-import type { CloseBarrier } from './close-barrier.js';
 import { withoutOwnTraces } from './own-traces.js';
 import type { RelayHost } from './relay-host.js';
 import { MONITOR_LINE, type ReplyPart, type SentCommand } from './reply-matcher.js';
+import type { SendBarrier } from './send-barrier.js';
 import { withRelayAddresses } from './sentinel-addresses.js';
 import type { TimeObservers } from './time-observers.js';
 import { withClusterTimestamps } from './timestamps.js';
@@ -39,9 +39,9 @@ export interface RelayContext {
   readonly host: RelayHost;
   readonly clientAddresses: ClientAddresses;
   readonly observers: TimeObservers;
-  readonly barrier: CloseBarrier;
+  readonly barrier: SendBarrier;
   /** Holds the output of a paused server in a container, which runs until the signal has reached it. */
-  readonly replyBarrier: CloseBarrier;
+  readonly replyBarrier: SendBarrier;
 }
 
 type Part = ReplyPart<RelayedCommand>;

@@ -1,8 +1,7 @@
 /**
- * Keeps the order when client A disconnects and client B then sends a command. Our proxy forwards both to the
- * real server within microseconds. A server that reads them together may still give a job or a message to A.
- * So B's command waits until the server has closed A's connection. Commands can also be held until a signal has
- * reached a server in a container.
+ * Holds back what our proxy forwards, in order, until an earlier step has taken effect on the real server. That step is a
+ * signal to a server in a container, or a close: if client A disconnects and client B then sends a command, a server that
+ * reads both together may still give a job or a message to A.
  */
 import { startRealTimer } from '../../../runtime/natives.js';
 
@@ -17,12 +16,12 @@ interface Step {
   readonly run: () => void;
 }
 
-export class CloseBarrier {
+export class SendBarrier {
   #waiting: Step[] = [];
   /** Closes that the server has not confirmed, and holds that have not ended. */
   #pending = 0;
 
-  /** Runs `send` now, or when the server has confirmed all earlier closes. */
+  /** Runs `send` now, or when all earlier closes are confirmed and all earlier holds have ended. */
   send(send: () => void): void {
     if (this.#pending === 0 && this.#waiting.length === 0) send();
     else this.#waiting.push({ isHold: false, run: send });
