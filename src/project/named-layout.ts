@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { invalid, show } from '../base/arguments.js';
 import type { ClusterOptions } from '../index.js';
 import { layoutOfFile } from '../kit/start/layout/layout-file.js';
+import { systemWords } from '../server/io/system-words.js';
 
 /** The text of CLUSTER NODES has a line break, or at least a node id before further fields. */
 const TABLE = /[\r\n]|[\da-f]{40}\s/;
@@ -28,7 +29,7 @@ export function withLayoutFromFile<Options extends ClusterOptions>(
   } catch (error) {
     return invalid(
       source,
-      `cannot read the file ${show(layout)} of layout: ${(error as NodeJS.ErrnoException).code}. Give its path relative to that package.json, or the text that "redis-cli cluster nodes" prints.`,
+      `cannot read the file ${show(layout)} of layout: ${systemWords(error)}. Give its path relative to that package.json, or the text that "redis-cli cluster nodes" prints.`,
     );
   }
   return { ...cluster, layout: layoutOfFile(source, `the file ${show(layout)} of layout`, bytes) };

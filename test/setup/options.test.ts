@@ -89,7 +89,7 @@ describe('a file as the layout in package.json', () => {
       expect.objectContaining({
         code: 'INVALID_ARGUMENT',
         message: expect.stringMatching(
-          /package\.json.*cannot read the file 'prod nodes.txt' of layout: ENOENT/,
+          /package\.json.*cannot read the file 'prod nodes.txt' of layout: No such file or directory/,
         ),
       }),
     );

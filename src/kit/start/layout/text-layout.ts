@@ -3,7 +3,7 @@
 import { invalid } from '../../../base/arguments.js';
 import { SLOT_COUNT } from '../../../server/cluster/constants.js';
 import { NodeFlag } from '../../../server/cluster/membership/node-flags.js';
-import type { BackendOptions } from '../../backends/backend.js';
+import { type BackendOptions, directive } from '../../backends/backend.js';
 import { warningOfDifferences } from './differences.js';
 import { type NodeLine, readNodeLines } from './node-lines.js';
 
@@ -34,13 +34,10 @@ export function layoutOfText(call: string, text: string, config: Config) {
   return { shards, warning: warningOfDifferences(lines, masterOf, forbidsFailovers(config)) };
 }
 
-/** Whether the directives give every replica the flag nofailover. The last one counts, under either of its names. */
+/** Whether the directives give every replica the flag nofailover. */
 function forbidsFailovers(config: Config): boolean {
-  const [, value] =
-    Object.entries(config).findLast(
-      ([name, given]) => given !== undefined && /^cluster-(replica|slave)-no-failover$/i.test(name),
-    ) ?? [];
-  return value === true || String(value).toLowerCase() === 'yes';
+  const names = ['cluster-replica-no-failover', 'cluster-slave-no-failover'];
+  return names.some((name) => /^(yes|true)$/i.test(directive(config, name)));
 }
 
 /** For each line that becomes a node, the master of its shard. A master is its own. */
