@@ -101,7 +101,10 @@ describe('a file as the layout in package.json', () => {
     expect(readOptions({ cluster }, [withFile(TABLE)])).toEqual({ cluster });
   });
 
-  it.each([TABLE, `${TABLE}\n`, [{ replicas: 2 }]])('is not what %j means', (layout) => {
-    expect(readOptions({}, [workspace({ cluster: { layout } })])).toEqual({ cluster: { layout } });
-  });
+  it.each([TABLE, `${TABLE}\n`, [{ replicas: 2 }]])(
+    'is not looked for if layout is the table or array %j',
+    (layout) => {
+      expect(readOptions({}, [workspace({ cluster: { layout } })])).toEqual({ cluster: { layout } });
+    },
+  );
 });

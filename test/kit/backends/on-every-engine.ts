@@ -152,7 +152,7 @@ export function behavesAsCluster(engine: Engine): void {
     expect(await other.command('CLUSTER', 'NODES')).toContain(`${moved.id} ${first}@`);
   });
 
-  it('keeps the data while slots go to a new master, back, and to all alike', async () => {
+  it('keeps the data through reshard(), removeNode() and rebalance()', async () => {
     const cluster = await start({ masters: 2, replicas: 0 });
     await cluster.setData({ [key]: 'value' });
     const [from, added] = [cluster.nodeForKey(key), await cluster.addNode()];

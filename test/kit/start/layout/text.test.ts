@@ -321,13 +321,13 @@ describe('a wrong text', () => {
       failure('INVALID_ARGUMENT', /^(?!.*damaged).*Pass the text that "redis-cli cluster nodes" prints/s),
     );
   });
+});
 
-  it('is not one with a range for every slot', async () => {
-    const slotsOf = (parity: number) =>
-      Array.from({ length: 8192 }, (_, index) => 2 * index + parity).join(' ');
-    const layout = [line('a master -', slotsOf(0)), line('b master -', slotsOf(1))].join('\n');
-    expect((await startStill({ layout })).masters.map(({ slots }) => slots.length)).toEqual([8192, 8192]);
-  });
+it('a text with a range for every slot is accepted', async () => {
+  const slotsOf = (parity: number) =>
+    Array.from({ length: 8192 }, (_, index) => 2 * index + parity).join(' ');
+  const layout = [line('a master -', slotsOf(0)), line('b master -', slotsOf(1))].join('\n');
+  expect((await startStill({ layout })).masters.map(({ slots }) => slots.length)).toEqual([8192, 8192]);
 });
 
 describe('a nodes.conf in the option files', () => {
