@@ -171,4 +171,9 @@ export interface ClientConnection {
   destroy(): void;
   /** Closes with a TCP reset, after earlier writes. If absent, destroy() is used. */
   reset?(): void;
+  /**
+   * Closes with a TCP reset if a fault holds a reply back, now or later. That reply and all later output are lost.
+   * @returns whether it has closed now.
+   */
+  resetIfHeld?(): boolean;
 }

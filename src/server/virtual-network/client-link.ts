@@ -140,6 +140,8 @@ export class ClientLink implements ClientConnection, TcpOwner {
   #isClosed = false;
   /** The client's FIN is on its way, or waits for a frozen process. */
   #isHalfClosed = false;
+  /** `armed` after resetIfHeld(), and `done` once that has reset the connection, so that nothing more is sent. */
+  #earlyReset: 'off' | 'armed' | 'done' = 'off';
 
   /**
    * Accepts a client. Call it inside RealTimePump.input().
@@ -248,6 +250,7 @@ export class ClientLink implements ClientConnection, TcpOwner {
     this.#isClosed = true;
     this.#process.network.unansweredClients.delete(this);
     this.#process.network.unansweredClients.delete(this.#transport);
+    if (this.#session !== null) this.#process.network.heldCloses.delete(this.#session);
     this.#tcp.closeByClient();
   }
 
@@ -255,7 +258,9 @@ export class ClientLink implements ClientConnection, TcpOwner {
 
   write(bytes: ByteString | Uint8Array, mark?: object): void {
     this.#undeliveredBytes += bytes.length;
+    if (this.#earlyReset === 'done') return;
     if (!this.#holds('data', bytes, mark)) this.#tcp.fromNode(bytes);
+    else if (this.#earlyReset === 'armed') this.resetIfHeld();
   }
 
   end(): void {
@@ -277,6 +282,16 @@ export class ClientLink implements ClientConnection, TcpOwner {
 
   reset(): void {
     this.#close('reset');
+  }
+
+  resetIfHeld(): boolean {
+    if (this.#earlyReset === 'done') return false;
+    this.#earlyReset = 'armed';
+    if (this.#held === null || this.#held.heldBytes === 0) return false;
+    this.#held.dropHeld();
+    this.reset();
+    this.#earlyReset = 'done';
+    return true;
   }
 
   // Called by the TCP model (client-tcp.ts)
@@ -328,8 +343,12 @@ export class ClientLink implements ClientConnection, TcpOwner {
   }
 
   #close(how: Closing): void {
-    if (this.isLost && !this.#isClosed) this.#process.network.unansweredClients.add(this.#transport);
-    if (!this.#holdsCloseForPeer(how) && !this.#holds('close', how)) this.#tcp.closeByNode(how);
+    if (this.#earlyReset === 'done') return;
+    const { network, name } = this.#process;
+    if (this.isLost && !this.#isClosed) network.unansweredClients.add(this.#transport);
+    if (this.#holdsCloseForPeer(how)) return;
+    if (!this.#holds('close', how)) this.#tcp.closeByNode(how);
+    else if (this.#session !== null && !this.#isClosed) network.heldCloses.set(this.#session, name);
   }
 
   /**

@@ -188,6 +188,14 @@ export class Lane {
     this.release();
   }
 
+  /** Drops the held frames and all behind them, even a close. */
+  dropHeld(): void {
+    const lost = [...entriesFrom(this.#firstHeld)];
+    for (const entry of lost) this.#remove(entry);
+    for (const { frame } of lost) this.#network.tell(frame, 'dropped');
+    this.#arm();
+  }
+
   /** Drops the held data beyond the kernel's send buffer, because the sender has closed and freed its output buffer. */
   dropExcess(bufferBytes: number): void {
     if (this.#heldBytes <= bufferBytes) return;

@@ -5,6 +5,7 @@
  */
 
 import type { Strict } from '../../base/strict.js';
+import type { ClientSession } from '../node/clients/client-session.js';
 import type { Clock, Timer } from '../time/clock.js';
 import { CONNECT_TIMEOUT_MS, shakeHands } from './client-handshake.js';
 import {
@@ -77,6 +78,11 @@ export class Network implements ConnectionNetwork {
   readonly backlogs = new Set<(frame: FrameInfo) => boolean>();
   /** The queue in which each held reply waits, by its `FrameInfo.mark`. */
   readonly lanesOfMarks = new WeakMap<object, Lane>();
+  /**
+   * The clients whose node has closed the connection behind a held reply, as after QUIT, with the name of that
+   * node. For the client, the connection is still open.
+   */
+  readonly heldCloses = new Map<ClientSession, HostId>();
   /** Open client connections that no node will answer, because of an injected fault. */
   readonly unansweredClients = new Set<{ destroy(): void }>();
   /** Client connections on which an injected fault is active, or its effects remain. */

@@ -35,7 +35,7 @@ import type {
   WhenCommandOptions,
 } from '../types.js';
 import { connectByName, refusedConnection } from './connect-by-name.js';
-import { runOnNodes, selectConnections } from './connections.js';
+import { resetConnections } from './connections.js';
 import { Counters } from './counters.js';
 import { GlideRecovery } from './glide-recovery.js';
 import { type CallWatcher, type Interception, Interceptor } from './interceptor.js';
@@ -102,9 +102,7 @@ export class Clients {
   }
 
   resetConnections(nodes: readonly TestNode[], filter: ConnectionFilter): number {
-    const selected = selectConnections(nodes, filter);
-    runOnNodes(this.#kit, selected, (session) => session.endWith('reset'));
-    return selected.length;
+    return resetConnections(this.#kit, nodes, filter);
   }
 
   get Connector(): never {

@@ -32,3 +32,30 @@ export function runOnNodes(
     for (const { node, session } of connections) node.instance.deliver(() => run(session), session);
   });
 }
+
+/**
+ * Resets the connections of clients. Replies that a fault holds or delays are lost.
+ * @returns the number of connections.
+ */
+export function resetConnections(
+  kit: Pick<Core, 'pump' | 'network'>,
+  nodes: readonly TestNode[],
+  filter: ConnectionFilter,
+): number {
+  const open = selectConnections(nodes, filter);
+  const matches = clientPredicate(filter.client);
+  const closing = [...kit.network.heldCloses]
+    .filter(
+      ([session, host]) => session.closed && nodes.some(({ name }) => name === host) && matches(session),
+    )
+    .map(([session]) => session);
+  let count = open.length;
+  kit.pump.input(() => {
+    for (const session of closing) if (session.resetIfHeld()) count++;
+    for (const { node, session } of open) {
+      session.resetIfHeld();
+      node.instance.deliver(() => session.endWith('reset'), session);
+    }
+  });
+  return count;
+}

@@ -428,6 +428,11 @@ export class ClientSession implements Session {
     this.#owner.onOutput(this);
   }
 
+  /** Keeps a reset from waiting behind a held reply, which is lost. @returns whether the connection was reset now. */
+  resetIfHeld(): boolean {
+    return this.#connection?.resetIfHeld?.() ?? false;
+  }
+
   get isStalled(): boolean {
     return this.#ending === 'stall' && !this.#closed;
   }

@@ -1,0 +1,43 @@
+/** resetConnections() on a connection to a built-in node whose reply a fault holds back. */
+import { describe, expect, it } from 'vitest';
+import { startServer } from '../../../src/index.js';
+import { resetsHeldReplies } from './reset-held-replies.js';
+import { closed, openSocket, read } from './testkit.js';
+
+describe.each([
+  ['in real time', {}],
+  ['in virtual time', { isVirtual: true }],
+  ['with TLS', { options: { tls: true } }],
+  ['with TLS in virtual time', { options: { tls: true }, isVirtual: true }],
+])('resetConnections() %s', (_, setting) => resetsHeldReplies(setting));
+
+describe('resetConnections() on a connection without a socket', () =>
+  resetsHeldReplies({ open: (server) => server.connect() }));
+
+it('resetConnections() loses a reply that a paused node holds back only when it resumes', async () => {
+  await using server = await startServer();
+  const stream = server.connect();
+  const events: unknown[] = [];
+  await new Promise((resolve) => stream.once('connect', resolve));
+  stream.on('data', (chunk) => events.push(String(chunk)));
+  server.inject({ hold: 'reply' }, { command: 'INCR' });
+  server.primary.pause();
+  stream.write('INCR visits\r\n');
+  server.resetConnections();
+  server.primary.resume();
+  await new Promise((resolve) => stream.once('error', resolve));
+  expect([events, await server.primary.command('GET', 'visits')]).toEqual([[], '1']);
+});
+
+it('a reset that inject() causes still waits for the held reply of an earlier command', async () => {
+  await using server = await startServer();
+  const socket = await openSocket(server.port);
+  const held = server.inject({ hold: 'reply' }, { command: 'INCR' });
+  const reset = server.inject({ reset: 'command' }, { command: 'PING' });
+  const reply = read(socket, 4);
+  socket.write('INCR visits\r\nPING\r\n');
+  await reset.whenHit();
+  held.dispose();
+  expect(await reply).toBe(':1\r\n');
+  await closed(socket);
+});
