@@ -18,7 +18,7 @@ import { hintInFailedTests } from '../testkit/repeat/repeat-hint.js';
 import { RunDates } from '../testkit/repeat/run-dates.js';
 import { Application, type ScopePort } from './application.js';
 import { current, inside } from './context.js';
-import { belongsToNodes, destinationAt, hasGlideClient } from './destinations.js';
+import { belongsToNodes, destinationAt, hasGlideClient, nodeAt } from './destinations.js';
 import { Driver, type DriverHost } from './driver.js';
 import { DEFAULTS, type DriverOptions, withOptions } from './driver-options.js';
 import { describePending } from './hang-report.js';
@@ -132,7 +132,7 @@ export function beforeVirtualTime<Result>(kit: Kit, setUp: () => Result): Result
   assertKnownRuntime();
   kit.assertRunning();
   const application = applicationOf(kit);
-  application.prepare({ rules: kit.rules, destinationAt: (port) => destinationAt(kit, port) });
+  application.prepare({ rules: kit.rules, destinationAt: (port) => destinationAt([kit], port) });
   return inside(application, setUp);
 }
 
@@ -280,19 +280,13 @@ export class Scope implements DriverHost {
   #host(seed: number, fixedStartMs: number | null): ScopePort {
     const kits = this.#kits;
     const find = (port: number | undefined): Kit | undefined =>
-      kits.find((kit) => destinationAt(kit, port ?? -1) !== null);
+      kits.find((kit) => nodeAt(kit, port ?? -1) !== undefined);
     return {
       clock: this.#nodes.clock,
       seed,
       fixedStartMs,
       rules: this.#rules,
-      destinationAt: (port) => {
-        for (const kit of kits) {
-          const destination = destinationAt(kit, port);
-          if (destination !== null) return destination;
-        }
-        return null;
-      },
+      destinationAt: (port) => destinationAt(kits, port),
       belongsToNodes: (socket) => kits.some((kit) => belongsToNodes(kit, socket)),
       rejectCommandsOf: ({ localAddress, localPort, remotePort }, reason) => {
         const client = { address: `${localAddress}:${localPort}` };

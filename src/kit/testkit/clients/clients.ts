@@ -105,16 +105,19 @@ export class Clients {
     return resetConnections(this.#kit, nodes, filter);
   }
 
+  /** Whether a node had this port until it was removed or changed its address. */
+  isVacated(port: number): boolean {
+    return this.#knownPorts.has(port) && !this.#kit.members.some((node) => node.port === port);
+  }
+
   get Connector(): never {
-    const { topology, nodes, members } = this.#kit;
-    const isVacated = (port: number): boolean =>
-      this.#knownPorts.has(port) && !members.some((node) => node.port === port);
+    const { topology, nodes } = this.#kit;
     const nodeAt = (port: number): TestNode =>
       port === topology.endpoint?.port ? topology.endpoint.primary : nodes.node(port);
     return memoryConnector(
       (host, port) =>
         connectByName(this.#kit, host, port) ??
-        (isVacated(port) ? refusedConnection(this.#kit, host, port) : nodeAt(port).createConnection()),
+        (this.isVacated(port) ? refusedConnection(this.#kit, host, port) : nodeAt(port).createConnection()),
     ) as never;
   }
 
