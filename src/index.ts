@@ -15,6 +15,7 @@ export {
 } from '../fixtures/index.js';
 export { ADDRESS_VARIABLE } from './api/address.js';
 export type { AttachPermission } from './api/capabilities.js';
+export { type DrillName, drills } from './api/drill-names.js';
 export type { ClusterSummary, NodeSummary } from './api/shown.js';
 export type {
   EndingSpec,

@@ -15,7 +15,7 @@ import { node } from './schema.js';
 import { mapKinds } from './structure.js';
 import { TOPOLOGIES } from './topologies.js';
 
-export interface Demands extends Required<Requirements> {
+export interface Demands extends Requirements {
   /** It may wait for sockets. Commands and reads do not. */
   readonly isAsync: boolean;
   readonly worksStopped: boolean;
@@ -103,6 +103,7 @@ function checkCall(call: string, method: Method, params: Params, target?: CallTa
   target.admit([call, ...applying.map(({ label }) => label)].join(' with '), {
     needs: [...needs, ...applying.flatMap((one) => one.needs ?? [])],
     allow: [...allow, ...applying.flatMap((one) => one.allow ?? [])],
+    remedy: applying.find(({ remedy }) => remedy !== undefined)?.remedy ?? method.remedy,
     isAsync:
       method.form === undefined &&
       method.effect !== 'none' &&

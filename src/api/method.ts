@@ -14,6 +14,8 @@ export interface Requirements {
   readonly needs?: readonly Capability[];
   /** What `attachCluster()` must have allowed. */
   readonly allow?: readonly AttachPermission[];
+  /** What to do on a backend that lacks one of `needs`. Default: the usual remedy for that capability. */
+  readonly remedy?: string | undefined;
 }
 
 export interface Method extends Requirements {

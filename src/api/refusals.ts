@@ -1,7 +1,8 @@
 /** Refuses what a backend cannot do or may not do, and suggests what to do instead. */
 
 import { RedisTestClusterError } from '../base/error.js';
-import type { Abilities, AttachPermission, BackendKind, Capability } from './capabilities.js';
+import type { Abilities, BackendKind, Capability } from './capabilities.js';
+import type { Requirements } from './method.js';
 
 /** The error prefix of a command that must not reach an attached cluster. */
 export const NOT_ALLOWED = 'NOTALLOWED';
@@ -45,12 +46,10 @@ export function unsupported(
 export function assertAble(
   call: string,
   { kind, capabilities, permissions }: Abilities,
-  {
-    needs = [],
-    allow = [],
-  }: { readonly needs?: readonly Capability[]; readonly allow?: readonly AttachPermission[] },
+  { needs = [], allow = [], remedy }: Requirements,
 ): void {
-  for (const capability of needs) if (!capabilities.has(capability)) throw lacking(call, kind, capability);
+  const lacked = needs.find((capability) => !capabilities.has(capability));
+  if (lacked !== undefined) throw unsupported(call, remedy ?? REMEDIES[lacked], kind);
   const missing = allow.filter((permission) => permissions?.has(permission) === false);
   if (missing.length === 0) return;
   const list = missing.map((permission) => `'${permission}'`).join(', ');

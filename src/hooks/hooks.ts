@@ -1,6 +1,8 @@
 /** `redis-test-cluster/hooks`: clusters for any test runner with before and after hooks, and matchers for Jest and vitest. */
 
 export {
+  type DrillName,
+  drills,
   hashTagForSlot,
   type KeyOptions,
   keyForNode,

@@ -41,6 +41,7 @@ const kit = [
   'waiting',
   'virtual-time',
   'topologies',
+  'drills',
   'remote',
   'report',
   'control',

@@ -3,6 +3,7 @@ import type { TopologyKind } from '../capabilities.js';
 import type { Method, Methods } from '../method.js';
 import { CLIENT_METHODS } from './clients.js';
 import { DATA_METHODS } from './data.js';
+import { DRILL_METHODS } from './drills.js';
 import { EVENT_METHODS } from './events.js';
 import { FAULT_METHODS } from './faults.js';
 import { HOSTNAME_METHODS } from './hostnames.js';
@@ -19,6 +20,7 @@ export const METHODS = {
   ...CLIENT_METHODS,
   ...TOPOLOGY_METHODS,
   ...EVENT_METHODS,
+  ...DRILL_METHODS,
 };
 
 export type MethodName = keyof typeof METHODS;

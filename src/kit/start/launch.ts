@@ -31,11 +31,12 @@ interface Launch<Handle extends Deployment> {
 }
 
 /**
- * The functions for failure reports and for the HTTP control server. They belong to higher layers, so they
+ * The functions for failure reports, drills and the HTTP control server. They belong to higher layers, so they
  * are passed to each Cluster, Server or SentinelGroup instead of being imported there.
  */
 export const SERVICES: Services = {
   reported,
+  drill: async (...args) => await (await import('../drills/drill.js')).drill(...args),
   openControl: async (handle, options) => {
     const { openControl } = await import('../control/http/open-control.js');
     // The control server starts outside virtual time, so that its token is not drawn from the seed.

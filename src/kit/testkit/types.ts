@@ -1,4 +1,4 @@
-/** The option and result types of api/types, for nodes in this process. All are public. */
+/** The option and result types for nodes in this process, mostly from api/types. All are public. */
 
 import type {
   ClientFaultSpecOf,
@@ -31,6 +31,7 @@ import type {
   SentinelFailoverOptionsOf,
   ServerFailoverOptionsOf,
 } from '../../api/types/topology.js';
+import type { Duration } from '../../base/duration.js';
 import type { TestNode } from './nodes/test-node.js';
 
 /** Options of `whenCommand()`. */
@@ -87,3 +88,36 @@ export type MissedNews = MissedNewsOf<TestNode>;
 export type SentinelFailoverOptions = SentinelFailoverOptionsOf<TestNode>;
 /** Options of `server.failover()`. */
 export type ServerFailoverOptions = ServerFailoverOptionsOf<TestNode>;
+
+/** Your own outage for drill(). It gets the node to hit. When it has finished, the drill waits until the nodes are ok. */
+export type DrillDamage = (node: TestNode) => unknown;
+
+/** Options of drill(). */
+export interface DrillOptions {
+  /** The node to hit. Default: the one that got most commands of the first three calls, even if it is a replica. */
+  readonly node?: TestNode;
+  /** The time between the starts of two calls, at least 1 ms. Default `'1s'`. */
+  readonly every?: Duration;
+  /** How long your code may take to recover once the nodes are ok again, at least `every`. Default `'60s'`. */
+  readonly within?: Duration;
+}
+
+/** What the calls of a drill went through. Times are on the nodes' clock. */
+export interface DrillResult {
+  /** The number of all calls, including the first three. */
+  readonly calls: number;
+  /** The number of calls that failed. */
+  readonly failed: number;
+  /** The distinct messages of the failed calls. */
+  readonly errors: readonly string[];
+  /** The duration of the longest call. */
+  readonly slowestMs: number;
+  /** From the start of the outage until the nodes were ok again. */
+  readonly outageMs: number;
+  /** From then until the start of the first of the five good calls. */
+  readonly recoveryMs: number;
+  /** The entries that this drill has added to lostWrites(); null on real servers. */
+  readonly lostWrites: readonly LostWrite[] | null;
+  /** The node that was hit. */
+  readonly node: TestNode;
+}

@@ -38,7 +38,7 @@ import { connectByName, refusedConnection } from './connect-by-name.js';
 import { resetConnections } from './connections.js';
 import { Counters } from './counters.js';
 import { GlideRecovery } from './glide-recovery.js';
-import { type CallWatcher, type Interception, Interceptor } from './interceptor.js';
+import { type CallWatcher, type Interception, Interceptor, type ReplyWatcher } from './interceptor.js';
 import { memoryConnector } from './ioredis-connector.js';
 
 type Parts = AddressParts & {
@@ -73,6 +73,7 @@ export class Clients {
       clock: kit.pump.clock,
       faults: this.faults,
       watchers: new Set(),
+      replyWatchers: new Set(),
       ledger,
       glide: this.glide,
       returning: this.returning,
@@ -182,6 +183,19 @@ export class Clients {
       [Symbol.dispose]: () => {
         if (watch !== undefined) this.#shared.watchers.delete(watch);
         removeFrameListener?.();
+      },
+    };
+  }
+
+  /** Shows the commands of all clients and their replies to two functions, until the result is disposed. */
+  observe(onCommand: CallWatcher, onReply: ReplyWatcher): Disposable {
+    const { watchers, replyWatchers } = this.#shared;
+    watchers.add(onCommand);
+    replyWatchers.add(onReply);
+    return {
+      [Symbol.dispose]: () => {
+        watchers.delete(onCommand);
+        replyWatchers.delete(onReply);
       },
     };
   }

@@ -35,7 +35,7 @@ function ioredis(shared: RemoteCluster): IoRedis {
 }
 
 /** Names that only a cluster of this process can have: streams, what the test kit uses itself, and the end of all. */
-type Local = 'connect' | 'Connector' | 'openControl' | 'inVirtualTime' | 'stop';
+type Local = 'connect' | 'Connector' | 'openControl' | 'drill' | 'inVirtualTime' | 'stop';
 type LocalOfNode =
   | 'createConnection'
   | 'forgetConnection'

@@ -3,6 +3,7 @@
  * repeat an election within a few node timeouts, and forgets a manual failover after five seconds.
  */
 
+import type { LimitOptions } from '../../../../base/limit.js';
 import type { ClusterState } from '../../../../server/cluster/cluster-state.js';
 import { ELECTION_TIMEOUT_MIN_MS, SLOT_COUNT } from '../../../../server/cluster/constants.js';
 import type { Kit } from '../../../testkit/kit.js';
@@ -187,11 +188,11 @@ export async function untilReplicasAreListed(kit: Kit): Promise<void> {
 }
 
 /** The end of a topology change: waits for `'ok'`, but not for replicas that a fault keeps behind. */
-export async function untilOkApartFromLag(kit: Kit): Promise<void> {
+export async function untilOkApartFromLag(kit: Kit, options: LimitOptions = {}): Promise<void> {
   const { members, links, time } = kit;
   if (!members.some((node) => hasStreamFault(links, node) || isOutOfTouch(links, node)))
-    await time.waitFor('ok');
-  else await time.waitFor(okApartFromLag(kit), { what: 'the cluster to be ok' });
+    await time.waitFor('ok', options);
+  else await time.waitFor(okApartFromLag(kit), { ...options, what: 'the cluster to be ok' });
 }
 
 /** @param further finds further obstacles. It gets the nodes that have to agree. */

@@ -1,0 +1,65 @@
+/** Starts the calls of a drill, and keeps the outcome and duration of each. */
+
+import { show } from '../../base/arguments.js';
+
+export interface Call {
+  readonly startMs: number;
+  /** Null while the call is pending. */
+  endMs: number | null;
+  /** Null unless the call has failed. */
+  failure: { readonly message: string; readonly error: unknown } | null;
+}
+
+export class Calls {
+  /** In the order of their start. */
+  readonly all: Call[] = [];
+  /** In the order of their start. */
+  readonly pending = new Set<Call>();
+  readonly #request: () => unknown;
+  readonly #now: () => number;
+
+  constructor(request: () => unknown, now: () => number) {
+    this.#request = request;
+    this.#now = now;
+  }
+
+  /** Starts a call without waiting for it. Its failure is only recorded, however late it comes. */
+  start(): Call {
+    const call: Call = { startMs: this.#now(), endMs: null, failure: null };
+    this.all.push(call);
+    this.pending.add(call);
+    void this.#run(call);
+    return call;
+  }
+
+  /** How long the call took, or has taken so far. */
+  durationOf({ startMs, endMs }: Call): number {
+    return (endMs ?? this.#now()) - startMs;
+  }
+
+  async #run(call: Call): Promise<void> {
+    const request = this.#request;
+    try {
+      assertNoServerError(await request());
+    } catch (error) {
+      call.failure = { message: messageOf(error), error };
+    }
+    call.endMs = this.#now();
+    this.pending.delete(call);
+  }
+}
+
+/** HTTP clients resolve for any response. fetch() and supertest have `status`, and Fastify's inject() has `statusCode`. */
+function assertNoServerError(result: unknown): void {
+  const { status, statusCode } = Object(result);
+  const found = [status, statusCode].find((code) => typeof code === 'number' && code >= 500);
+  if (found !== undefined) throw new Error(`The response has the status ${found}.`);
+}
+
+/** Some errors have no message, such as node-redis's TimeoutError and the AggregateError of a refused connection. */
+function messageOf(error: unknown): string {
+  if (typeof error !== 'object' || error === null) return String(error);
+  const { message, code } = error as { message?: unknown; code?: unknown };
+  if (typeof message !== 'string') return show(error);
+  return message || (typeof code === 'string' ? code : error.constructor.name);
+}

@@ -1,0 +1,125 @@
+/** Decides whether the user's code has recovered, from the calls that start once the nodes are ok again. */
+
+import { escaped } from '../../base/arguments.js';
+import { redactText } from '../../base/secrets.js';
+import { counted } from '../../base/words.js';
+import type { Call, Calls } from './calls.js';
+import type { Commands } from './commands.js';
+
+/** How many calls in a row must succeed. */
+const GOOD_CALLS = 5;
+/** A call is slow if it takes longer than twice the usual time and this margin. */
+const MARGIN_MS = 500;
+/** The most characters of an error that a verdict quotes. The whole error is its cause. */
+const QUOTED_CHARS = 300;
+
+/** What the calls do instead of recovering. */
+export interface Symptom {
+  readonly words: string;
+  readonly cause?: unknown;
+}
+
+interface Limits {
+  /** When the nodes were ok again. */
+  readonly okAtMs: number;
+  readonly withinMs: number;
+  /** How long a call took before the outage. */
+  readonly usualMs: number;
+}
+
+export class Recovery {
+  readonly #calls: Calls;
+  readonly #commands: Commands;
+  readonly #limits: Limits;
+  /** The index of the first call after the nodes were ok. */
+  readonly #firstAfterOk: number;
+  /** The index of the first call that has neither ended nor become slow. */
+  #undecided: number;
+  /** The index at which the latest row of good calls begins. It ends before #undecided. */
+  #rowStart: number;
+
+  /** Create it at the moment when the nodes are ok again. */
+  constructor(calls: Calls, commands: Commands, limits: Limits) {
+    this.#calls = calls;
+    this.#commands = commands;
+    this.#limits = limits;
+    this.#firstAfterOk = calls.all.length;
+    this.#undecided = this.#firstAfterOk;
+    this.#rowStart = this.#firstAfterOk;
+    commands.expectAgain();
+  }
+
+  /** @returns the time that the recovery took; a symptom if it is too late for one; null if that is still open. */
+  verdictAt(nowMs: number): number | Symptom | null {
+    this.#judgeCalls();
+    const { okAtMs, withinMs } = this.#limits;
+    const deadlineMs = okAtMs + withinMs;
+    const rowStartMs = this.#calls.all[this.#rowStart]?.startMs ?? nowMs;
+    if (rowStartMs > deadlineMs) return this.#symptomOfBadCalls();
+    const [oldest] = this.#calls.pending;
+    const earlier = oldest !== undefined && oldest.startMs < rowStartMs ? oldest : null;
+    const isLate = nowMs >= deadlineMs;
+    const hasRow = this.#undecided - this.#rowStart >= GOOD_CALLS;
+    if (hasRow && !this.#commands.haveSucceededAgain)
+      return isLate
+        ? { words: 'Calls succeed without Redis: no command like those before the outage succeeds.' }
+        : null;
+    if (earlier === null) return hasRow ? rowStartMs - okAtMs : null;
+    if (!isLate || !this.#isSlow(earlier)) return null;
+    if (this.#undecided === this.#rowStart) return this.#symptomOfBadCalls();
+    return { words: `New calls succeed, but earlier ones hang: ${this.describePending()}.` };
+  }
+
+  describePending(): string {
+    const { pending } = this.#calls;
+    const [oldest] = pending;
+    const longest = oldest === undefined ? 0 : this.#calls.durationOf(oldest);
+    return `${counted(pending.size, 'call')} got no answer for up to ${seconds(longest)}`;
+  }
+
+  #judgeCalls(): void {
+    const { all } = this.#calls;
+    for (let call = all[this.#undecided]; call !== undefined; call = all[this.#undecided]) {
+      const isBad = call.failure !== null || this.#isSlow(call);
+      if (!isBad && call.endMs === null) return;
+      this.#undecided++;
+      if (isBad) this.#rowStart = this.#undecided;
+    }
+  }
+
+  #isSlow(call: Call): boolean {
+    return this.#calls.durationOf(call) > 2 * this.#limits.usualMs + MARGIN_MS;
+  }
+
+  /** The latest bad call may still be retrying, so the latest that has ended shows what becomes of it. */
+  #symptomOfBadCalls(): Symptom {
+    const judged = this.#calls.all.slice(this.#firstAfterOk, this.#rowStart);
+    const ended = judged.findLast(
+      (call) => call.endMs !== null && (call.failure !== null || this.#isSlow(call)),
+    );
+    if (ended === undefined || this.#outlasts(judged, ended))
+      return { words: `Calls hang: ${this.describePending()}.` };
+    if (ended.failure !== null)
+      return { words: `Calls fail with: ${quoted(ended.failure.message)}`, cause: ended.failure.error };
+    const tookMs = this.#calls.durationOf(ended);
+    return {
+      words: `Calls are slow: one took ${seconds(tookMs)}, instead of ${seconds(this.#limits.usualMs)}.`,
+    };
+  }
+
+  /** Whether a pending call has already taken much longer than the one that has ended. */
+  #outlasts(calls: readonly Call[], ended: Call): boolean {
+    const limitMs = 2 * this.#calls.durationOf(ended) + MARGIN_MS;
+    return calls.some((call) => call.endMs === null && this.#calls.durationOf(call) > limitMs);
+  }
+}
+
+/** An error's message in one line, without passwords. */
+export function quoted(message: string): string {
+  const text = redactText(message);
+  return escaped(text.length > QUOTED_CHARS ? `${text.slice(0, QUOTED_CHARS)}...` : text);
+}
+
+export function seconds(ms: number): string {
+  return ms < 1000 ? `${Math.round(ms)} ms` : `${Math.round(ms / 100) / 10} s`;
+}
