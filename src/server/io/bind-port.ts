@@ -1,6 +1,7 @@
 /** Binds a port for a node, and turns failures into helpful errors. */
 import { RedisTestClusterError } from '../../base/error.js';
 import { nodesOfThread } from '../../runtime/natives.js';
+import { releaseForwardedPort } from './forwarded-ports.js';
 import { choosePort, giveBackPort } from './port-range.js';
 
 const ATTEMPTS = 50;
@@ -15,6 +16,7 @@ export async function bindPort<Bound>(
   bind: (port: number) => Promise<Bound>,
   probes = true,
 ): Promise<Bound> {
+  if (wanted !== null) await releaseForwardedPort(host, wanted);
   for (let attempt = 1; ; attempt++) {
     const port = wanted ?? (await choosePort(attempt, host, probes));
     try {

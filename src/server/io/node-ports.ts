@@ -7,6 +7,7 @@ import type { ClientHost } from '../virtual-network/client-link.js';
 import { bindPort, isTaken, isUnavailable, portError } from './bind-port.js';
 import { ClientListener, type InMemory } from './client-listener.js';
 import { runningFakeTicks } from './fake-timers.js';
+import { releaseForwardedPort } from './forwarded-ports.js';
 import { giveBackPort } from './port-range.js';
 import type { RealTimePump } from './real-time-pump.js';
 import type { ReservedPort } from './reserved-port.js';
@@ -176,6 +177,7 @@ export class NodePorts {
   }
 
   async #listenForClients(): Promise<void> {
+    await releaseForwardedPort(this.host, this.port);
     if (this.#refusals > 0) return;
     await this.#client.listen(this.host, this.port, this.#tls);
     if (this.#refusals > 0) this.#client.refuse();

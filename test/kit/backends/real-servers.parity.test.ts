@@ -9,6 +9,7 @@ import { startCluster } from '../../../src/index.js';
 import { ServerGuard } from '../../../src/kit/backends/process/server-guard.js';
 import { firstLine, startProgram } from '../../cli/program.js';
 import { needs, program } from '../../support/needs.js';
+import { freePorts } from '../../support/ports.js';
 import { failure, isListening } from '../testkit/testkit.js';
 import { behavesAsCluster, controlsServer } from './on-every-engine.js';
 
@@ -17,6 +18,22 @@ describe('a cluster of redis-server', { ...needs(program('redis-server')), timeo
 );
 
 describe('one redis-server', needs(program('redis-server')), () => controlsServer('redis-server'));
+
+it('a start with the option port gets a port that another cluster only keeps open for a removed node', {
+  ...needs(program('redis-server')),
+  timeout: 60_000,
+}, async () => {
+  const options = { masters: 1, replicas: 0, engine: 'redis-server' };
+  await using cluster = await startCluster({ ...options, port: await freePorts(2) });
+  const redis = new Redis(cluster.nodeForSlot(0).port).on('error', () => undefined);
+  onTestFinished(() => redis.disconnect());
+  await redis.ping();
+  const { port } = await cluster.addNode();
+  await cluster.reset();
+  expect(await isListening(port)).toBe(true);
+  await using other = await startCluster({ ...options, port });
+  expect(other.nodeForSlot(0).port).toBe(port);
+});
 
 describe('the option engine', () => {
   it('must name an existing server', async () => {

@@ -6,12 +6,19 @@ import { Redis } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { planOf } from '../../../src/api/between-tests-plan.js';
-import { type Cluster, type Server, startCluster, startServer } from '../../../src/index.js';
+import {
+  type Cluster,
+  type SentinelGroup,
+  type Server,
+  startCluster,
+  startSentinel,
+  startServer,
+} from '../../../src/index.js';
 import { repairerOf } from '../../../src/session/repair.js';
 import { freePorts } from '../../support/ports.js';
 import { SLOW } from '../../support/slow.js';
 import { retry, sleep, timed } from '../virtual-time/helpers.js';
-import { isListening, startStill } from './testkit.js';
+import { isListening, openSocket, startStill } from './testkit.js';
 
 const ignore = (): void => undefined;
 
@@ -99,6 +106,52 @@ describe('the port of a node that reset() has removed', () => {
       expect((await cluster.addNode()).port).toBe(port + 1);
       await cluster.reset();
     }
+  });
+
+  /** A cluster with a client, and a node at the first of the `count` free ports behind its own. */
+  async function withAddedNode(count: number) {
+    const cluster = await startStill({ masters: 1, replicas: 0, port: await freePorts(1 + count) });
+    const redis = await clientOf(cluster);
+    return { cluster, redis, added: await cluster.addNode() };
+  }
+
+  it.each<[string, (port: number) => Promise<Cluster | Server | SentinelGroup>]>([
+    ['cluster', (port) => startCluster({ masters: 1, replicas: 0, port })],
+    ['server', (port) => startServer({ port })],
+    ['Sentinel group', (port) => startSentinel({ port })],
+  ])('goes to another %s that starts with that port', async (_, start) => {
+    const { cluster, redis, added } = await withAddedNode(8);
+    await cluster.reset();
+    await using other = await start(added.port);
+    const set = async (key: string) => {
+      const client = new Redis(added.port);
+      await client.set(key, 'other').finally(() => client.disconnect());
+    };
+    await set('real');
+    await cluster.reset();
+    await cluster.inVirtualTime(() => set('virtual'));
+    expect(await other.getData()).toEqual({ real: 'other', virtual: 'other' });
+    expect([await cluster.keys(), await redis.incr('a')]).toEqual([[], 1]);
+  });
+
+  it('stays open when another deployment takes the port beside it', async () => {
+    const { cluster, added } = await withAddedNode(2);
+    const second = await cluster.addNode();
+    await cluster.reset();
+    await using _other = await startServer({ port: second.port });
+    expect(await isListening(added.port)).toBe(true);
+  });
+
+  it('goes back to a node of another deployment that was down during the reset', async () => {
+    const { cluster, added } = await withAddedNode(1);
+    await cluster.removeNode(added);
+    await using other = await startServer({ port: added.port });
+    await other.primary.kill();
+    await cluster.reset();
+    await other.primary.restart();
+    (await openSocket(added.port)).write('SET a 1\r\n');
+    await other.when(() => other.counters.commands('SET') === 1);
+    expect(await cluster.keys()).toEqual([]);
   });
 });
 

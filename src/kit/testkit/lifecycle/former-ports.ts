@@ -5,7 +5,9 @@
  */
 import { createServer, type Server } from 'node:net';
 import { outsideVirtualTime, realNowMs } from '../../../runtime/natives.js';
+import { type PortForwarder, portForwarders } from '../../../server/io/forwarded-ports.js';
 import { onListening } from '../../../server/io/listening.js';
+import { canonicalHost } from '../../routing/hosts.js';
 import type { Counters } from '../clients/counters.js';
 import type { Core } from '../core.js';
 import type { TestNode } from '../nodes/test-node.js';
@@ -25,13 +27,12 @@ interface FormerPort {
   connections: number;
 }
 
-export class FormerPorts {
+export class FormerPorts implements PortForwarder {
   readonly #kit: Parts;
   readonly #ports = new Map<number, FormerPort>();
   /** The nodes added since the last reset, including those that have been removed again. */
   readonly #added = new Set<TestNode>();
   #listening: Promise<void> = Promise.resolve();
-  #creations = 0;
 
   constructor(kit: Parts) {
     this.#kit = kit;
@@ -74,24 +75,17 @@ export class FormerPorts {
     };
   }
 
-  /**
-   * Frees the forwarded ports while new nodes are created, because with the option `port` they need the same
-   * ones.
-   */
-  async whileClosed<Result>(createNodes: () => Promise<Result>): Promise<Result> {
-    if (this.#ports.size === 0) return await createNodes();
-    this.#creations++;
-    try {
-      await this.#listening;
-      this.close();
-      return await createNodes();
-    } finally {
-      if (--this.#creations === 0) await this.#listen();
-    }
+  async release(host: string, port: number): Promise<void> {
+    const former = this.#ports.get(port);
+    if (former === undefined || canonicalHost(former.host) !== canonicalHost(host)) return;
+    this.#ports.delete(port);
+    await this.#listening;
+    former.server?.close();
   }
 
   /** Stops listening on the forwarded ports. The open connections belong to the nodes, which close them. */
   close(): void {
+    portForwarders.delete(this);
     for (const former of this.#ports.values()) {
       former.server?.close();
       former.server = null;
@@ -99,6 +93,7 @@ export class FormerPorts {
   }
 
   #listen(): Promise<void> {
+    portForwarders.add(this);
     this.#listening = this.#listening.then(() => this.#openAll());
     return this.#listening;
   }

@@ -79,13 +79,13 @@ export async function librariesToCopy(
   return [];
 }
 
-export async function createInstance({ backend, life, members }: Kit, plan: NodePlan): Promise<Instance> {
+export async function createInstance({ backend, members }: Kit, plan: NodePlan): Promise<Instance> {
   const { version = backend.version } = plan;
   if (version !== backend.version)
     assertAble('addNode() of another release', backend, { needs: ['mixed-releases'] });
   const problem = modulesProblem(backend.modulesFor?.(version) ?? [], version);
   if (problem !== null) invalid(CALL, problem);
   backend.reusePortsExcept?.(members.map(({ instance }) => instance));
-  const [instance] = await life.formerPorts.whileClosed(() => backend.createNodes(1, () => [plan]));
+  const [instance] = await backend.createNodes(1, () => [plan]);
   return instance as Instance;
 }
