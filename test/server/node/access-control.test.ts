@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { RedisVersion } from '../../../src/server/releases/releases.js';
 import { type Machine, START_MS, World } from './world.js';
 
 const ALICE = 'user alice on nopass sanitize-payload ~* resetchannels -@all +get';
@@ -92,6 +93,15 @@ describe('users', () => {
     // A new user of the same name is another one; the default user stays.
     expect(alice.closed).toBe('destroyed');
     expect(other.ask('GET b')).toBe('-NOPERM No permissions to access a key\r\n');
+  });
+
+  it('come from an ACL file with comments, which only Redis 8.8 skips', () => {
+    const files = { 'u.acl': '# The shop\n \t#user old on\nuser shop on\n' };
+    const startAs = (version: RedisVersion) =>
+      new World().start({ version, config: { aclfile: 'u.acl' }, files });
+    expect(bulksOf(startAs('8.8').ask('ACL USERS'))).toEqual(['default', 'shop']);
+    for (const version of ['8.6', 'valkey-9.1'] as const)
+      expect(() => startAs(version)).toThrow('u.acl:1 should start with user keyword');
   });
 
   it('stay as they are when the ACL file is wrong', () => {

@@ -1,4 +1,5 @@
 /** The ACL file: a `user` line for each user (ACLLoadFromFile and ACLSaveToFile of acl.c). https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/ */
+import { since } from '../../releases/since.js';
 import { asCString, type ByteString } from '../../resp/byte-string.js';
 import { RULE_ERRORS } from './rule-errors.js';
 import { hasSpaces, type RuleContext } from './selector-rules.js';
@@ -11,6 +12,8 @@ export interface LoadedUsers {
   readonly errors: ByteString;
 }
 
+const skipsComments = since({ redis: '8.8' });
+
 /** @param newUser creates a user with no rules applied. */
 export function parseAclFile(
   context: RuleContext,
@@ -22,7 +25,7 @@ export function parseAclFile(
   let errors = '';
   for (const [index, rawLine] of asCString(text).split('\n').entries()) {
     const line = rawLine.replace(/^[ \t\r\n]+|[ \t\r\n]+$/g, '');
-    if (line === '') continue;
+    if (line === '' || (line.startsWith('#') && skipsComments(context.commands.version))) continue;
     const place = `${path}:${index + 1}`;
     const [keyword, name, ...rules] = line.split(' ');
     if (keyword !== 'user' || name === undefined) {
