@@ -13,6 +13,7 @@ const SECRET_DIRECTIVES = [
   'primaryauth',
   'tls-key-file-pass',
   'tls-client-key-file-pass',
+  'tls-alt-key-file-pass',
   'auth-pass',
   'sentinel-pass',
 ];

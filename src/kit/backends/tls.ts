@@ -6,6 +6,7 @@ import { realNowMs } from '../../runtime/natives.js';
 import { Config, type ConfigValue } from '../../server/config/config.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import { DIRECTIVES } from '../../server/config/directives.js';
+import { LATER_DIRECTIVES } from '../../server/config/later-directives.js';
 import { createCertificate, type Identity } from '../../server/io/certificate.js';
 import { type TlsSettings, tlsSettingsOf } from '../../server/io/tls-settings.js';
 import { modulesOf, moduleWithDirective } from '../../server/modules/index.js';
@@ -55,7 +56,8 @@ export function configProblem(cause: unknown, option = 'config'): RedisTestClust
   const text = cause instanceof Error ? cause.message : String(cause);
   const name = /^Bad directive .*\(in '([\w-]+)/.exec(text)?.[1] ?? '';
   const module = moduleWithDirective(name);
-  const similar = Object.hasOwn(DIRECTIVES, name) ? '' : didYouMean(name, Object.keys(DIRECTIVES));
+  const known = [...Object.keys(DIRECTIVES), ...LATER_DIRECTIVES.keys()];
+  const similar = known.includes(name) ? '' : didYouMean(name, known);
   const meant = module === undefined ? similar : `. It needs the option modules: ['${module}']`;
   const addsRemedy = cause instanceof ConfigError && !cause.remedy.includes(`{ modules: ['${module}'] }`);
   const remedy = addsRemedy ? cause.remedy : '';

@@ -21,6 +21,7 @@ import {
   directiveFor,
   isHidden,
 } from './directives.js';
+import { isLaterDirective } from './later-directives.js';
 import { type RewrittenDirective, rewriteConfigText, sentinelDirectives } from './rewrite.js';
 
 export type { ConfigLine, ConfigValue } from './config-file.js';
@@ -264,7 +265,10 @@ export class Config {
       this.values.aclfile === '' ? users.map((user) => ({ line: `user ${user}`, force: true })) : [];
     directives.push({ name: 'user', lines: userLines }, { name: 'loadmodule', lines: [] });
     directives.push(...sentinelDirectives(sentinelLines));
-    return rewriteConfigText(oldText, directives, (name) => this.#entries.get(name)?.directiveName);
+    return rewriteConfigText(oldText, directives, (name) =>
+      // A later release may need its directives when it reads the same file, so they are not commented out.
+      isLaterDirective(name, this.version) ? name : this.#entries.get(name)?.directiveName,
+    );
   }
 
   #rewritten({ name, directiveName, directive }: DirectiveEntry, isForced: boolean): RewrittenDirective {
@@ -362,6 +366,7 @@ export class Config {
     };
     const loaded = new Set<DirectiveName>();
     for (const line of lines) {
+      if (line.args.length === 1 && isLaterDirective(line.name, this.version)) continue;
       const entry = this.#entries.get(line.name);
       const reason =
         entry === undefined

@@ -97,7 +97,7 @@ function decidedOnce<T>(decide: (version: RedisVersion) => T): (version: RedisVe
 }
 
 /** Converts a version to a number for comparisons. The patch level counts too: HOTKEYS HELP came with 8.6.1. */
-function numberOf(release: string): number {
+export function numberOf(release: string): number {
   let number = numbers.get(release);
   if (number === undefined) {
     const [major = 0, minor = 0, patch = 0] = release.split('.').map(Number);

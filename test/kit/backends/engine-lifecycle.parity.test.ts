@@ -61,6 +61,24 @@ describe('an engine', needs(redisServer(), program('sh')), () => {
     expect(await redis.set('key', 1)).toBe('OK');
   });
 
+  // No Redis 8.12 is at hand, so the wrapper only claims a version, and prints the lines that it was given.
+  it.each([
+    ['Redis server v=8.12.0', {}, 'no'],
+    ['Redis server v=8.11.240', {}, 'no'],
+    ['Redis server v=10.0.0', {}, 'no'],
+    ['Redis server v=8.12.0', { config: { 'cluster-bus-port-protected-mode': 'yes' } }, 'yes'],
+    ['Redis server v=8.12.0', { config: { 'Cluster-Bus-Port-Protected-Mode': 'yes' } }, 'no yes'],
+    ['Redis server v=8.12.0', { tls: true }, ''],
+    ['Redis server v=8.10.0', {}, ''],
+    ['Redis server v=255.255.255', {}, ''],
+    ['Valkey server v=9.2.0', {}, ''],
+  ])('gives "%s" with %j the cluster-bus-port-protected-mode %j', async (version, options, values) => {
+    const script = `echo "modes: [$(grep -i ^cluster-bus-port-protected-mode "$1" | cut -d' ' -f2 | xargs)]"; exit 3`;
+    await expect(startFor({ ...options, engine: wrapper(script, `echo ${version}`) })).rejects.toThrow(
+      `modes: [${values}]`,
+    );
+  });
+
   it('refuses an old release by name', async () => {
     await expect(startFor({ engine: wrapper('', 'echo Redis server v=6.2.14') })).rejects.toMatchObject(
       failure('START_FAILED', /Redis 6.2.14 .* Redis 7.0/),

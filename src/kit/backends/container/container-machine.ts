@@ -7,9 +7,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RedisTestClusterError } from '../../../base/error.js';
-import type { RedisVersion } from '../../../server/releases/releases.js';
 import { idleScript, PRINT_VERSION } from '../../../shell/container-scripts.js';
-import { releaseOfText } from '../process/engine.js';
+import { type EngineRelease, releaseOfText } from '../process/engine.js';
 import { type InnerPorts, Machine } from '../process/machine.js';
 import type { ServerDisk } from '../process/server-disk.js';
 import { ContainerServer, MOUNT } from './container-server.js';
@@ -60,7 +59,7 @@ export class ContainerMachine extends Machine {
     this.#servers = servers;
   }
 
-  async begin(): Promise<RedisVersion> {
+  async begin(): Promise<EngineRelease> {
     const { GenericContainer, Wait } = await testcontainers();
     while (this.#pool.all.length < this.#servers + SPARE_SERVERS) this.#pool.add(await super.takePorts());
     writeFileSync(join(this.guard.directory, KEEP_RUNNING), '');

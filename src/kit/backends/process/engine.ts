@@ -8,6 +8,7 @@ import { variable } from '../../../base/environment.js';
 import { RedisTestClusterError } from '../../../base/error.js';
 import { nearestVersion } from '../../../server/releases/read-version.js';
 import type { RedisVersion } from '../../../server/releases/releases.js';
+import { numberOf } from '../../../server/releases/since.js';
 import { WANTS_REAL_SERVER } from './real-server.js';
 
 /**
@@ -65,17 +66,25 @@ function absolute(word: string, position = 0): string {
   return canBePath && existsSync(word) ? resolvePath(word) : word;
 }
 
+/** What a real server's `--version` tells about it. */
+export interface EngineRelease {
+  /** The nearest built-in release. */
+  readonly version: RedisVersion;
+  /** Whether a cluster node without TLS starts only with `cluster-bus-port-protected-mode no`. */
+  readonly protectsBusPort: boolean;
+}
+
 /**
  * The release of each server program, such as redis-server. It is cached, because running `--version` takes
  * as long as starting the server.
  */
-const releases = new Map<string, RedisVersion>();
+const releases = new Map<string, EngineRelease>();
 
 /**
- * Runs a server program, such as redis-server, with `--version`, and returns the nearest built-in release.
+ * Runs a server program, such as redis-server, with `--version`, and returns its release.
  * @throws RedisTestClusterError START_FAILED
  */
-export async function releaseOfEngine(engine: Program): Promise<RedisVersion> {
+export async function releaseOfEngine(engine: Program): Promise<EngineRelease> {
   const known = releases.get(JSON.stringify(engine));
   if (known !== undefined) return known;
   const [program, ...args] = engine.command;
@@ -95,7 +104,7 @@ export async function releaseOfEngine(engine: Program): Promise<RedisVersion> {
 }
 
 /** @param text what the server prints for --version. @throws RedisTestClusterError START_FAILED */
-export function releaseOfText(program: string, text: string): RedisVersion {
+export function releaseOfText(program: string, text: string): EngineRelease {
   const found = /^(?:(\w+) )?server v=(\d+\.[\d.]+)/im.exec(text);
   if (found === null)
     throw new RedisTestClusterError(
@@ -104,7 +113,18 @@ export function releaseOfText(program: string, text: string): RedisVersion {
     );
   // The family defaults to Valkey, because Valkey 7.2 omits its name from the output of --version.
   const [, family = 'valkey', version = ''] = found;
-  return releaseOf(family, version);
+  return {
+    version: releaseOf(family, version),
+    protectsBusPort: family.toLowerCase() === 'redis' && protectsBusPort(version),
+  };
+}
+
+/**
+ * Redis protects the bus port from 8.12 on, whose release candidates are numbered from 8.11.240. Every build
+ * of the branch `unstable` is 255.255.255, so it may be one that refuses the directive.
+ */
+function protectsBusPort(version: string): boolean {
+  return !version.startsWith('255.') && numberOf(version) >= numberOf('8.11.240');
 }
 
 /** The nearest built-in release. @param version such as `9.1.2`. @throws RedisTestClusterError START_FAILED if it is too old. */

@@ -1,8 +1,7 @@
 /** Where the servers of a cluster run: on this machine, or in a container. */
 
 import { choosePort, giveBackPort } from '../../../server/io/port-range.js';
-import type { RedisVersion } from '../../../server/releases/releases.js';
-import { type Program, releaseOfEngine } from './engine.js';
+import { type EngineRelease, type Program, releaseOfEngine } from './engine.js';
 import { LocalServer } from './local-server.js';
 import type { ServerDisk } from './server-disk.js';
 import { ServerGuard } from './server-guard.js';
@@ -19,7 +18,7 @@ export abstract class Machine {
   readonly #ports: number[] = [];
 
   /** Prepares the machine, and returns the release of its servers. */
-  abstract begin(): Promise<RedisVersion>;
+  abstract begin(): Promise<EngineRelease>;
   abstract runnerOf(disk: ServerDisk, ports: InnerPorts): ServerRunner;
   /** Lets takePorts() return the ports of stopped servers again, except these. Only a container runs out of ports. */
   keepOnlyPorts?(ports: readonly number[]): void;
@@ -47,7 +46,7 @@ export class LocalMachine extends Machine {
     this.#engine = engine;
   }
 
-  begin(): Promise<RedisVersion> {
+  begin(): Promise<EngineRelease> {
     return releaseOfEngine(this.#engine);
   }
 

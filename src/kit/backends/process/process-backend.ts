@@ -24,7 +24,7 @@ import { ContainerMachine, LOOPBACK } from '../container/container-machine.js';
 import { nextPort } from '../next-port.js';
 import { BusProxy } from '../proxy/bus-proxy.js';
 import { refusalOfTlsChange } from '../proxy/tls-changes.js';
-import type { Engine } from './engine.js';
+import type { Engine, EngineRelease } from './engine.js';
 import { type InnerPorts, LocalMachine, type Machine } from './machine.js';
 import { ManagedServer } from './managed-server.js';
 import { OwnUser } from './own-user.js';
@@ -53,10 +53,10 @@ export async function openProcessBackend(
   const machine =
     'image' in engine ? new ContainerMachine(engine.image, nodeCount) : new LocalMachine(engine);
   try {
-    const version = await holdProcessFor(machine.begin());
+    const release = await holdProcessFor(machine.begin());
     // A server cannot have both an ACL file and users in its configuration.
     const user = 'command' in engine && engine.command.includes('--aclfile') ? null : new OwnUser();
-    return new ProcessBackend({ ...options, version }, machine, user, observer);
+    return new ProcessBackend({ ...options, ...release }, machine, user, observer);
   } catch (cause) {
     await holdProcessFor(machine.end());
     throw cause instanceof RedisTestClusterError
@@ -84,7 +84,7 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
   readonly ownUser: string | undefined;
   readonly peerSource: string | null;
   readonly hidesAddresses: boolean;
-  readonly #options: BackendOptions;
+  readonly #options: BackendOptions & EngineRelease;
   readonly #machine: Machine;
   readonly #user: OwnUser | null;
   readonly #proxy = new BusProxy(this);
@@ -92,7 +92,12 @@ class ProcessBackend extends ServerBackend<ManagedServer> implements Backend, Se
   /** The disk of the first node, which identifies that node even after changeAddress(). */
   #firstDisk: ServerDisk | undefined;
 
-  constructor(options: BackendOptions, machine: Machine, user: OwnUser | null, observer: NodeObserver) {
+  constructor(
+    options: BackendOptions & EngineRelease,
+    machine: Machine,
+    user: OwnUser | null,
+    observer: NodeObserver,
+  ) {
     super(options, observer);
     const inContainer = machine instanceof ContainerMachine;
     this.kind = inContainer ? 'container' : 'process';

@@ -3,9 +3,10 @@
 import { TOPOLOGIES } from '../../../api/topologies.js';
 import { linesOf } from '../../../server/config/config-file.js';
 import type { BackendOptions, NodeAddress } from '../backend.js';
+import type { EngineRelease } from './engine.js';
 import type { InnerPorts } from './machine.js';
 
-interface ConfigurationOptions extends BackendOptions {
+interface ConfigurationOptions extends BackendOptions, EngineRelease {
   /** The configuration line that adds this package's own ACL user; empty if no user is added. */
   readonly users: string;
   /** The master of a replica without cluster mode. */
@@ -26,12 +27,14 @@ export const TLS_FILES = { cert: 'test-cluster.crt', key: 'test-cluster.key' } a
 
 export function configurationOf(options: ConfigurationOptions): string {
   const { announced, inner, bind, directory, peerSource, tls } = options;
+  const { hasClusterMode } = TOPOLOGIES[options.topology];
   const lines = linesOf({
     save: '',
     'repl-diskless-sync-delay': 0,
     // Ping replicas every second, because CLUSTER SLOTS lists a replica only once its offset is above 0.
     'repl-ping-replica-period': 1,
     'enable-debug-command': 'yes',
+    ...(options.protectsBusPort && hasClusterMode && !tls && { 'cluster-bus-port-protected-mode': 'no' }),
     ...(!tls
       ? {}
       : {
@@ -57,7 +60,7 @@ export function configurationOf(options: ConfigurationOptions): string {
     'protected-mode': 'no',
     dir: directory,
     daemonize: 'no',
-    'cluster-enabled': TOPOLOGIES[options.topology].hasClusterMode ? 'yes' : 'no',
+    'cluster-enabled': hasClusterMode ? 'yes' : 'no',
     'cluster-port': inner.busPort,
     // Nodes that start as a formed cluster get no CLUSTER MEET, from which they would learn their own IP
     // address.
