@@ -22,6 +22,25 @@ function read(text: string | Buffer, files: Record<string, string> = {}, environ
 const service = (fields: string): string => `services:\n  cache:\n    image: redis:7.2\n    ${fields}`;
 
 describe('a service', () => {
+  it('is taken with a directive of Redis 8.12, and skipped if that is misspelt', async () => {
+    const node = (name: string): string =>
+      `{ image: "redis:8.12", command: --cluster-enabled yes --${name} no }`;
+    const { options, report } = await read(
+      `one: ${node('cluster-bus-port-protected-mode')}\ntwo: ${node('cluster-bus-protected-mode')}`,
+    );
+    expect(options.cluster).toMatchObject({ masters: 1 });
+    expect(report).toMatch(/skipped two, because .*Bad directive/);
+  });
+
+  it('gets no password from a comment in its ACL file', async () => {
+    const { options } = await read(
+      `primary: { image: "redis:8.8", command: --aclfile /u.acl, volumes: ["./u.acl:/u.acl"] }
+replica: { image: "redis:8.8", command: --replicaof primary 6379 }`,
+      { 'u.acl': 'user default on nopass ~* &* +@all\n# default user for the tests\n' },
+    );
+    expect(options.servers).toMatchObject([{ replicas: 1 }]);
+  });
+
   it('is in the warnings only if it is skipped or gets another release', async () => {
     expect((await read('cache: { image: redis, restart: always }')).warnings).toBeNull();
     const { warnings } = await read('cache: { image: "redis:5" }\nstore: { build: ., ports: [6385:6379] }');

@@ -1,15 +1,11 @@
 /** The stand-in for redis-cli prints and returns what the real one does. */
 
-import { execFile } from 'node:child_process';
-import { connect } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { keyForSlot, startCluster, startServer } from '../../src/index.js';
-import { textOfFile } from '../../src/run/stand-ins/images/mounted-files.js';
-import { redisCli } from '../../src/run/stand-ins/launcher/redis-cli.js';
-import { systemWords } from '../../src/server/io/system-words.js';
 import type { RedisVersion } from '../../src/server/releases/releases.js';
 import { needs, redisCli as realCli } from '../support/needs.js';
+import { outputOfReal, outputOfStandIn } from './redis-cli.js';
 
 const real = realCli();
 const CALLS = [
@@ -35,44 +31,14 @@ const INPUT = [
   ...['1 quit', 'ping', 'echo again', 'EXIT now', 'echo never', ''],
 ].join('\n');
 
-async function standIn(
-  args: readonly string[],
-  version: RedisVersion = '7.0',
-  input = INPUT,
-): Promise<object> {
-  const printed = { stdout: '', stderr: '' };
-  const printer = (stream: keyof typeof printed) => (text: string) => {
-    printed[stream] += text;
-  };
-  const code = await redisCli(args, {
-    ...{ version, password: undefined, isTty: false, readInput: () => input, readFile: textOfFile },
-    ...{ print: printer('stdout'), printError: printer('stderr') },
-    connect: ({ host, port }, onData, onClose) =>
-      new Promise((resolve) => {
-        const socket = connect(port, host, () =>
-          resolve({ write: (bytes) => socket.write(bytes, 'latin1'), close: () => socket.destroy() }),
-        );
-        socket.setEncoding('latin1').on('data', onData).on('close', onClose);
-        socket.on('error', (error) => resolve(systemWords(error)));
-      }),
-  });
-  return { code, ...printed };
-}
-
-function outputOfReal(args: string[], input: string): Promise<object> {
-  return new Promise((resolve) => {
-    const child = execFile(real.path, args, { encoding: 'latin1' }, (error, stdout, stderr) =>
-      resolve({ code: error?.code ?? 0, stdout, stderr }),
-    );
-    child.stdin?.on('error', () => undefined).end(input);
-  });
-}
+const standIn = (args: readonly string[], version: RedisVersion = '7.0', input = INPUT) =>
+  outputOfStandIn(args, version, input);
 
 describe('the stand-in for redis-cli', () => {
   it.each(CALLS)('prints what the real one prints for %s', needs(real), async (line) => {
     await using server = await startServer({ config: { requirepass: 'secret' } });
     const args = `-p PORT ${line}`.replaceAll('PORT', String(server.port)).split(' ');
-    expect(await standIn(args)).toEqual(await outputOfReal(args, INPUT));
+    expect(await standIn(args)).toEqual(await outputOfReal(real, args, INPUT));
   });
 
   it.each([
@@ -99,7 +65,7 @@ describe('the stand-in for redis-cli', () => {
           .replaceAll('KEY', keyForSlot(16_000))
           .replace('SCRIPT', join(import.meta.dirname, 'programs/arguments.lua'));
       const args = `-p ${node.port} ${line}`.split(' ').map(filled);
-      expect(await standIn(args, '7.0', filled(text))).toEqual(await outputOfReal(args, filled(text)));
+      expect(await standIn(args, '7.0', filled(text))).toEqual(await outputOfReal(real, args, filled(text)));
     },
   );
 
@@ -114,7 +80,9 @@ describe('the stand-in for redis-cli', () => {
 
   it.each([
     ['--bigkeys', '--bigkeys'],
-    ['--cluster create', '--cluster'],
+    ['--cluster', '--cluster'],
+    ['--cluster check localhost:7000', '--cluster check'],
+    ['--cluster create a:1 b:1 c:1', '--cluster in a container'],
     ['-u rediss://localhost ping', 'TLS'],
     ['subscribe news', 'SUBSCRIBE'],
     ['help get', 'HELP'],

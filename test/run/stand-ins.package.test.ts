@@ -80,6 +80,29 @@ describe.skipIf(process.platform === 'win32')('redis-server on the PATH', LONG, 
     });
   });
 
+  it('forms a cluster with replicas for a script whose answers to redis-cli have no end', async () => {
+    const ports: number[] = [];
+    while (ports.length < 12) ports.push(await freePorts(1));
+    const [first, ...others] = ports.slice(0, 6);
+    const servers = [first, ...others].map(
+      (port, index) =>
+        `redis-server --port ${port} --cluster-port ${ports[6 + index]} --cluster-enabled yes --cluster-config-file ${port}.conf --dbfilename ${port}.rdb --requirepass secret --masterauth secret --daemonize yes`,
+    );
+    const addresses = [first, ...others].map((port) => `localhost:${port}`).join(' ');
+    const script = `set -e
+      ${servers.join('\n')}
+      while echo yes; do :; done | redis-cli -a secret --cluster create ${addresses} --cluster-replicas 1 >&2
+      export REDISCLI_AUTH=secret
+      until [ "$(redis-cli -c -p ${first} set cart book)" = OK ]; do :; done`;
+    const { code, stderr } = await project.start(['/bin/sh', 'cluster.sh'], {
+      env,
+      files: { 'cluster.sh': script },
+    }).outcome;
+    expect(stderr).toContain('[OK] All 16384 slots covered.');
+    expect(stderr.match(/1 additional replica/g)).toHaveLength(3);
+    expect(code).toBe(0);
+  });
+
   it('names the address that the redis-cli of a script file cannot reach', async () => {
     const port = await closedPort();
     const { code, stderr } = await project.start(['/bin/sh', 'ping.sh'], {

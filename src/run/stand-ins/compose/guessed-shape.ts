@@ -1,7 +1,8 @@
 /** Says that the nodes of a cluster are all masters, because no service shows how the cluster is created. */
 import { escaped } from '../../../base/arguments.js';
+import { MIN_MASTERS } from '../cluster-plan.js';
 import type { Group } from './groups.js';
-import { accepts, MIN_MASTERS } from './links.js';
+import { accepts } from './links.js';
 import type { ComposedServer } from './servers.js';
 
 /**

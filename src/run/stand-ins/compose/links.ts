@@ -6,12 +6,11 @@ import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { escaped, show } from '../../../base/arguments.js';
 import { byteStringToBytes, toByteString } from '../../../server/resp/byte-string.js';
+import { MIN_MASTERS, mastersAmong } from '../cluster-plan.js';
 import { LOOPBACK, settingIn } from '../images/server-mistakes.js';
 import type { Creation } from './cluster-creation.js';
 import { type ComposedServer, isSentinelLine } from './servers.js';
 import type { Service } from './service.js';
-
-export const MIN_MASTERS = 3;
 
 /** Why a replica or a Sentinel would not work with the server that it follows; null if it would. */
 export function mistakeOfFollower(follower: ComposedServer, primary: ComposedServer): string | null {
@@ -64,7 +63,7 @@ export function mistakeOfCreation(
   const locked = nodes.find(isLocked);
   if (locked !== undefined) return `it does not have the password of ${escaped(locked.service.name)}`;
   const isOfRedis = !by.text('image')?.includes('valkey');
-  if (isOfRedis && Math.max(nodes.length, addresses.length) < MIN_MASTERS * (1 + replicas))
+  if (isOfRedis && mastersAmong(Math.max(nodes.length, addresses.length), replicas) < MIN_MASTERS)
     return `redis-cli needs at least ${MIN_MASTERS} masters`;
   return isConfirmed ? null : 'nothing answers the question of redis-cli, so it needs --cluster-yes';
 }
@@ -107,6 +106,7 @@ function rulesOf({ lines, aclFile }: ComposedServer, user: string, password: str
   const name = (password !== '' && user) || 'default';
   const ofFile = toByteString(aclFile ?? '')
     .split('\n')
+    .filter((line) => !line.trimStart().startsWith('#'))
     .map((line) => line.trim().split(/\s+/).slice(1));
   const users = [
     ...lines.filter((line) => line.name === 'user').map(({ args }) => args.flatMap((arg) => arg.split(' '))),

@@ -19,7 +19,13 @@ export interface CliArguments {
   followsRedirects: boolean;
   /** Whether standard input is appended to the command as its last argument (-x). */
   appendsInput: boolean;
-  mode: 'commands' | 'scan' | 'pipe';
+  mode: 'commands' | 'scan' | 'pipe' | 'create';
+  /** The addresses of the nodes for `--cluster create`, as they were typed. */
+  nodes: readonly ByteString[];
+  /** The number of replicas for each master (--cluster-replicas). */
+  replicas: number;
+  /** Whether every question counts as answered with yes (--cluster-yes). */
+  isConfirmed: boolean;
   pattern: ByteString | null;
   count: ByteString | null;
   /** The path of the Lua script that was given with --eval. */
@@ -51,12 +57,14 @@ const WITH_VALUE: Readonly<Record<string, (value: ByteString) => Change>> = {
   '--pattern': (pattern) => ({ pattern }),
   '--count': (count) => ({ count }),
   '--eval': (script) => ({ script }),
+  '--cluster-replicas': (replicas) => ({ replicas: integerOf(replicas) }),
 };
 const SWITCHES: Readonly<Record<string, Change>> = {
   '-c': { followsRedirects: true },
   '-x': { appendsInput: true },
   '--scan': { mode: 'scan' },
   '--pipe': { mode: 'pipe' },
+  '--cluster-yes': { isConfirmed: true },
   '--raw': { isRaw: true },
   '--no-raw': { isRaw: false },
   '-e': { failsOnError: true },
@@ -78,6 +86,7 @@ export function parseCliArguments(args: readonly ByteString[], version: RedisVer
       count: null,
       script: null,
     },
+    ...{ nodes: [], replicas: 0, isConfirmed: false },
   };
   const rest = [...args];
   while (rest[0]?.startsWith('-')) {
@@ -85,19 +94,30 @@ export function parseCliArguments(args: readonly ByteString[], version: RedisVer
     const withValue = WITH_VALUE[flag];
     if (flag === '-p' && needsDigitInPort(version) && !/^\s*[+-]?\d/.test(rest[0] ?? '0'))
       throw new CliRefusal('Invalid server port.');
-    if (SWITCHES[flag] !== undefined) Object.assign(given, SWITCHES[flag]);
+    if (flag === '--cluster') given.mode = clusterModeOf(rest.shift());
+    else if (SWITCHES[flag] !== undefined) Object.assign(given, SWITCHES[flag]);
     else if (withValue !== undefined && rest.length > 0)
       Object.assign(given, withValue(rest.shift() as string));
     else if (withValue === undefined && /^--?[\w-]+$/.test(flag)) throw lacks(flag);
     else throw new CliRefusal(`Unrecognized option or bad number of args for: '${flag}'`);
     if (checksPortRange(version) && (given.port < 0 || given.port > 65_535))
       throw new CliRefusal('Invalid server port.');
+    if (given.mode !== 'create') continue;
+    // Options may stand before and after the addresses. Only the first run of other words counts.
+    const nextFlag = rest.findIndex((word) => word.startsWith('-'));
+    const words = rest.splice(0, nextFlag < 0 ? rest.length : nextFlag);
+    if (given.nodes.length === 0) given.nodes = words;
   }
   return { ...given, command: rest };
 }
 
+function clusterModeOf(subcommand = ''): CliArguments['mode'] {
+  if (subcommand !== 'create') throw lacks(`--cluster ${subcommand}`.trimEnd());
+  return subcommand;
+}
+
 export function lacks(what: string): CliRefusal {
-  const known = [...Object.keys(WITH_VALUE), ...Object.keys(SWITCHES)].join(' ');
+  const known = [...Object.keys(WITH_VALUE), ...Object.keys(SWITCHES), '--cluster create'].join(' ');
   return new UnsupportedCliFeature(
     `redis-test-cluster: the stand-in for redis-cli does not have ${escaped(what)}. It sends commands, and has the options ${known}. For anything else, use the real redis-cli.`,
   );

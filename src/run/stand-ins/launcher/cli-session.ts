@@ -9,8 +9,19 @@ import { encodeRequest } from '../../../server/resp/request-encoder.js';
 import { type CliArguments, CliRefusal } from './cli-arguments.js';
 
 export interface CliConnection {
+  /** The IP address that the host's name has led to. */
+  readonly ip?: string | undefined;
   write(bytes: ByteString): void;
   close(): void;
+}
+
+/** What `--cluster create` needs besides connections. */
+export interface CreationEnvironment {
+  /** Whether the environment variable REDISCLI_CLUSTER_YES is 1. */
+  readonly isConfirmed: boolean;
+  /** Reads up to so many bytes of standard input, which may be a terminal or have no end. */
+  readAnswer(length: number): ByteString;
+  sleep(ms: number): Promise<unknown>;
 }
 
 export interface CliEnvironment {
@@ -20,6 +31,8 @@ export interface CliEnvironment {
   readonly isTty: boolean;
   /** Whether an UnsupportedCliFeature is thrown to the caller instead of printed. */
   readonly throwsIfUnsupported?: boolean;
+  /** Missing in a container, where redis-cli reaches only one server. */
+  readonly creation?: CreationEnvironment;
   /** Reads all of standard input, or returns null if it is a terminal. */
   readInput(): ByteString | null;
   /** Returns the content of a file, or null if it cannot be read. */
@@ -126,7 +139,8 @@ function problemOf({ host, port, socket }: CliArguments): string | null {
   return port === 0 || port > 65_535 ? 'Connection refused' : null;
 }
 
-async function open(given: CliArguments, environment: CliEnvironment): Promise<Opened> {
+/** Connects without logging in. @throws Disconnected */
+export async function open(given: CliArguments, environment: CliEnvironment): Promise<Opened> {
   const replies = new Readable({ objectMode: true, read: () => undefined });
   const decoder = new ReplyDecoder<Reply>((_, reply) => void replies.push(reply), {
     scalar: (type, text) => ({ type, text }),
@@ -157,17 +171,22 @@ async function open(given: CliArguments, environment: CliEnvironment): Promise<O
   return { connection, send, read };
 }
 
+/** The AUTH command for the given login, or null without a password. */
+export function authCommandOf(given: CliArguments, environment: CliEnvironment): ByteString[] | null {
+  const password = given.password ?? environment.password;
+  return password === undefined ? null : ['AUTH', ...(given.user === null ? [] : [given.user]), password];
+}
+
 /** Sends AUTH and SELECT. Like the real redis-cli, it prints a failure and continues. */
 async function logIn(send: Send, given: CliArguments, environment: CliEnvironment): Promise<void> {
-  const { user, database } = given;
-  const password = given.password ?? environment.password;
+  const { database } = given;
+  const auth = authCommandOf(given, environment);
   const attempt = async (label: string, command: ByteString[]): Promise<boolean> => {
     const reply = await send(command);
     if (reply?.type === '-') environment.printError(`${label} failed: ${reply.text}\n`);
     return reply?.type !== '-';
   };
-  const isIn =
-    password === undefined || (await attempt('AUTH', ['AUTH', ...(user === null ? [] : [user]), password]));
+  const isIn = auth === null || (await attempt('AUTH', auth));
   if (isIn && database !== 0) await attempt(`SELECT ${database}`, ['SELECT', String(database)]);
 }
 

@@ -5,7 +5,7 @@
  */
 
 import { spawn } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, readSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { isatty } from 'node:tty';
 import { WANTS_REAL_SERVER } from '../../../kit/backends/process/real-server.js';
@@ -163,6 +163,15 @@ function cliEnvironment(version: RedisVersion): CliEnvironment {
     password: password === undefined ? undefined : toByteString(password),
     isTty: isatty(1),
     readInput: () => (isatty(0) ? null : readFileSync(0, 'latin1')),
+    creation: {
+      isConfirmed: process.env['REDISCLI_CLUSTER_YES'] === '1',
+      readAnswer(length) {
+        const bytes = Buffer.alloc(length);
+        return bytes.toString('latin1', 0, readSync(0, bytes));
+      },
+      // This timer is on the clock of the run, so the wait is skipped while everything else is idle.
+      sleep: (ms) => new Promise((wake) => setTimeout(wake, ms)),
+    },
     readFile: (path) => textOfFile(fromByteString(path)),
     print,
     printError,
@@ -170,7 +179,11 @@ function cliEnvironment(version: RedisVersion): CliEnvironment {
     connect: ({ host, port, socket: path }, onData, onClose) =>
       new Promise((resolve) => {
         const socket = connect(path === null ? { host, port } : { path }, () =>
-          resolve({ write: (bytes) => socket.write(bytes, 'latin1'), close: () => socket.destroy() }),
+          resolve({
+            ip: socket.remoteAddress,
+            write: (bytes) => socket.write(bytes, 'latin1'),
+            close: () => socket.destroy(),
+          }),
         );
         socket.setEncoding('latin1').on('data', onData).once('close', onClose);
         socket.on('error', (error) => resolve(LOOKUP_WORDS[Object(error).code] ?? systemWords(error)));

@@ -10,6 +10,7 @@ import {
   parseCliArguments,
   UnsupportedCliFeature,
 } from './cli-arguments.js';
+import { createCluster } from './cli-cluster.js';
 import { evalCommand, pipe, scan } from './cli-modes.js';
 import { type CliEnvironment, CliSession, Disconnected } from './cli-session.js';
 
@@ -41,6 +42,7 @@ export async function redisCli(args: readonly ByteString[], environment: CliEnvi
       environment.printError(
         "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\n",
       );
+    if (given.mode === 'create') return await createCluster(given, environment);
     session = new CliSession(lines === null ? given : { ...given, failsOnError: false }, environment);
     if (given.mode === 'scan') return await scan(await session.connect(), given, environment);
     if (given.mode === 'pipe') return await pipe(await session.connect(), inputOf(environment), environment);
