@@ -3,6 +3,7 @@
 import { type Entries, notesOf, type Schema } from '../api/schema.js';
 import { formsOf, wordsOf } from '../api/structure.js';
 import { didYouMean, show } from '../base/arguments.js';
+import { ownValue } from '../base/own-values.js';
 import { isSecretName, REDACTED } from '../base/secrets.js';
 import { CommandLineError } from './command-line-error.js';
 
@@ -32,7 +33,7 @@ export function splitArguments(command: string, args: readonly string[], entries
       continue;
     }
     const name = camelCase(written);
-    const schema = Object.hasOwn(entries, name) ? entries[name] : undefined;
+    const schema = ownValue(entries, name);
     if (schema === undefined || (no !== undefined && (!isSwitch(schema) || inline !== undefined))) {
       const names = Object.keys(entries).map((one) => (one === 'standIns' ? '--no-stand-ins' : flagOf(one)));
       const flag = `--${no ?? ''}${written}`;

@@ -5,6 +5,7 @@
 
 import { dirname, resolve } from 'node:path';
 import type { Assignment as AssignmentNode, Case, Command, SyntaxNode, Word, WordPart } from 'unbash';
+import { ownValue, setOwnValue } from '../base/own-values.js';
 import { childrenOf } from './bash-parser.js';
 import {
   assignmentsOf,
@@ -153,7 +154,7 @@ class Prediction {
           context.state.args;
         return (values.length === 0 || this.#nodes > MAX_NODES ? [UNKNOWN] : values)
           .map((value) => {
-            context.state.variables[node.name.value] = value;
+            setOwnValue(context.state.variables, node.name.value, value);
             return this.#walk(node.body, context);
           })
           .join('');
@@ -184,7 +185,7 @@ class Prediction {
     this.#walk(node, inner);
     const { variables } = context.state;
     for (const [name, value] of Object.entries(inner.state.variables))
-      if (variables[name] !== value) variables[name] = UNKNOWN;
+      if (ownValue(variables, name) !== value) setOwnValue(variables, name, UNKNOWN);
   }
 
   #case({ word, items }: Case, context: Context): void {
@@ -240,7 +241,7 @@ class Prediction {
     const next = this.#steps.push(step);
     if (program === '' || DECLARATION.test(program)) state.variables = variables;
     else if (program === 'unset' || program === 'read')
-      for (const one of args) state.variables[one] = program === 'read' ? UNKNOWN : undefined;
+      for (const one of args) setOwnValue(state.variables, one, program === 'read' ? UNKNOWN : undefined);
     else if (program === 'cd' || program === 'pushd')
       state.folder = resolve(state.folder, args.at(-1) ?? UNKNOWN);
     else if (program === 'shift') state.args = state.args.slice(Number(args[0] ?? 1));
@@ -381,13 +382,13 @@ class Prediction {
       args: state.args,
       hasBraces: true,
       get(name) {
-        const value = name === 'PWD' ? state.folder : state.variables[name];
+        const value = name === 'PWD' ? state.folder : ownValue(state.variables, name);
         return value === undefined || (typeof value === 'string' && value.length < MAX_VALUE)
           ? value
           : UNKNOWN;
       },
       set(name, value) {
-        state.variables[name] = value;
+        setOwnValue(state.variables, name, value);
       },
       // An unset variable is unknown instead of empty, because a sourced file may have set it.
       missing: () => UNKNOWN,

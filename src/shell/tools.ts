@@ -3,6 +3,7 @@
  */
 import { posix } from 'node:path';
 import { show } from '../base/arguments.js';
+import { ownValue } from '../base/own-values.js';
 import { UnsupportedContainer } from './unsupported.js';
 
 /** The file system of an emulated container. Paths are absolute paths in the container. */
@@ -264,7 +265,7 @@ function assertPosix(program: string, pattern: string): void {
 }
 
 function expressionOf(program: string, source: string, flags: string | undefined): RegExp {
-  const translated = source.replace(/\[:(\w+):\]/g, (all, name: string) => CLASSES[name] ?? all);
+  const translated = source.replace(/\[:(\w+):\]/g, (all, name: string) => ownValue(CLASSES, name) ?? all);
   try {
     if (!/\[:\w+:\]/.test(translated)) return new RegExp(translated, flags);
   } catch {

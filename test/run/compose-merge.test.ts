@@ -66,6 +66,15 @@ const PROJECTS = [
     [],
   ],
   [
+    'a service named __proto__ that another one depends on',
+    {
+      'a.yml':
+        'services: { __proto__: { image: busybox }, cache: { image: redis, depends_on: [__proto__] } }',
+    },
+    undefined,
+    [],
+  ],
+  [
     'a config that a second file replaces',
     {
       'a.yml': `${cache('image: redis, command: /r.conf, configs: [r.conf]')}\nconfigs: { r.conf: { file: one.conf } }`,
@@ -105,4 +114,9 @@ describe.each(PROJECTS)('%s', (_, files, hz, ports) => {
     const merged = execFileSync(compose.path, ['-p', 'shop', ...flags, 'config'], { env: {}, stdio: 'pipe' });
     expect(await serversIn(write({ 'a.yml': merged }))).toEqual([{ hz, ports }]);
   });
+});
+
+it.each(['missing', 'constructor', '__proto__'])('cannot extend the undefined service %s', async (name) => {
+  const paths = write({ 'a.yml': cache(`image: redis, extends: ${name}`) });
+  await expect(readCompose(paths, {})).rejects.toThrow(`${name}' has no definition`);
 });

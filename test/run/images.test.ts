@@ -164,6 +164,7 @@ describe('the shell of a container', () => {
     ["echo 1 | grep -E '\\d'", 'grep with'],
     ["echo a | grep -E '(?:a)'", '(?'],
     ["echo 1 | sed 's/\\d/x/'", 'sed with'],
+    ["echo a | grep -E '[[:constructor:]]'", '[:constructor:]'],
   ])('refuses %s', async (script, words) => {
     const streams = { stdin: '', isTty: false, print: () => undefined, printError: () => undefined };
     const shell = new Shell(new MountedFiles([]), [], '/', {});

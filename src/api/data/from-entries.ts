@@ -1,12 +1,13 @@
 /** Converts entries to the plain values that getData() returns. */
 import { tagLongIntegers } from '../../base/json.js';
+import { setOwnValue } from '../../base/own-values.js';
 import type { DataValue, StreamData } from '../types/data.js';
 import type { Entry, Pair, StreamItem } from './entry.js';
 import { nameOfText, type Text } from './text.js';
 
 export function fromEntries(entries: readonly Entry[]): Record<string, DataValue> {
   const data: Record<string, DataValue> = {};
-  for (const entry of entries) define(data, entry.key, plainValueOf(entry));
+  for (const entry of entries) setOwnValue(data, nameOfText(entry.key), plainValueOf(entry));
   return data;
 }
 
@@ -33,16 +34,8 @@ function plainValueOf(entry: Entry): DataValue {
 
 function objectOf(pairs: readonly Pair[]): Record<string, Text> {
   const object: Record<string, Text> = {};
-  for (const [name, value] of pairs) define(object, name, value);
+  for (const [name, value] of pairs) setOwnValue(object, nameOfText(name), value);
   return object;
-}
-
-/** Adds a property. An assignment to an inherited name, such as `__proto__`, could run a setter instead. */
-function define<Value>(object: Record<string, Value>, text: Text, value: Value): void {
-  const name = nameOfText(text);
-  if (name in Object.prototype)
-    Object.defineProperty(object, name, { value, enumerable: true, writable: true, configurable: true });
-  else object[name] = value;
 }
 
 function plainStreamItemOf({ id = '', fields }: StreamItem): StreamData['$stream'][number] {

@@ -1,4 +1,6 @@
 /** Every method, by its name in the control protocol. A prefix names the handle: `node.`, `fault.`, `move.`, `message.`. */
+
+import { ownValue } from '../../base/own-values.js';
 import type { TopologyKind } from '../capabilities.js';
 import type { Method, Methods } from '../method.js';
 import { CLIENT_METHODS } from './clients.js';
@@ -33,5 +35,5 @@ const BY_TOPOLOGY: Readonly<Record<TopologyKind, Methods>> = {
 
 export function methodOf(name: string, topology: TopologyKind = 'cluster'): Method | undefined {
   const methods = BY_TOPOLOGY[topology];
-  return Object.hasOwn(methods, name) ? methods[name] : undefined;
+  return ownValue(methods, name);
 }

@@ -3,6 +3,7 @@
  * that a child process can get a copy.
  */
 
+import { setOwnValue } from '../../base/own-values.js';
 import {
   type Address,
   canonicalHost,
@@ -97,7 +98,11 @@ export class AddressBook {
       const index = Object.values(places).filter(([other]) => other === list).length;
       if (source === 'option' || !(key in places)) places[key] = [list, index, source];
     } else if (!Object.hasOwn(aliases, change.key))
-      aliases[change.key] = madeUpAddress((block) => 77 + block, Object.keys(aliases).length);
+      setOwnValue(
+        aliases,
+        change.key,
+        madeUpAddress((block) => 77 + block, Object.keys(aliases).length),
+      );
   }
 
   /**

@@ -1,5 +1,6 @@
 /** What the operating system or another thread is doing for code inside virtual time. The clock must not jump over it. */
 import { createHook, executionAsyncId } from 'node:async_hooks';
+import { ownValue } from '../../base/own-values.js';
 import { isVitestImporting } from '../../runners/vitest-worker.js';
 import {
   asyncIdOfSocket,
@@ -126,7 +127,7 @@ export class RealWork {
   /** Called for each new async resource. */
   add(id: number, type: string, resource: object): void {
     const request = REQUESTS.find(([pattern]) => pattern.test(type));
-    const handle = HANDLES[type];
+    const handle = ownValue(HANDLES, type);
     if (type === 'TCPCONNECTWRAP' || type === 'PIPECONNECTWRAP') {
       this.connects++;
       this.#hasRaced = true;
@@ -306,7 +307,7 @@ export class RealWork {
 
 /** Whether an async resource of this type can be work. Most are not, so a caller that sees all of them asks once for each type. */
 export function mayBeWork(type: string): boolean {
-  return isRequest(type) || type in HANDLES || isOfAddon(type);
+  return isRequest(type) || Object.hasOwn(HANDLES, type) || isOfAddon(type);
 }
 
 /** Whether an async resource of this type is work of Node.js that ends with one callback. */

@@ -114,7 +114,7 @@ export interface Services {
 /** Returns the variables that describe the nodes, such as REDIS_URL, and that a child's environment lacks. */
 export function missingVariables({ variables }: Services, environment: Variables): Variables {
   const isMissing = ([name, value]: [string, unknown]): boolean =>
-    value !== undefined && !(name in environment);
+    value !== undefined && !Object.hasOwn(environment, name);
   return Object.fromEntries(Object.entries(variables).filter(isMissing));
 }
 

@@ -1,5 +1,6 @@
 // The directive types yes/no, choice, set of choices, and text: boolConfig, enumConfig, stringConfig and sdsConfig in config.c.
 
+import { ownValue } from '../../base/own-values.js';
 import type { RedisVersion } from '../releases/releases.js';
 import { isSince, type Since } from '../releases/since.js';
 import { asCString, type ByteString } from '../resp/byte-string.js';
@@ -51,7 +52,7 @@ export function choice<const W extends string>(
         const first = options.wordsSince?.[each];
         return first === undefined || isSince(version, first);
       });
-      const value = known.find((each) => each.toLowerCase() === word) ?? synonyms[word];
+      const value = known.find((each) => each.toLowerCase() === word) ?? ownValue(synonyms, word);
       if (args.length === 1 && value !== undefined) return { value, text: value };
       if (options.refused !== undefined) return { refused: options.refused };
       return mustBeOneOf(

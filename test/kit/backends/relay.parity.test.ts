@@ -72,7 +72,9 @@ for (const program of [redisServer(), server('redis-server-8.6'), server('valkey
     onTestFinished(() => real.stop());
     await real.command('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
     await untilAnswer(real, 'cluster_state:ok', 'CLUSTER', 'INFO');
-    const cluster = await attach(`127.0.0.1:${real.port}`, { allow: ['flush', 'unclassified'] });
+    const cluster = await attach(`127.0.0.1:${real.port}`, {
+      allow: ['flush', 'config', 'kill', 'unclassified'],
+    });
     // The relay answers LOLWUT itself with the server's error. That lands in the right place only if it has matched every reply.
     cluster.inject(
       { error: await real.command('LOLWUT').catch(({ message }) => message) },

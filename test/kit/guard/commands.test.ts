@@ -147,6 +147,13 @@ describe('the command of a child', () => {
     expect(serversStartedBy(command)).toEqual([{ host: 'localhost', port: 16 }]);
   });
 
+  it.each([
+    'redis-server --port ${constructor:-16}',
+    'for __proto__ in 16; do redis-server --port $__proto__; done',
+  ])('has only the variables of the shell in %s', (script) => {
+    expect(serversStartedBy(inShell(script))).toEqual([{ host: 'localhost', port: 16 }]);
+  });
+
   it('starts a server at the addresses of bind that this machine has', () => {
     const command = inShell('redis-server --port 16 --bind 127.0.0.1 127.0.0.2 -203.0.113.9');
     expect(serversStartedBy(command).map(({ host }) => host)).toEqual(['localhost', '127.0.0.2']);

@@ -254,6 +254,9 @@ export const FAMILIES = {
       SELECT $database
       CLIENT SETNAME ( $field | $value )
       CLIENT GETNAME
+      CLIENT ( KILL $property x | KILL TYPE $property | LIST TYPE $property )
+      CONFIG SET ( maxmemory-policy | loglevel | appendfsync | $property ) $property
+      COMMAND GETKEYS MIGRATE host 1 '' 0 1000 $property KEYS $any
       CLIENT NO-EVICT ( on | off | maybe )
       UNWATCH
       DISCARD

@@ -75,6 +75,16 @@ const SCORES = [
   ...['0', '-0', '1', '-1', '1.5', '0.1', '0.2', '-0.3', '3.0e5', '1e-7', '123456789.125', '1e300', '-1e300'],
   ...['9007199254740993', '4611686018427387904', '1e19', 'inf', '-inf', '0x1p-3'],
 ];
+/** Every JavaScript object has these properties. Most keywords are read in lower case, which keeps only the first two. */
+const PROPERTY_NAMES = [
+  'constructor',
+  '__proto__',
+  'CONSTRUCTOR',
+  '__PROTO__',
+  'toString',
+  'valueOf',
+  'hasOwnProperty',
+];
 const MAX_ID_PART = '18446744073709551615';
 /** Unix seconds far from now, so that a test run makes no difference. */
 const FUTURES = [4_102_444_800, 4_102_444_801, 5_000_000_000, 9_000_000_000];
@@ -95,7 +105,7 @@ const WORDS: Readonly<Record<string, Word>> = {
     if (kind < 8) return `\xe9\0\r\n${dice.below(9)}`;
     if (kind < 9)
       return dice.oneIn(20) ? 'long '.repeat(dice.between(1000, 4000)) : bytes(dice, dice.below(70));
-    return `v${dice.below(1000)}`;
+    return dice.oneIn(4) ? property(dice) : `v${dice.below(1000)}`;
   },
   digest: (dice) => Array.from({ length: 16 }, () => dice.below(16).toString(16)).join(''),
   int: integer,
@@ -138,7 +148,11 @@ const WORDS: Readonly<Record<string, Word>> = {
   type: (dice) => dice.oneOf(['string', 'list', 'SET', 'zset', 'hash', 'stream', 'bogus', '']),
   database: (dice) =>
     dice.oneIn(5) ? dice.oneOf(['0', '16', '-1', 'x', '', '99999999999']) : dice.oneOf(['0', '1']),
-  bogus: (dice) => dice.oneOf(['BOGUS', 'extra', 'NX', 'EX', '10', '', 'LIMIT', 'COUNT', 'WITHSCORES', '-1']),
+  bogus: (dice) =>
+    dice.oneIn(4)
+      ? property(dice)
+      : dice.oneOf(['BOGUS', 'extra', 'NX', 'EX', '10', '', 'LIMIT', 'COUNT', 'WITHSCORES', '-1']),
+  property,
 
   element(dice) {
     switch (dice.below(9)) {
@@ -255,6 +269,10 @@ function integer(dice: Dice): string {
 /** One of those that are in a list more than once. */
 function common(dice: Dice): string {
   return `c${dice.below(4)}`;
+}
+
+function property(dice: Dice): string {
+  return dice.oneOf(PROPERTY_NAMES);
 }
 
 function score(dice: Dice): string {

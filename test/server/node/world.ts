@@ -3,6 +3,7 @@
 import { nodesConfsOf, planCluster } from '../../../src/kit/topologies/cluster/formation.js';
 import type { ConfigValue } from '../../../src/server/config/config.js';
 import { luaEngine } from '../../../src/server/io/lua-interpreter.js';
+import type { ModuleName } from '../../../src/server/modules/index.js';
 import type { ClientSession } from '../../../src/server/node/clients/client-session.js';
 import type { Node, SentinelMode } from '../../../src/server/node/node.js';
 import type { NodeEvent, ScriptingHost } from '../../../src/server/node/ports.js';
@@ -24,6 +25,7 @@ export interface NodeSettings {
   readonly cluster?: boolean;
   /** The node is a Sentinel. */
   readonly sentinel?: SentinelMode;
+  readonly modules?: readonly ModuleName[];
   /** What lies on its disk, by name. */
   readonly files?: Readonly<Record<string, string>>;
 }
@@ -55,7 +57,14 @@ export class World {
   }
 
   /** Starts a node. */
-  start({ version = '7.2', config = {}, cluster = false, files = {}, sentinel }: NodeSettings = {}): Machine {
+  start({
+    version = '7.2',
+    config = {},
+    cluster = false,
+    files = {},
+    sentinel,
+    modules = [],
+  }: NodeSettings = {}): Machine {
     const port = ++this.#lastPort;
     const address = { ip: '127.0.0.1', port, busPort: port + 10_000 };
     const storage = new MemoryStorage();
@@ -72,6 +81,7 @@ export class World {
       configFor(version, { 'enable-debug-command': 'yes', ...config }),
       cluster,
       sentinel,
+      modules,
     );
     machine.process.start();
     // In cluster mode a node begins to serve a while after its start.
@@ -103,6 +113,7 @@ export class Machine {
     config: Readonly<Record<string, ConfigValue>>,
     cluster: boolean,
     sentinel?: SentinelMode,
+    modules: readonly ModuleName[] = [],
   ) {
     this.world = world;
     this.port = address.port;
@@ -120,6 +131,7 @@ export class Machine {
         storage,
         scripting: world.scripting,
         sentinel,
+        modules,
         config: { ...config, port, 'cluster-enabled': cluster },
       },
       {

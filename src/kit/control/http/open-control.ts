@@ -8,6 +8,7 @@ import type { Control, ControlOptions } from '../../../api/types/control.js';
 import { didYouMean, invalid, isPlainObject } from '../../../base/arguments.js';
 import { type ErrorCode, RedisTestClusterError } from '../../../base/error.js';
 import { decodeText, excessOf, MAX_VALUES, parseJson, tagLongIntegers } from '../../../base/json.js';
+import { ownValue } from '../../../base/own-values.js';
 import { packageFile, packageVersion } from '../../../loading/package-files.js';
 import {
   BodyTooLarge,
@@ -107,7 +108,7 @@ async function paramsOf(
   if (!isPlainObject(params)) return params;
   const fromQuery = [...new Set(query.keys())].map((name) => {
     if (Object.hasOwn(params, name)) invalid(call, `${name} is in both the query and the body`);
-    const schema = Object.hasOwn(entries, name) ? entries[name] : undefined;
+    const schema = ownValue(entries, name);
     return [name, schema === undefined ? null : fromTexts(call, name, schema, query.getAll(name))];
   });
   return { ...params, ...exactDataOf(call, entries, text), ...Object.fromEntries(fromQuery) };

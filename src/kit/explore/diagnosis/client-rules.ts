@@ -1,4 +1,6 @@
 /** Failures that point at a client: an error that came from it, a connection that it kept, or one that it never opened again. */
+
+import { ownValue } from '../../../base/own-values.js';
 import { isAssertion } from '../failure-id.js';
 import { FAULTS } from '../faults.js';
 import { secondsText } from '../report/summary.js';
@@ -97,7 +99,7 @@ export function errorReply(run: Run, subject: Exchange): Difference {
     MASTERDOWN: REMEDIES.retryLater,
     CLUSTERDOWN: REMEDIES.retryLater,
   };
-  const remedy = isToNewMaster ? REMEDIES.unknownNode : (remedies[code] ?? REMEDIES.retryRefused);
+  const remedy = isToNewMaster ? REMEDIES.unknownNode : (ownValue(remedies, code) ?? REMEDIES.retryRefused);
   return difference('error-reply', subject, title, remedy, code);
 }
 

@@ -3,6 +3,7 @@
 import type { LogLine } from '../../../api/types/events.js';
 import { escaped } from '../../../base/arguments.js';
 import { variable } from '../../../base/environment.js';
+import { ownValue } from '../../../base/own-values.js';
 import { redactText } from '../../../base/secrets.js';
 import { closest } from '../../../base/spelling.js';
 import type { LogLevel } from '../../../server/node/ports.js';
@@ -35,7 +36,7 @@ const MARKS: Readonly<Record<LogLevel, string>> = { debug: '.', verbose: '-', no
 export function logListenerOfEnvironment(): LogListener | null {
   const wanted = variable(LOG_VARIABLE)?.toLowerCase();
   if (wanted === undefined || wanted === 'nothing' || wanted === 'none') return null;
-  const threshold = LEVELS.indexOf((OTHER_NAMES[wanted] ?? closest(wanted, LEVELS)) as LogLevel);
+  const threshold = LEVELS.indexOf((ownValue(OTHER_NAMES, wanted) ?? closest(wanted, LEVELS)) as LogLevel);
   return (line) => {
     if (LEVELS.indexOf(line.level) >= threshold) process.stderr.write(`${formatLogLine(line)}\n`);
   };

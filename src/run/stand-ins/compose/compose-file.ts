@@ -4,6 +4,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { escaped, isPlainObject, show } from '../../../base/arguments.js';
+import { ownValue } from '../../../base/own-values.js';
 import { systemWords } from '../../../server/io/system-words.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
 import { assertSpelling, TOP_KEYS } from './keys.js';
@@ -51,7 +52,8 @@ const NAMED = ['networks', 'volumes', 'configs', 'secrets'];
 export function declaredIn(paths: readonly string[], lookUp: Lookup, folder: string, depth = 0): Declared[] {
   if (depth > MAX_DEPTH) throw new UnsupportedContainer('its files include each other without end');
   const files = paths.map((path) => readFile(path, folder));
-  const all = (kind: string): Fields => Object.assign({}, ...files.map(({ document }) => document[kind]));
+  const all = (kind: string): Fields =>
+    Object.fromEntries(files.flatMap(({ document }) => Object.entries(document[kind] ?? {})));
   const named = Object.fromEntries(NAMED.map((kind) => [kind, all(kind)]));
   const isOpen =
     depth > 0 || files.some(({ document }) => 'include' in document || !('services' in document));
@@ -122,7 +124,7 @@ export function readText(file: string): string {
 
 function layersOf(name: string, file: ComposeFile, lookUp: Lookup, depth: number): Layer[] {
   const { document, folder, tagged } = file;
-  const fields = servicesOf(document)[name];
+  const fields = ownValue(servicesOf(document), name);
   if (!isPlainObject(fields)) throw new UnsupportedContainer(`the service ${show(name)} has no definition`);
   if (depth > MAX_DEPTH) throw new UnsupportedContainer('it extends itself');
   const replaces = tagged.flatMap(([top, service, ...path]) =>

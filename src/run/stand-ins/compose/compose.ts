@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { escaped, invalid, show } from '../../../base/arguments.js';
 import { RedisTestClusterError } from '../../../base/error.js';
+import { ownValue } from '../../../base/own-values.js';
 import { SENTINEL_PORT } from '../../../kit/addresses/urls.js';
 import type { SetupOptions } from '../../../project/options.js';
 import { titleOf } from '../../../server/releases/releases.js';
@@ -71,7 +72,7 @@ export async function readCompose(files: readonly string[], environment = proces
   const folder = dirname(paths[0] ?? '');
   const reading = new Reading();
   try {
-    const own: Lookup = (name) => (Object.hasOwn(environment, name) ? environment[name] : undefined);
+    const own: Lookup = (name) => ownValue(environment, name);
     const lookUp = withEnvFiles(own, folder);
     const all = declaredIn(paths, lookUp, folder);
     for (const declared of all) await reading.add(declared, all, lookUp);

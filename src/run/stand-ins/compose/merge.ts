@@ -55,6 +55,7 @@ function replacedBy({ fields, replaces }: Layer): Path[] {
 }
 
 function without(fields: Fields, [key = '', ...rest]: Path): Fields {
+  if (!Object.hasOwn(fields, key)) return fields;
   const { [key]: value, ...others } = fields;
   if (rest.length === 0) return others;
   return isPlainObject(value) ? { ...fields, [key]: without(value, rest) } : fields;

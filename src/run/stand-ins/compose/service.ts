@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { posix, resolve } from 'node:path';
 import { isPlainObject, show } from '../../../base/arguments.js';
+import { ownValue } from '../../../base/own-values.js';
 import { toByteString } from '../../../server/resp/byte-string.js';
 import { type Split, splitCommand } from '../../../shell/compose-words.js';
 import { UnsupportedContainer } from '../../../shell/unsupported.js';
@@ -90,7 +91,7 @@ export class Service {
     if (this.has('network_mode')) return this.isOnHost ? [] : null;
     const names = this.#all('networks').flatMap(([value, , document]) =>
       (isPlainObject(value) ? Object.keys(value) : listOf(value).map(String)).map((key) =>
-        String(Object(document['networks'])[key]?.name ?? key),
+        String(Object(ownValue(Object(document['networks']), key)).name ?? key),
       ),
     );
     return names.length > 0
@@ -299,7 +300,7 @@ export class Service {
       this.#items(kind).flatMap(([item, folder, document]): Attachment | [] => {
         const { source, target = source } = isPlainObject(item) ? item : { source: item, target: item };
         const { file, content, environment } = Object(
-          this.#replaced(Object(document[kind])[String(source)], 0),
+          this.#replaced(ownValue(Object(document[kind]), String(source)), 0),
         );
         const path = String(target).replace(/^(?!\/)/, kind === 'secrets' ? '/run/secrets/' : '/');
         if (typeof file === 'string')

@@ -1,5 +1,6 @@
 /** A Valkey slot migration on the target and its replicas (cluster_migrateslots.c, "TARGET"). */
 
+import { ownValue } from '../../../base/own-values.js';
 import { encodeRequest } from '../../resp/request-encoder.js';
 import { Todo } from '../cluster-state.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
@@ -181,12 +182,13 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
   }
 
   #onControl(what: string | undefined): void {
-    const expected = {
+    const states = {
       ack: 'waiting-for-ack',
       'snapshot-eof': 'receiving-snapshot',
       paused: 'waiting-for-paused',
       'failover-granted': 'failover-requested',
-    }[what ?? ''];
+    };
+    const expected = ownValue(states, what ?? '');
     if (expected === undefined) {
       this.finish('failed', 'Unknown SYNCSLOTS subcommand used');
     } else if (this.state !== expected) {

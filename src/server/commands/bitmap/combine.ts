@@ -1,4 +1,6 @@
 /** BITOP: combines strings bit by bit into another one. https://redis.io/docs/latest/commands/bitop/ */
+
+import { ownValue } from '../../../base/own-values.js';
 import { RawString } from '../../keyspace/values/raw-string.js';
 import { isSince, type Since } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
@@ -48,7 +50,7 @@ const OPERATIONS: Readonly<Record<string, Operation>> = {
 
 function runBitop(context: CommandContext, argv: readonly ByteString[]): Reply {
   const name = toLowerAscii(asCString(argv[1]!));
-  const operation = Object.hasOwn(OPERATIONS, name) ? OPERATIONS[name] : undefined;
+  const operation = ownValue(OPERATIONS, name);
   if (operation === undefined || !isSince(context.node.version, operation.since ?? '2.6.0'))
     return SYNTAX_ERROR;
   if (operation.keys === 'one' && argv.length !== 4) return BITOP_NOT_NEEDS_ONE_KEY;

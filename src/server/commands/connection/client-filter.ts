@@ -1,4 +1,6 @@
 /** The filters of CLIENT KILL and CLIENT LIST, including those of newer releases. https://valkey.io/commands/client-kill/ */
+
+import { ownValue } from '../../../base/own-values.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { isSince, type Since, since } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
@@ -149,7 +151,7 @@ export function parseClientFilter(
 function readOption(context: CommandContext, word: string, value: ByteString): ClientFilter | ErrorReply {
   const { version } = context.node;
   const isOpposite = word.startsWith('not-') && isSince(version, MORE);
-  const option = OPTIONS[isOpposite ? word.slice('not-'.length) : word];
+  const option = ownValue(OPTIONS, isOpposite ? word.slice('not-'.length) : word);
   if (option === undefined || !isSince(version, option.since)) return SYNTAX_ERROR;
   if (isOpposite && option.hasOpposite !== true) return SYNTAX_ERROR;
   const filter = option.read(value, word.toUpperCase(), context);

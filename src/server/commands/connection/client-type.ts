@@ -1,5 +1,6 @@
 /** The client types for the TYPE filter of CLIENT LIST and CLIENT KILL (getClientType in networking.c). */
 
+import { ownValue } from '../../../base/own-values.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { inValkey } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
@@ -18,7 +19,7 @@ const TYPES: Readonly<Partial<Record<string, ClientType>>> = {
 
 export function parseClientType(name: ByteString, version: RedisVersion): ClientType | null {
   const word = toLowerAscii(asCString(name));
-  return TYPES[word] ?? (word === 'primary' && inValkey(version) ? 'master' : null);
+  return ownValue(TYPES, word) ?? (word === 'primary' && inValkey(version) ? 'master' : null);
 }
 
 export function clientTypeOf(session: Session): ClientType {

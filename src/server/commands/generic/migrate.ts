@@ -3,6 +3,8 @@
  * the target's OK, unless COPY is given. The node blocks meanwhile, so no client can change the key. For the steps
  * of a slot migration, see ../cluster/setslot.ts. https://redis.io/docs/latest/commands/migrate/
  */
+
+import { ownValue } from '../../../base/own-values.js';
 import type { StoredValue } from '../../keyspace/values/stored-value.js';
 import { createDumpPayload } from '../../rdb/dump-payload.js';
 import { until } from '../../releases/since.js';
@@ -233,7 +235,7 @@ function keyPositionsOfMigrate(argv: readonly ByteString[]): readonly number[] {
     if (option === 'keys') {
       return argv[3] === '' ? argv.slice(position + 1).map((_, index) => position + 1 + index) : [];
     }
-    position += argumentsOf[option] ?? 0;
+    position += ownValue(argumentsOf, option) ?? 0;
   }
   return [3];
 }

@@ -3,6 +3,7 @@
  * https://redis.io/docs/latest/commands/debug/
  */
 
+import { ownValue } from '../../../base/own-values.js';
 import type { RedisVersion } from '../../releases/releases.js';
 import { type ReleaseTrait, since, until } from '../../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../../resp/byte-string.js';
@@ -133,7 +134,7 @@ export const debug = {
 
 function find(argv: readonly ByteString[], version: RedisVersion): DebugSubcommand | null {
   const name = toLowerAscii(asCString(argv[1]!));
-  const found = Object.hasOwn(SUBCOMMANDS, name) ? SUBCOMMANDS[name] : undefined;
+  const found = ownValue(SUBCOMMANDS, name);
   if (found === undefined || argv.length < (found.atLeast ?? 0)) return null;
   if (found.holds?.(version) === false) return null;
   const counts = countsAsBefore72(version) ? (found.counts70 ?? found.counts) : found.counts;

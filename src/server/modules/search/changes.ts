@@ -1,4 +1,6 @@
 /** The commands that change indexes and aliases, on one node. */
+
+import { ownValue } from '../../../base/own-values.js';
 import type { CommandContext, NodeContext } from '../../commands/context.js';
 import type { Definition } from '../../commands/modules-port.js';
 import type { ModuleDefinitions } from '../../commands/redis-module.js';
@@ -149,7 +151,7 @@ export const CHANGES: Readonly<Record<string, Change>> = {
 function restore(node: NodeContext, definition: Definition): void {
   const indexes = Indexes.of(node);
   const name = definition[0]!.slice('FT.'.length);
-  if (CHANGES[name]?.isDone(indexes, definition)) return;
+  if (ownValue(CHANGES, name)?.isDone(indexes, definition)) return;
   if (name === 'CREATE') createIndex(node, definition);
   else if (name === 'ALIASADD') indexes.aliases.set(definition[1]!, indexes.get(definition[2]!));
   else messageOf(() => addFields(indexes.get(definition[1]!), definition));
