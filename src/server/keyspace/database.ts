@@ -56,7 +56,7 @@ function isHash(value: StoredValue): value is HashValue {
   return typeof value !== 'string' && value.type === 'hash';
 }
 
-/** After this many draws, RANDOMKEY may give up and return an expired key. */
+/** After this many draws, RANDOMKEY may return an expired key on a node that cannot delete it. */
 const RANDOM_KEY_TRIES = 100;
 
 export class Database implements WatchedData {
@@ -389,8 +389,9 @@ export class Database implements WatchedData {
     for (let tries = 1; ; tries++) {
       const key = hidden.isEmpty ? this.#keys.randomKey(host.random) : this.drawKey(false);
       if (key === null) return null;
-      // If expired keys cannot be deleted, this loop might never end. A Redis replica gives up too.
-      if (tries >= RANDOM_KEY_TRIES && (this.#expiry.size === this.#keys.size || !hidden.isEmpty)) return key;
+      // If expired keys cannot be deleted, this loop might never end. Redis gives up too.
+      const mayAllExpire = this.#expiry.size === this.#keys.size || !hidden.isEmpty;
+      if (tries >= RANDOM_KEY_TRIES && mayAllExpire && (host.isReplica() || host.expiryPaused())) return key;
       if (this.#expiry.size === 0 || !this.#expireIfNeeded(key, false)) return key;
     }
   }

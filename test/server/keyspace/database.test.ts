@@ -201,6 +201,22 @@ describe('randomKey', () => {
     expect(db.size).toBe(1);
   });
 
+  it('deletes any number of expired keys on a master', () => {
+    for (let index = 0; index < 300; index++) {
+      db.set(`old${index}`, '');
+      db.setExpiry(`old${index}`, host.time - 1);
+    }
+    expect(db.randomKey()).toBeNull();
+    expect(db.size).toBe(0);
+  });
+
+  it('gives up on a master whose writes are paused', () => {
+    db.set('old', '');
+    db.setExpiry('old', host.time - 1);
+    host.paused = true;
+    expect(db.randomKey()).toBe('old');
+  });
+
   it('gives up where all have expired and none may be deleted', () => {
     db.set('old', '');
     db.setExpiry('old', host.time - 1);
