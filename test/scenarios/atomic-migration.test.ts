@@ -106,6 +106,36 @@ describe.each([
     expect(await countAt(target)).toBe(3);
   });
 
+  it.each([states.beforeSnapshot, states.afterSnapshot, states.whilePaused])(
+    'does not time out when the date is shifted in the state %s',
+    async (pauseAt) => {
+      const { cluster, target } = await start(version);
+      const move = await cluster.migrateSlot({ how: 'atomic', slot: SLOT, to: target, pauseAt });
+      cluster.parts.pump.shift(3_600_000);
+      await cluster.advance(200);
+      await move.continue();
+      expect(move.state).toBe(states.done);
+      if (version === '8.6') expect(field(await jobOf(target), 'retries')).toBe(0);
+    },
+  );
+
+  it('reports its times on the new date after the date is shifted', async () => {
+    const { cluster, source, target } = await start(version);
+    await cluster.migrateSlot({ how: 'atomic', slot: SLOT, to: target });
+    await cluster.advance('1s');
+    const [names, hour] =
+      version === '8.6'
+        ? [['create_time', 'start_time', 'end_time'], 3_600_000]
+        : [['create_time', 'last_update_time', 'last_ack_time'], 3600];
+    const times = async () =>
+      (await Promise.all([source, target].map(jobOf))).flatMap((job) =>
+        names.map((name) => Number(field(job, name))),
+      );
+    const before = await times();
+    cluster.parts.pump.shift(-3_600_000);
+    expect(await times()).toEqual(before.map((time) => time - hour));
+  });
+
   it('pauses writers during the handover, and then redirects them', async () => {
     const { cluster, source, target, keys } = await start(version);
     const [key] = keys as [string];

@@ -110,6 +110,8 @@ export interface SlotMigrationsPort {
   infoLines?(): readonly string[];
   /** Advances the migrations. The cluster cron calls it, and beforeSleep() on request. */
   proceed(): void;
+  /** Moves timestamps after a shift of the clock. */
+  shiftTime(byMs: number): void;
 }
 
 export interface ClusterHost {

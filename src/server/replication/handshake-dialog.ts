@@ -63,6 +63,10 @@ export class HandshakeDialog {
     );
   }
 
+  shiftTime(byMs: number): void {
+    this.#lineBeganAtMs += byMs;
+  }
+
   start(): void {
     this.#handlers.write(PING);
   }

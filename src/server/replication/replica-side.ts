@@ -145,6 +145,7 @@ export class ReplicaSide {
     this.#lastTransferMs = shifted(this.#lastTransferMs, byMs);
     this.#downSinceMs = shifted(this.#downSinceMs, byMs);
     this.#upSinceMs = shifted(this.#upSinceMs, byMs);
+    this.#handshake?.shiftTime(byMs);
   }
 
   /** The offset of the last executed byte; null without a link or a cached master. */

@@ -165,6 +165,7 @@ export class Replication {
   /** Moves timestamps after a shift of the clock. */
   shiftTime(byMs: number): void {
     this.#primary.shiftTime(byMs);
+    this.#resynchronization.shiftTime(byMs);
     this.#link.shiftTime(byMs);
     this.failover.shiftTime(byMs);
   }

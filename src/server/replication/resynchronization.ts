@@ -35,6 +35,10 @@ export class Resynchronization {
     this.#streamDbIndex = streamDbIndex;
   }
 
+  shiftTime(byMs: number): void {
+    this.#transfer?.shiftTime(byMs);
+  }
+
   /** PSYNC: continues from the backlog if it can. @returns false when a full resynchronization is needed. */
   tryPartial(replica: Replica, replicationId: ByteString, offset: number): boolean {
     if (!this.#sharesHistory(replica, replicationId, offset)) return false;

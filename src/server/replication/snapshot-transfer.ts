@@ -26,7 +26,7 @@ export class SnapshotTransfer {
   readonly #offset: number;
   readonly #replicas: Replica[] = [];
   /** For each slow replica: its unread bytes, and since when that number has not changed. */
-  readonly #slow = new Map<Replica, { readonly bytes: number; readonly sinceMs: number }>();
+  readonly #slow = new Map<Replica, { readonly bytes: number; sinceMs: number }>();
   #sentBytes = 0;
   #isAbandoned = false;
 
@@ -76,6 +76,10 @@ export class SnapshotTransfer {
     } else if (this.#snapshot.mark !== null) {
       this.#sendUpTo(Math.floor(this.#snapshot.rdb.length * part));
     }
+  }
+
+  shiftTime(byMs: number): void {
+    for (const slow of this.#slow.values()) slow.sinceMs += byMs;
   }
 
   isHeldUp(): boolean {

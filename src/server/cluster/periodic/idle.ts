@@ -143,7 +143,7 @@ export function restartClusterTiming(state: ClusterState, startedAtMs: number): 
   for (const node of state.nodes.list) node.createdAtMs = startedAtMs;
 }
 
-/** After a shift of the clock, moves the times of nodes and failovers. Those of slot migrations stay. */
+/** After a shift of the clock, moves the times of nodes, failovers and slot migrations. */
 export function shiftClusterTime(state: ClusterState, byMs: number): void {
   const { election, manualFailover } = state;
   state.nodes.shiftTime(byMs);
@@ -152,6 +152,7 @@ export function shiftClusterTime(state: ClusterState, byMs: number): void {
   election.timeMs = shifted(election.timeMs, byMs);
   election.stalledLoggedAtMs = shifted(election.stalledLoggedAtMs, byMs);
   manualFailover.endMs = shifted(manualFailover.endMs, byMs);
+  state.host.slotMigrations?.shiftTime(byMs);
 }
 
 /** Whether the reporter's heartbeats keep renewing its failure report about `failed`. */

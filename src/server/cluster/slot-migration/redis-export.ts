@@ -1,6 +1,7 @@
 /** The source's side of a Redis slot migration. redis-migrations.ts describes the steps. */
 import { lengthOfPieces } from '../../resp/pieces.js';
 import { requestPieces } from '../../resp/request-encoder.js';
+import { shifted } from '../../time/seconds.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import type { Holds } from './holds.js';
 import type { Argv, MigrationHost, MigrationInput, MigrationSession } from './ports.js';
@@ -58,6 +59,13 @@ export class ExportTask extends MigrationTask implements MigrationInput {
     }
     this.enter('send-bulk-and-stream');
     this.step(() => this.#endSnapshot());
+  }
+
+  override shiftTime(byMs: number): void {
+    super.shiftTime(byMs);
+    this.#snapshotEndsAtMs = shifted(this.#snapshotEndsAtMs, byMs);
+    this.#pausedAtMs = shifted(this.#pausedAtMs, byMs);
+    this.#silentSinceMs = shifted(this.#silentSinceMs, byMs);
   }
 
   proceed(): void {

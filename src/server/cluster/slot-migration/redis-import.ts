@@ -1,5 +1,6 @@
 /** The destination's side of a Redis slot migration, which CLUSTER MIGRATION IMPORT starts. */
 import { encodeRequest } from '../../resp/request-encoder.js';
+import { shifted } from '../../time/seconds.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import type { Holds } from './holds.js';
 import type { Argv, MigrationHost, MigrationStream } from './ports.js';
@@ -36,6 +37,12 @@ export class ImportTask extends MigrationTask {
     this.startedAtMs = this.host.nowMs();
     this.enter('connecting');
     this.step(() => this.#connect());
+  }
+
+  override shiftTime(byMs: number): void {
+    super.shiftTime(byMs);
+    this.#retryAtMs = shifted(this.#retryAtMs, byMs);
+    this.#lastInputMs = shifted(this.#lastInputMs, byMs);
   }
 
   proceed(): void {

@@ -137,6 +137,10 @@ export class RedisMigrations implements SlotMigrationsPort {
     for (const task of this.#tasks) task.proceed();
   }
 
+  shiftTime(byMs: number): void {
+    for (const task of this.#tasks) task.shiftTime(byMs);
+  }
+
   infoLines(): readonly string[] {
     const active = this.#tasks.filter((task) => !task.isFinished).length;
     return [

@@ -49,7 +49,7 @@ export interface TaskWhat {
 export abstract class MigrationTask {
   abstract readonly operation: 'import' | 'migrate';
   what: TaskWhat;
-  readonly createdAtMs: number;
+  createdAtMs: number;
   startedAtMs: number;
   /** When the task ended; -1 until then. */
   endedAtMs = -1;
@@ -80,6 +80,12 @@ export abstract class MigrationTask {
   /** Fails the task. CLUSTER MIGRATION STATUS shows `reason`. */
   abstract fail(reason: string): void;
   abstract cancel(cause: string): void;
+
+  shiftTime(byMs: number): void {
+    this.createdAtMs += byMs;
+    this.startedAtMs += byMs;
+    if (this.endedAtMs !== -1) this.endedAtMs += byMs;
+  }
 
   /**
    * Sets the last error. As in Redis, it includes the state of the RDB channel, a second connection for the snapshot.

@@ -6,6 +6,7 @@
 import { since } from '../../releases/since.js';
 import type { ByteString } from '../../resp/byte-string.js';
 import { encodeRequest, requestPieces } from '../../resp/request-encoder.js';
+import { shifted } from '../../time/seconds.js';
 import { MANUAL_FAILOVER_PAUSE_FACTOR, MANUAL_FAILOVER_TIMEOUT_MS } from '../constants.js';
 import type { ClusterNode } from '../membership/cluster-node.js';
 import type { Holds } from './holds.js';
@@ -59,6 +60,13 @@ export class SlotExport extends SlotMigrationJob {
   start(): void {
     this.holds.onState(this, this.state);
     this.#step(() => this.#connect());
+  }
+
+  override shiftTime(byMs: number, byS: number): void {
+    super.shiftTime(byMs, byS);
+    this.pausedUntilMs = shifted(this.pausedUntilMs, byMs);
+    this.#snapshotEndsAtMs = shifted(this.#snapshotEndsAtMs, byMs);
+    this.#belowSoftLimitAtS += byS;
   }
 
   proceed(): void {

@@ -84,6 +84,11 @@ export class SlotImport extends SlotMigrationJob implements MigrationInput {
     );
   }
 
+  override shiftTime(byMs: number, byS: number): void {
+    super.shiftTime(byMs, byS);
+    this.#lastInputS += byS;
+  }
+
   proceed(): void {
     const { host } = this;
     if (host.isLoading) return;

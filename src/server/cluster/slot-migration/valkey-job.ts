@@ -49,7 +49,7 @@ export abstract class SlotMigrationJob {
    */
   nodes: JobNodes | null;
   /** The job's timestamps, in Unix seconds. */
-  readonly createdAtS: number;
+  createdAtS: number;
   updatedAtS: number;
   acknowledgedAtS: number;
   message = '';
@@ -100,6 +100,13 @@ export abstract class SlotMigrationJob {
   abstract onOwnershipChanged(): void;
   /** Ends the job, and releases its connection and any write pause. A failed import may first clean up. */
   abstract finish(outcome: Outcome, message?: string): void;
+
+  /** @param byS the same shift, for the timestamps that are in whole seconds. */
+  shiftTime(_byMs: number, byS: number): void {
+    this.createdAtS += byS;
+    this.updatedAtS += byS;
+    this.acknowledgedAtS += byS;
+  }
 
   protected get nowS(): number {
     return Math.floor(this.host.nowMs() / 1000);

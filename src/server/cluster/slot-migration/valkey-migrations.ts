@@ -152,6 +152,12 @@ export class ValkeyMigrations implements SlotMigrationsPort {
     }
   }
 
+  shiftTime(byMs: number): void {
+    const nowMs = this.#host.nowMs();
+    const byS = Math.floor(nowMs / 1000) - Math.floor((nowMs - byMs) / 1000);
+    for (const job of this.#jobs) job.shiftTime(byMs, byS);
+  }
+
   get #exports(): SlotExport[] {
     return this.#jobs.filter((job) => job instanceof SlotExport);
   }
