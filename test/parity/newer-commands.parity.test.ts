@@ -27,6 +27,19 @@ function withoutHelpInWords(reply: TypedReply): unknown {
 }
 
 const TABLES: Readonly<Record<string, string>> = {
+  'key flags of conditional writes': `
+    COMMAND GETKEYSANDFLAGS DELEX k
+    COMMAND GETKEYSANDFLAGS DELEX ifeq
+    COMMAND GETKEYSANDFLAGS DELEX k IFEQ v
+    COMMAND GETKEYSANDFLAGS DELEX k ifdne 0
+    COMMAND GETKEYSANDFLAGS DELEX k BOGUS get
+    COMMAND GETKEYSANDFLAGS DELEX k x y IFNE
+    COMMAND GETKEYSANDFLAGS SET k IFEQ
+    COMMAND GETKEYSANDFLAGS SET k v IFEQ w
+    COMMAND GETKEYSANDFLAGS SET k v EX 1 ifdeq 0
+    COMMAND GETKEYSANDFLAGS SET k v IFNE w GET
+    COMMAND GETKEYSANDFLAGS SET k v IFEQ get
+  `,
   'vector sets': `
     VADD v VALUES 3 1 2 3 a
     VADD v VALUES 3 1 2 3 a

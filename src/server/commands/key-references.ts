@@ -2,6 +2,8 @@
  * A command's keys with their access flags, for ACL rules and COMMAND GETKEYSANDFLAGS (getKeysFromCommandWithSpecs in db.c).
  * Routing uses key-positions.ts instead.
  */
+
+import { since } from '../releases/since.js';
 import { asCString, type ByteString, toLowerAscii } from '../resp/byte-string.js';
 import type { KeySpec, KeySpecFlag } from './command-facts.js';
 import { countedKeyPositions, positionsOfSpec } from './key-positions.js';
@@ -33,7 +35,7 @@ export function keyReferencesOf(command: KnownCommand, argv: readonly ByteString
         { position: first, flags: READ },
         { position: stored, flags: OVERWRITE },
       ];
-    return [{ position: first, flags: variableFlags(command.fullName, argv) }];
+    return [{ position: first, flags: variableFlags(command, argv) }];
   }
   return referencesOfSpecs(specs, argv) ?? referencesWithoutSpecs(command, specs, argv);
 }
@@ -50,11 +52,21 @@ function referencesOfSpecs(specs: readonly KeySpec[], argv: readonly ByteString[
   return references;
 }
 
+/** Since Redis 8.4, a SET that compares the old value counts as changing it. In Valkey it still overwrites it. */
+const marksComparisons = since({ redis: '8.4.0' });
+
 /** The key's flags if they depend on the arguments: SET ... GET also reads, and BITFIELD may only read. */
-function variableFlags(command: string, argv: readonly ByteString[]): readonly KeySpecFlag[] {
+function variableFlags(
+  { fullName: command, version }: KnownCommand,
+  argv: readonly ByteString[],
+): readonly KeySpecFlag[] {
   if (command.startsWith('georadius')) return READ;
   if (command === 'bitfield') return bitfieldOnlyReads(argv) ? READ : CHANGE;
-  return argv.slice(3).some((arg) => toLowerAscii(asCString(arg)) === 'get') ? CHANGE : OVERWRITE;
+  const options = argv.slice(command === 'delex' ? 2 : 3).map((arg) => toLowerAscii(asCString(arg)));
+  const compares = marksComparisons(version) && options.some((option) => /^ifd?(eq|ne)$/.test(option));
+  if (command === 'delex') return [compares ? 'RW' : 'RM', 'delete'];
+  if (options.includes('get')) return CHANGE;
+  return compares ? ['RW', 'update'] : OVERWRITE;
 }
 
 function bitfieldOnlyReads(argv: readonly ByteString[]): boolean {

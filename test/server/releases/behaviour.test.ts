@@ -1,6 +1,6 @@
 /** What each release does in its own way: replies that the real servers gave. test/parity compares all of them. */
 import { describe, expect, it, vi } from 'vitest';
-import { startCluster, startServer } from '../../../src/index.js';
+import { slotForKey, startCluster, startServer } from '../../../src/index.js';
 import { REDIS_VERSIONS, type RedisVersion } from '../../../src/server/releases/releases.js';
 import { type Machine, World } from '../node/world.js';
 
@@ -99,6 +99,53 @@ it.each([
 ] as const)('%s fails on %s and works on %s', (command, older, newer) => {
   expect(nodeOf(older).ask(command)).toMatch(/^-ERR/);
   expect(nodeOf(newer).ask(command)).not.toMatch(/^-/);
+});
+
+it.each([
+  ['8.8', 'DELEX k', 'RM delete'],
+  ['8.8', 'DELEX k IFEQ v', 'RW delete'],
+  ['8.8', 'DELEX k ifdne 0', 'RW delete'],
+  ['8.8', 'DELEX k BOGUS v', 'RM delete'],
+  ['8.8', 'SET k v', 'OW update'],
+  ['8.8', 'SET k IFEQ', 'OW update'],
+  ['8.8', 'SET k v IFNE w', 'RW update'],
+  ['8.8', 'SET k v IFEQ w GET', 'RW access update'],
+  ['8.0', 'SET k v IFEQ w', 'OW update'],
+  ['valkey-9.1', 'SET k v IFEQ w', 'OW update'],
+] as const)('on %s, the key of %s has the flags %s', (version, command, flags) => {
+  const reply = nodeOf(version).ask(`COMMAND GETKEYSANDFLAGS ${command}`);
+  expect(reply.match(/(?<=\+)\w+/g)).toEqual(flags.split(' '));
+});
+
+it('Valkey redirects a blocked client to the address that is announced for its IP version', async () => {
+  await using cluster = await startCluster(2, 0, { version: 'valkey-9.1', clock: 'manual' });
+  const source = cluster.nodeForKey('jobs');
+  const target = cluster.masters.find((node) => node !== source)!;
+  await target.command('CONFIG', 'SET', 'cluster-announce-client-ipv4', '192.0.2.2');
+  await target.command('CONFIG', 'SET', 'cluster-announce-client-ipv6', '2001:db8::2');
+  await cluster.advance('20s');
+  const replies = ['127.0.0.1:50000', '[::1]:50000'].map((remoteAddress) => {
+    const written: string[] = [];
+    const write = (bytes: unknown): void => void written.push(String(bytes));
+    const socket = {
+      remoteAddress,
+      localAddress: source.name,
+      pendingBytes: 0,
+      write,
+      end() {},
+      destroy() {},
+    };
+    const session = source.process.acceptClient(socket);
+    source.process.deliver(() => session.receive(Buffer.from('BLPOP jobs 0\r\n')));
+    return written;
+  });
+  const slot = slotForKey('jobs');
+  for (const node of [target, source]) await node.command('CLUSTER', 'SETSLOT', slot, 'NODE', target.id);
+  await cluster.advance('1s');
+  expect(replies).toEqual([
+    [`-MOVED ${slot} 192.0.2.2:${target.port}\r\n`],
+    [`-MOVED ${slot} 2001:db8::2:${target.port}\r\n`],
+  ]);
 });
 
 it('Redis 6.2 rounds a timeout of 0.001 down, and so blocks without end', () => {

@@ -111,7 +111,12 @@ export class WaitingClients {
     return redirectForBlockedClient(
       cluster.state,
       { key: keyed.key, isWrite: keyed.isWrite, readonlyMode: session.readonlyMode },
-      { version, tls, announced: this.#node.advertisedAddresses ?? null },
+      {
+        version,
+        tls,
+        ipv6: session.address.startsWith('['),
+        announced: this.#node.advertisedAddresses ?? null,
+      },
     );
   }
 

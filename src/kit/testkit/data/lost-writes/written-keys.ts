@@ -75,7 +75,8 @@ export function keysOf({ command, argv, db }: Step, finalDb: (db: number) => num
     written: where((flags) => !flags.includes('RO')),
     targets,
     sources: targets.length === 0 ? [] : where(isSource),
-    drawn: where((flags) => flags.includes('delete') && !flags.includes('RM')),
+    // DELEX compares the value that it deletes, but does not return it.
+    drawn: name === 'delex' ? [] : where((flags) => flags.includes('delete') && !flags.includes('RM')),
     removed: REMOVALS.has(name) ? where(isSource) : [],
   };
 }
