@@ -29,8 +29,13 @@ const LONG = [
   'No retry',
   'Retries end too soon',
   'No timeout',
+  'A client times out, but never recovers',
+  'A queued write arrives',
+  'A shutdown hangs',
   'A write without WAIT',
-  'ends at its first error ioredis:',
+  'ends at its first error (ioredis|node-redis):',
+  'A cached list of masters node-redis',
+  'node-redis, after kill',
   // A hundred handshakes between the nodes take as long.
   'TLS clients verify',
 ];

@@ -55,4 +55,12 @@ describe('the cookbook', () => {
     const suites = [...readFileSync(join(folder, 'bugs.test.ts'), 'utf8').matchAll(/^describe\('(.+?)'/gm)];
     expect(rows).toEqual(suites.map(([, title]) => title));
   });
+
+  it('proves each row of its table of bugs with ioredis and with node-redis', () => {
+    const [, ...suites] = readFileSync(join(folder, 'bugs.test.ts'), 'utf8').split(/^describe\(/m);
+    for (const suite of suites) {
+      expect(suite).toMatch(/prove\(\s*'ioredis/);
+      expect(suite).toMatch(/prove\(\s*'node-redis/);
+    }
+  });
 });
