@@ -141,7 +141,10 @@ export interface LostWriteOf<Node> extends CommandCallOf<Node> {
   readonly why: string;
 }
 
-/** Counts of client connections. */
+/**
+ * Counts of client connections. A stopped node counts neither connections nor commands, so a limit on them passes during a retry
+ * storm. To count the attempts, keep the node running, and read the `hits` of `node.refuseConnections({ how: 'reset' })`.
+ */
 export interface ConnectionCounts {
   /** Accepted since the start. */
   readonly opened: number;
