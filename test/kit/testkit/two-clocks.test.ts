@@ -121,6 +121,21 @@ describe('an absolute deadline after a fast-forward', () => {
     expect(warnings).toEqual(DEADLINE);
   });
 
+  it.each<[string, (atMs: number, dump: Buffer) => (string | number | Buffer)[]]>([
+    ['INCREX', (atMs) => ['visits', 'PXAT', atMs]],
+    ['RESTORE', (atMs, dump) => ['visits', atMs, dump, 'REPLACE', 'ABSTTL']],
+  ])('%s warns if its deadline deletes the key', async (name, argumentsFor) => {
+    const warnings = collectWarnings();
+    const cluster = await startFor({ masters: 1, replicas: 0, version: '8.8' });
+    const redis = ioredis(cluster);
+    await redis.set('visits', 1);
+    const dump = await redis.dumpBuffer('visits');
+    await cluster.advance('10m');
+    await redis.call(name, ...argumentsFor(Date.now() + 300_000, dump));
+    expect(await redis.exists('visits')).toBe(0);
+    expect(warnings).toEqual(DEADLINE);
+  });
+
   it.each([false, true])(
     'names rewind only if a reset has left the clock ahead (rewind: %s)',
     async (rewind) => {

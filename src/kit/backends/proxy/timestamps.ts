@@ -1,4 +1,5 @@
 /** After advance(), the cluster's clock is ahead of a real server's. This translates Unix timestamps between the two. */
+import { findDeadline, type TimeArgument } from '../../../server/commands/deadlines.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
 import { argvOf, bulksOf } from '../../../server/resp/long-bytes.js';
 import { decodeItem, encodeItem, type ReplyFrame } from '../../../server/resp/reply-decoder.js';
@@ -8,16 +9,6 @@ import { decodeItem, encodeItem, type ReplyFrame } from '../../../server/resp/re
  * or reject.
  */
 const TIMESTAMP = /^[1-9]\d{0,14}$/;
-/** The index of the first option of each command that accepts EXAT and PXAT. */
-const FIRST_OPTION = new Map([
-  ['set', 3],
-  ['getex', 2],
-  ['hgetex', 2],
-  ['hsetex', 2],
-  ['increx', 2],
-]);
-
-type Timestamp = readonly [position: number, unitMs: number];
 
 /**
  * Converts a Unix timestamp in a command to the server's clock. `name` is the command's name in lower case.
@@ -35,17 +26,10 @@ export function withServerTimestamps(
   );
 }
 
-function timestampOf(name: string, argv: readonly ByteString[]): Timestamp | null {
-  const find = (option: RegExp, from: number): number =>
-    argv.findIndex((word, index) => index >= from && option.test(word));
-  if (/^h?p?expireat$/.test(name)) return [2, unitOf(name)];
-  if (name === 'restore') return find(/^absttl$/i, 4) < 0 ? null : [2, 1];
-  if (name === 'xclaim') return [find(/^time$/i, 6) + 1, 1];
-  const first = name === 'msetex' ? 2 + 2 * Number(argv[1]) : FIRST_OPTION.get(name);
-  if (first === undefined) return null;
-  const position = find(/^(?:[ep]xat|fields)$/i, first);
-  const option = argv[position]?.toLowerCase() ?? 'fields';
-  return option === 'fields' ? null : [position + 1, unitOf(option)];
+function timestampOf(name: string, argv: readonly ByteString[]): TimeArgument | null {
+  if (name !== 'xclaim') return findDeadline(name, argv);
+  const option = argv.findIndex((word, index) => index >= 6 && /^time$/i.test(word));
+  return option < 0 ? null : [option + 1, 1];
 }
 
 export function withClusterTimestamps(name: string, frame: ReplyFrame, aheadMs: number): ReplyFrame {

@@ -7,6 +7,7 @@ import { currentCall } from '../../../api/calls/caller.js';
 import { callerLineOf, isUsersFrame } from '../../../base/call-site.js';
 import { currentNowMs, nextTurn, realNowMs } from '../../../runtime/natives.js';
 import { warn } from '../../../runtime/warning.js';
+import { findDeadline } from '../../../server/commands/deadlines.js';
 import type { KnownCommand } from '../../../server/commands/known-command.js';
 import type { Session } from '../../../server/commands/session.js';
 import type { ByteString } from '../../../server/resp/byte-string.js';
@@ -25,11 +26,6 @@ import { clockOwners } from './time-control.js';
 const NOTABLE_MS = 1000;
 const REMEDY =
   'To put both on one clock, create the client and run the test inside inVirtualTime(), or use the option virtualTime of the hooks and fixtures.';
-
-/** The commands whose second argument is a Unix time, with its unit in milliseconds. */
-const TIME_UNITS = new Map(Object.entries({ expireat: 1000, hexpireat: 1000, pexpireat: 1, hpexpireat: 1 }));
-/** The commands that take EXAT and PXAT, with the first position that the option can have. */
-const OPTION_STARTS = new Map(Object.entries({ set: 3, getex: 2, hsetex: 2, hgetex: 2, msetex: 4 }));
 
 export class TwoClocks {
   readonly #kit: Core;
@@ -191,14 +187,8 @@ function isUnreachable(node: TestNode): boolean {
 
 /** The absolute expiry that a command sets, in Unix milliseconds. */
 function deadlineOf(name: string, argv: readonly ByteString[]): number | null {
-  if (argv.length < 3) return null;
-  const unitMs = TIME_UNITS.get(name);
-  if (unitMs !== undefined) return Number(argv[2]) * unitMs;
-  for (let index = OPTION_STARTS.get(name) ?? argv.length; index < argv.length - 1; index++) {
-    const word = argv[index]?.length === 4 ? argv[index]?.toLowerCase() : '';
-    if (word === 'exat' || word === 'pxat') return Number(argv[index + 1]) * (word === 'exat' ? 1000 : 1);
-  }
-  return null;
+  const found = findDeadline(name, argv);
+  return found && Number(argv[found[0]]) * found[1];
 }
 
 function seconds(ms: number): string {
