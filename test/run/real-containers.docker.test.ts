@@ -50,6 +50,14 @@ describe('a container that runs in Docker under run', needs(docker()), () => {
     expect(await resultOf('besideTool')).toEqual([200, 'an hour later']);
   });
 
+  it("is recognised by its image's name at port 6380, if it only has a label of Compose", async () => {
+    expect(await resultOf('labelled')).toEqual({ started: 'Docker', restarted: 'Docker' });
+  });
+
+  it('lets time be skipped if it is redis_exporter with a label of Compose', async () => {
+    expect(await resultOf('besideLabelledTool')).toEqual([200, 'an hour later']);
+  });
+
   it('is reached only at the address to which its port is bound', needs(compose()), async () => {
     expect(await resultOf('oneAddress')).toEqual(['Docker', 'the launcher']);
   });

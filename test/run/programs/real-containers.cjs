@@ -59,6 +59,8 @@ async function useAndSleep(container, port) {
 }
 
 const webServer = (port) => ['httpd', '-f', '-p', String(port), '-h', '/etc'];
+/** Compose puts this label on the images that it builds, and their containers inherit it. */
+const COMPOSE_LABEL = 'LABEL com.docker.compose.project=shop';
 
 main({
   child: async () => [await ownerAt(process.env.REDIS_URL)],
@@ -144,6 +146,30 @@ main({
       tool.image,
     );
   },
+
+  labelled: () =>
+    withImage(
+      `FROM ${IMAGE}\n${COMPOSE_LABEL}\nCMD ["redis-server", "--port", "6380"]`,
+      (builder) =>
+        withStarted(builder.withExposedPorts(6380), async (container) => {
+          const owner = async () => {
+            await mark(container, 6380);
+            process.env.REDIS_URL = urlOf(container, 6380);
+            return await ownerAt(process.env.REDIS_URL);
+          };
+          const started = await owner();
+          await container.restart();
+          return { started, restarted: await owner() };
+        }),
+      `shop-redis-${randomUUID()}`,
+    ),
+
+  besideLabelledTool: () =>
+    withImage(
+      `FROM ${OTHER_IMAGE}\n${COMPOSE_LABEL}\nCMD ${JSON.stringify(webServer(9121))}`,
+      (builder) => withStarted(builder.withExposedPorts(9121), (container) => useAndSleep(container, 9121)),
+      `shop-redis_exporter-${randomUUID()}`,
+    ),
 
   oneAddress() {
     const bound = { image: IMAGE, ports: ['127.0.0.2::6379'] };

@@ -75,9 +75,12 @@ export interface Library {
 const HOST = { host: 'localhost', hostIps: [{ address: '127.0.0.1', family: 4 }] };
 const REDIS_IMAGE = /redis|valkey/i;
 const SERVER_IMAGE = /(^|\/)(redis|valkey)(-(stack|server|cluster|sentinel|bundle))*([:@][^/]*)?$/i;
+const TOOL_IMAGE = /(redis|valkey)[-_]?(exporter|insight|commander)/i;
 const REDIS_PORTS = [REDIS_PORT, SENTINEL_PORT].flatMap((port) => [port, `${port}/tcp`]);
 
 const clients = new WeakMap<Library, Client>();
+/** The images that the suite has started in Docker with a GenericContainer. */
+const startedImages = new Set<string>();
 /** Holds the fake Docker client while Testcontainers works on an emulated container. */
 const scope = new AsyncLocalStorage<Client | undefined>();
 let openScopes = 0;
@@ -88,7 +91,8 @@ export async function startContainer(
   start: () => Promise<object>,
 ): Promise<object> {
   const { folder, redirects } = library.member;
-  const mayBeRedis = REDIS_IMAGE.test(String(builder.createOpts?.Image));
+  const image = String(builder.createOpts?.Image);
+  const mayBeRedis = REDIS_IMAGE.test(image);
   const isOffered = mayBeRedis && redirects.services.hasStandIns && !wantsRealContainer(builder);
   if (isOffered && (await callLauncher(folder, 'accepts', requestOf(builder)).result)) {
     const client = clientOf(library);
@@ -98,6 +102,7 @@ export async function startContainer(
     library.member.journal.catchUp();
     return scoped(client, standIn);
   }
+  startedImages.add(image);
   // This container needs real Docker. A hook of an emulated container may be starting it, so make sure that
   // it does not inherit that container's fake Docker client.
   return await (openScopes > 0 ? within(undefined, start) : start());
@@ -136,6 +141,8 @@ export async function waitForContainer(
 function hasRedisImage({ Config }: Inspection): boolean {
   const [image, project] = [Config?.Image ?? '', Config?.Labels?.['com.docker.compose.project']];
   if (project === undefined) return REDIS_IMAGE.test(image);
+  // A GenericContainer has that label too if Compose has built its image, or if the suite has set it.
+  if (startedImages.has(image) && REDIS_IMAGE.test(image) && !TOOL_IMAGE.test(image)) return true;
   // Compose names an image that it builds after the project and the service.
   return SERVER_IMAGE.test(image.startsWith(`${project}-`) ? image.slice(`${project}-`.length) : image);
 }
