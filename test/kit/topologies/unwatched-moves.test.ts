@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster } from '../../../src/index.js';
+import { stateOf } from '../../../src/kit/testkit/nodes/cluster-state-of.js';
+import { nextLoopTurn } from '../../../src/runtime/natives.js';
 import { ioredis } from '../../scenarios/cookbook/cookbook.js';
 import { SLOW } from '../../support/slow.js';
 import { attach } from '../backends/relay.js';
@@ -33,6 +35,28 @@ describe('a long move of scattered keys', () => {
     expect(Math.max(...sizes.slice(0, 101))).toBe(1);
     expect(Math.max(...sizes)).toBe(16);
   });
+
+  it(
+    'pauses for an idle client in only one of its five large groups, where a crash would leave them open',
+    SLOW,
+    async () => {
+      const cluster = await startStill({ replicas: 0 });
+      await ioredis(cluster).ping();
+      const { from, move } = await prepareMove(cluster);
+      const seenGroups = new Set<string>();
+      let isMoving = true;
+      const moving = move().finally(() => {
+        isMoving = false;
+      });
+      while (isMoving) {
+        const open = [...(stateOf(from)?.slots.migratingTo.keys() ?? [])];
+        if (open.length > 1) seenGroups.add(open.join());
+        await nextLoopTurn();
+      }
+      await moving;
+      expect(seenGroups.size).toBe(1);
+    },
+  );
 
   it('keeps opening one slot at a time while a client sends a command every 50 steps', SLOW, async () => {
     const cluster = await startStill({ replicas: 0 });

@@ -24,8 +24,8 @@ export async function prepareMove(cluster: Cluster) {
 /** Calls `onStep` after each step of a move, with the slots that the source is migrating. It is no pending call, so it is no watcher. */
 export function afterEachStep(from: TestNode, onStep: (open: number[]) => unknown): void {
   const { afterStep } = Pace.prototype;
-  vi.spyOn(Pace.prototype, 'afterStep').mockImplementation(async function (this: Pace) {
-    const hasPaused = await afterStep.call(this);
+  vi.spyOn(Pace.prototype, 'afterStep').mockImplementation(async function (this: Pace, isMixed) {
+    const hasPaused = await afterStep.call(this, isMixed);
     await onStep(await openSlotsOf(from));
     return hasPaused;
   });

@@ -109,9 +109,13 @@ export function keysOfSlot(
  * slot without them.
  */
 export function assertCanGiveKeys(source: TestNode): void {
-  if (!source.isRunning) throw refusal(source, 'is not running; restart() it first');
+  assertIsRunning(source);
   if (source.state === 'paused') throw refusal(source, 'is paused; resume() it first');
   if (isStarting(source)) throw refusal(source, "is loading its data; call waitFor('ok') first");
+}
+
+export function assertIsRunning(node: TestNode): void {
+  if (!node.isRunning) throw refusal(node, 'is not running; restart() it first');
 }
 
 export function refusal(node: TestNode, words: string): RedisTestClusterError {
