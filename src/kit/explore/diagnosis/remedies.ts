@@ -74,6 +74,8 @@ export const REMEDIES = {
     'Consumer groups are lost with the data. On NOGROUP, create the group again (XGROUP CREATE with MKSTREAM).',
   oneStep:
     'The process can die between any two commands. Send writes that belong together in one transaction or script.',
+  joinWrites: (first: string, missing: string) =>
+    `${missing} never ran after ${first} did, so send both in one script or MULTI.`,
   workFirst:
     'The process can die between a write and the work that follows it. Record the work as pending, mark it as done afterwards, and make it safe to repeat.',
   readApart:

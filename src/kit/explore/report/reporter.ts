@@ -8,6 +8,7 @@ import { writePageFile } from '../../report/page-file.js';
 import { reportFolderOf } from '../../report/reported.js';
 import { setUpFile } from '../../start/current-deployment.js';
 import { acceptText } from '../accept.js';
+import { withJoinAdvice } from '../diagnosis/split-writes.js';
 import { ExplorationFailure } from '../exploration-failure.js';
 import type { Group } from '../failures.js';
 import { targetsOf } from '../generate.js';
@@ -202,7 +203,7 @@ export class Reporter {
       source: this.#sourceOf(subject),
       story: storyLines(steps, namesConnections),
       proof,
-      remedy,
+      remedy: withJoinAdvice(remedy, run),
       replay: toReplay(minimalSchedule(run)),
       accept: patterns.map((pattern) => ({
         ...pattern,

@@ -1,0 +1,107 @@
+/** The advice of explore() to join two writes: the mistake gets it, the fix passes, and similar bugs do not get it. */
+import assert from 'node:assert/strict';
+import { createCluster } from 'redis';
+import { describe, expect, it } from 'vitest';
+import { type ExploreContext, type ExploreFaultKind, explore } from '../../src/index.js';
+import { captureSummaries, failureOf, ioredis } from '../kit/explore/support.js';
+
+captureSummaries();
+
+const KEY = 'rate:ada';
+const JOIN = 'EXPIRE rate:ada 60 never ran after INCR rate:ada did, so send both in one script or MULTI.';
+const SCRIPT = "if redis.call('INCR', KEYS[1]) == 1 then redis.call('EXPIRE', KEYS[1], 60) end";
+
+interface Client {
+  incr(key: string): Promise<unknown>;
+  expire(key: string, seconds: number): Promise<unknown>;
+  set(key: string, value: string): Promise<unknown>;
+  del(key: string): Promise<unknown>;
+  inScript(): Promise<unknown>;
+  inMulti(): Promise<unknown>;
+}
+
+type Connect = (context: ExploreContext) => Client | Promise<Client>;
+
+const withIoredis: Connect = (context) => {
+  const redis = ioredis(context);
+  return Object.assign(redis, {
+    inScript: () => redis.eval(SCRIPT, 1, KEY),
+    inMulti: () => redis.multi().incr(KEY).expire(KEY, 60).exec(),
+  });
+};
+
+const withNodeRedis: Connect = async ({ cluster, defer }) => {
+  const redis = await createCluster({ rootNodes: cluster.rootNodes })
+    .on('error', () => undefined)
+    .connect();
+  defer(() => redis.destroy());
+  return Object.assign(redis, {
+    inScript: () => redis.eval(SCRIPT, { keys: [KEY] }),
+    inMulti: () => redis.multi().incr(KEY).expire(KEY, 60).exec(),
+  });
+};
+
+/** An error of the action is acceptable, but a key that stays forever is not. */
+function search(
+  connect: Connect,
+  action: (redis: Client) => Promise<unknown>,
+  options: { faults?: ExploreFaultKind[]; replay?: string } = {},
+) {
+  return explore({ virtualTime: true, ...options }, async (context) => {
+    const { cluster, withFaults } = context;
+    const redis = await connect(context);
+    await withFaults(() => action(redis)).catch(() => undefined);
+    await cluster.waitFor('ok');
+    assert.notEqual(await cluster.nodeForKey(KEY).command('TTL', KEY), -1);
+  });
+}
+
+async function remediesOf(exploration: Promise<unknown>): Promise<string[]> {
+  return (await failureOf(exploration)).findings.map(({ remedy }) => remedy);
+}
+
+async function countThenExpire(redis: Client): Promise<void> {
+  if ((await redis.incr(KEY)) === 1) await redis.expire(KEY, 60);
+}
+
+describe.each([
+  ['ioredis', withIoredis],
+  ['node-redis', withNodeRedis],
+])('INCR and EXPIRE with %s', { timeout: 120_000 }, (_, connect) => {
+  it('get the advice to join them, after the remedy of the cause', async () => {
+    const remedies = await remediesOf(search(connect, countThenExpire));
+    expect(remedies.filter((remedy) => remedy.endsWith(`. ${JOIN}`))).not.toEqual([]);
+  });
+
+  it.each(['inScript', 'inMulti'] as const)('have no finding when joined by %s()', async (joined) => {
+    expect((await search(connect, (redis) => redis[joined]())).coverage.complete).toBe(true);
+  });
+});
+
+it('gives the advice in a replay that loses the EXPIRE', async () => {
+  const { findings } = await failureOf(search(withNodeRedis, countThenExpire, { faults: ['lost-request'] }));
+  const replay = findings[0]?.replay ?? '';
+  expect(await remediesOf(search(withNodeRedis, countThenExpire, { replay }))).toEqual([
+    expect.stringContaining(JOIN),
+  ]);
+});
+
+it.each<[string, (redis: Client) => Promise<unknown>, ExploreFaultKind]>([
+  [
+    'a lock that is never released',
+    (redis) => redis.set(KEY, 'mine').then(() => redis.del(KEY)),
+    'lost-request',
+  ],
+  ['a crash, whose remedy has that advice already', countThenExpire, 'app-crash'],
+])('adds no advice to join writes for %s', async (_, action, fault) => {
+  const remedies = await remediesOf(search(withNodeRedis, action, { faults: [fault] }));
+  expect(remedies.filter((remedy) => remedy.includes('never ran after'))).toEqual([]);
+});
+
+it('adds no advice to join writes if the missing write has another key', async () => {
+  const exploration = explore({ virtualTime: true, faults: ['lost-request'] }, async (context) => {
+    const redis = await withNodeRedis(context);
+    await context.withFaults(() => redis.incr(KEY).then(() => redis.set('seen', 'ada')));
+  });
+  expect((await remediesOf(exploration)).join()).not.toContain('never ran after');
+});
