@@ -42,6 +42,21 @@ const withSkippedService = (ports: string[] = []): Settings => ({
   },
 });
 
+const CLUSTER = { shards: { image: 'grokzen/redis-cluster' } };
+const SERVER = { primary: { image: 'redis' } };
+const SENTINEL = {
+  ...SERVER,
+  watcher: {
+    image: 'bitnami/redis-sentinel',
+    environment: { REDIS_MASTER_HOST: 'primary', REDIS_SENTINEL_QUORUM: '1' },
+  },
+};
+
+const withServices = (services: object): Settings => ({
+  flags: ['--compose', 'compose.yml'],
+  files: { 'compose.yml': JSON.stringify({ services }) },
+});
+
 /** Starts an HTTP server outside of the run, and returns its address. */
 async function startService(): Promise<string> {
   const server = createServer((_request, response) => response.end('{"result":"OK"}'));
@@ -165,6 +180,45 @@ const ROWS: Record<string, (port: number) => Row | Promise<Row>> = {
     advice: BESIDE_SERVICES,
     pasted: { sentinel: { name: 'mymaster', addresses: ['shards:26379'] } },
   }),
+  'a Cluster beside a skipped Compose service, in the warning about its connection': (port) => ({
+    ...withSkippedService(),
+    clients: [`cluster@127.0.0.1:${port}`],
+    advice: inline('A Redis client could not connect'),
+    pasted: { cluster: { addresses: [`localhost:${port}`] } },
+  }),
+  'an unlisted seed of a Compose cluster': (port) => ({
+    ...withServices(CLUSTER),
+    clients: [`cluster@127.0.0.1:${port}`],
+    advice: inline('A Redis client could not connect'),
+    pasted: { addresses: [`localhost:${port}`] },
+  }),
+  'an unlisted seed of a Compose cluster in node-redis': (port) => ({
+    ...withServices(CLUSTER),
+    clients: [`node-redis@127.0.0.1:${port}`],
+    advice: inline('A Redis client could not connect'),
+    pasted: { addresses: [`localhost:${port}`] },
+  }),
+  'an unlisted seed of a Compose cluster at which something listens': async () => {
+    const address = await startService();
+    return {
+      ...withServices(CLUSTER),
+      clients: [`cluster@${address}`],
+      advice: inline('was refused before its first command'),
+      pasted: { addresses: [address] },
+    };
+  },
+  'an unlisted address of Compose Sentinels': (port) => ({
+    ...withServices(SENTINEL),
+    clients: [`sentinel@127.0.0.1:${port}`],
+    advice: inline('A Redis client could not connect'),
+    pasted: { addresses: [`localhost:${port}`] },
+  }),
+  'an unlisted address of a Compose server beside a cluster': (port) => ({
+    ...withServices({ ...CLUSTER, ...SERVER }),
+    clients: [`server@127.0.0.1:${port}`],
+    advice: inline('A Redis client could not connect'),
+    pasted: { addresses: [`localhost:${port}`] },
+  }),
   'a test that expects the cluster to announce its seed': async () => {
     const port = await freePorts(6);
     const cluster = { addresses: [`localhost:${port}`] };
@@ -264,6 +318,31 @@ it('one paste suffices for the replicas of Compose nodes that no service joins',
   const withoutAdvice = { code: 0, stderr: expect.not.stringContaining('To get replicas') };
   expect(await countReplicas(6, { create })).toEqual({ ...withoutAdvice, stdout: '3\n' });
   expect(await countReplicas(5)).toEqual({ ...withoutAdvice, stdout: '0\n' });
+});
+
+it.each([
+  ['a cluster beside a server', 'cluster', { ...SERVER, ...CLUSTER }],
+  ['Sentinels beside a cluster', 'sentinel', { ...SENTINEL, ...CLUSTER }],
+  ['a primary with Sentinels', 'server', SENTINEL],
+])(
+  'advises the address of a Compose service if no option leads to %s',
+  { timeout: 120_000 },
+  async (_, kind, services) => {
+    const { code, stderr } = await start([`${kind}@127.0.0.1:${await freePort()}`], withServices(services));
+    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.not.stringContaining('package.json') });
+    const [, address] = /Give the client the address of a service, such as (\S+)\./.exec(stderr) ?? [];
+    expect(await start([`${kind}@${address}`], withServices(services))).toMatchObject({ code: 0 });
+  },
+);
+
+it('advises leaving out --compose if the file has no cluster for a Cluster', {
+  timeout: 120_000,
+}, async () => {
+  const clients = [`cluster@127.0.0.1:${await freePort()}`];
+  const { stderr } = await start(clients, withServices(SERVER));
+  const [, setting = ''] =
+    inline('The Compose file has no cluster. To redirect it, leave out --compose').exec(stderr) ?? [];
+  expect(await start(clients, { options: fieldOf(setting) })).toMatchObject({ code: 0 });
 });
 
 it('prints no setting for a Cluster at the address of a started Compose service', {

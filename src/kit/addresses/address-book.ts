@@ -51,6 +51,20 @@ export interface AddressBookData {
   hasSentinels: boolean;
   /** The setup option `strict`. If true, a Redis client is refused when it connects to an unknown address. */
   isStrict?: boolean;
+  /** Set under `run --compose`, where most options for nodes are not applied. */
+  compose?: ComposeTargets;
+}
+
+type Topology = 'server' | 'cluster' | 'sentinel';
+
+/** Which options can redirect a further address under `run --compose`. */
+export interface ComposeTargets {
+  /** The topology to which the option `addresses` leads. */
+  readonly ofAddresses: Topology;
+  /** The topologies whose own option is applied, because it replaces a skipped service. */
+  readonly replaceable: readonly Topology[];
+  /** For each topology that the file's services form, one address at which its clients can connect. */
+  readonly examples: Partial<Record<Topology, string>>;
 }
 
 export function keyOf({ host, port }: Address): string {

@@ -9,6 +9,7 @@ import { TestFiles } from '../../runners/test-files.js';
 import { Patches } from '../../runtime/patches.js';
 import { perThread } from '../../runtime/thread.js';
 import { warnOnce } from '../../runtime/warn-once.js';
+import type { ComposeTargets } from '../addresses/address-book.js';
 import { noteListeners } from '../addresses/listeners.js';
 import type { Replacement } from '../addresses/urls.js';
 import { patchChildren } from '../processes/children.js';
@@ -54,7 +55,7 @@ export interface Membership {
   /** The launcher's redirects, which apply unless a test file has its own. */
   readonly boundary: Boundary;
   readonly linkOf: LinkSource;
-  readonly refusalOf: RefusalSource;
+  refusalOf(address: Address, expected?: Expectation, compose?: ComposeTargets): Error | null;
   /** Has the launcher print a text, once for the whole run. */
   readonly notice: (text: string) => void;
   /** Called before a native client, such as valkey-glide, connects without a Node.js socket. */
@@ -140,7 +141,8 @@ export async function presentReplacement(): Promise<Replacement> {
 function refusalOf(address: Address, expected?: Expectation): ReturnType<RefusalSource> {
   const boundary = presentBoundary();
   if (boundary?.isCutOff === true) return refuseWithoutNodes(address);
-  if (state.membership !== null) return state.membership.refusalOf(address, expected);
+  if (state.membership !== null)
+    return state.membership.refusalOf(address, expected, boundary?.book.data.compose);
   if (boundary?.book.data.isStrict !== true) return undefined;
   return boundary.book.isMeantAsReal(address) ? null : refuseUnlisted(address, expected);
 }
@@ -201,7 +203,7 @@ function installed(): Guard {
         const address = addressIn(options);
         if (isRouted) boundary?.noteConnecting(socket);
         else if (boundary?.book.isMeantAsReal(address) === false) {
-          unlisted.watch(socket, address);
+          unlisted.watch(socket, address, boundary.book.data.compose);
           const variable = boundary.book.restVariableOf(address);
           if (variable !== undefined)
             (state.membership?.notice ?? warnOnce)(restWarningOf(address, variable));

@@ -2,7 +2,7 @@
 import { watchModules } from '../../runtime/module-loads.js';
 import { Patches } from '../../runtime/patches.js';
 import type { Handler } from '../../runtime/registry.js';
-import { keyOf } from '../addresses/address-book.js';
+import { type ComposeTargets, keyOf } from '../addresses/address-book.js';
 import { withAddressesReplaced } from '../addresses/environment.js';
 import { isFree } from '../addresses/own-servers.js';
 import { REDIS_PORT, type Replacement } from '../addresses/urls.js';
@@ -41,7 +41,7 @@ export async function nativeReplacement(
       if (typeof ownTls === 'object') return { ...address, isSecure: true };
       const refusal = boundary.book.isMeantAsReal(address)
         ? undefined
-        : checkUnlisted(address, refusalOf(address, expected), expected);
+        : checkUnlisted(address, refusalOf(address, expected), expected, boundary.book.data.compose);
       if (refusal !== undefined) throw refusal;
       return undefined;
     }
@@ -67,11 +67,12 @@ function checkUnlisted(
   address: Address,
   refusal: ReturnType<RefusalSource>,
   expected?: Expectation,
+  compose?: ComposeTargets,
 ): Error | undefined {
   const isSocket = address.host.startsWith(UNIX);
   const isVacant = (isSocket || (address.host === 'localhost' && address.port > 0)) && isFree(address);
   if (refusal !== undefined || !isVacant) return refuseOrWarn(address, refusal);
-  warnOfFailure(address, isSocket ? 'ENOENT' : 'ECONNREFUSED', expected);
+  warnOfFailure(address, isSocket ? 'ENOENT' : 'ECONNREFUSED', expected, compose);
   return undefined;
 }
 

@@ -7,12 +7,14 @@ import { nodeSockets, portsOfHandles } from '../../runtime/natives.js';
 import { systemError } from '../../runtime/net/system-errors.js';
 import type { Patches } from '../../runtime/patches.js';
 import { warnOnce } from '../../runtime/warn-once.js';
+import type { ComposeTargets } from '../addresses/address-book.js';
 import { type Address, isMalformed, textOf } from '../routing/hosts.js';
 import { beginsCommand, isPartOfHeader } from './clients.js';
 import { type Expectation, expectationAt, noteClients } from './expectations.js';
 import { HOW_TO_KEEP_SERVER } from './wrong-topology.js';
 
 const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${HOW_TO_KEEP_SERVER}`;
+const NAMES = { server: 'primary', cluster: 'cluster', sentinel: 'Sentinels' };
 
 /**
  * Decides on a Redis connection to an address that is not redirected.
@@ -45,13 +47,14 @@ export class UnlistedConnections {
   }
 
   /** Watches a socket for Redis commands. It reads the stack, so call it synchronously within connect(). */
-  watch(socket: Socket, address: Address): void {
+  watch(socket: Socket, address: Address, compose?: ComposeTargets): void {
     if (portsOfHandles.has(address.port)) return;
     this.#unidentified.set(socket, address);
     this.#firstBytes.delete(socket);
     const expected = expectationAt(address);
     if (expected === null || (address.port > 0 && isMalformed(address.host))) return;
-    const onError = ({ code }: NodeJS.ErrnoException): void => warnOfFailure(address, code, expected);
+    const onError = ({ code }: NodeJS.ErrnoException): void =>
+      warnOfFailure(address, code, expected, compose);
     (socket as EventEmitter)
       .once(errorMonitor, onError)
       .once('connect', () => socket.off(errorMonitor, onError));
@@ -83,9 +86,14 @@ export class UnlistedConnections {
   }
 }
 
-export function warnOfFailure(address: Address, code: string | undefined, expected?: Expectation): void {
+export function warnOfFailure(
+  address: Address,
+  code: string | undefined,
+  expected?: Expectation,
+  compose?: ComposeTargets,
+): void {
   warnOnce(
-    `A Redis client could not connect to ${textOf(address)} (${code}), which is not redirected to the nodes. ${howToList(address, expected)} If the test expects this failure, list the address in the option unreachable. ${OTHER_TOPOLOGIES}`,
+    `A Redis client could not connect to ${textOf(address)} (${code}), which is not redirected to the nodes. ${howToList(address, expected, compose)} If the test expects this failure, list the address in the option unreachable.${otherTopologies(expected, compose)}`,
     'refused',
   );
 }
@@ -105,9 +113,10 @@ export function refuseOrWarn(address: Address, refusal: ReturnType<RefusalSource
 export function refuseUnlisted(
   address: Address,
   expected?: Expectation,
+  compose?: ComposeTargets,
   report: (text: string) => void = warnOnce,
 ): Error {
-  const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address, expected)} If the real server is meant, list the address in the option passThrough. ${OTHER_TOPOLOGIES}`;
+  const text = `A connection to ${textOf(address)} was refused before its first command, because that address is not redirected to the nodes and may be a real Redis. ${howToList(address, expected, compose)} If the real server is meant, list the address in the option passThrough.${otherTopologies(expected, compose)}`;
   report(text);
   return systemError('write', 'ECONNREFUSED', `: ${text}`);
 }
@@ -128,10 +137,31 @@ export function refuseWithoutNodes(address: Address): Error {
   return systemError('write', 'ECONNREFUSED', `: ${text}`);
 }
 
-function howToList(address: Address, expected?: Expectation): string {
+function howToList(address: Address, expected?: Expectation, compose?: ComposeTargets): string {
   const { topology = 'server', addresses = [address], name } = expected ?? {};
   const listing = { name, addresses: addresses.map(textOf) };
-  return `To redirect it, add ${settingText(topology === 'server' ? listing : { [topology]: listing })} to package.json.`;
+  const add = (options: object): string => `add ${settingText(options)} to package.json.`;
+  const usual = add(topology === 'server' ? listing : { [topology]: listing });
+  if (compose === undefined || compose.replaceable.includes(topology)) return `To redirect it, ${usual}`;
+  const example = compose.examples[topology];
+  // A client for a single server can use a node of a cluster too.
+  if (
+    expected === undefined ||
+    topology === compose.ofAddresses ||
+    (topology === 'server' && example === undefined)
+  )
+    return `To redirect it, ${add({ addresses: listing.addresses })}`;
+  return example === undefined
+    ? `The Compose file has no ${NAMES[topology]}. To redirect it, leave out --compose, and ${usual}`
+    : `Under --compose, no option redirects it to the ${NAMES[topology]}. Give the client the address of a service, such as ${example}.`;
+}
+
+/** The advice for a client that may be of another topology than `expected`. It begins with a space. */
+function otherTopologies(expected: Expectation | undefined, compose: ComposeTargets | undefined): string {
+  if (compose === undefined) return ` ${OTHER_TOPOLOGIES}`;
+  return expected === undefined
+    ? ` Under --compose, the option addresses leads to the ${NAMES[compose.ofAddresses]}.`
+    : '';
 }
 
 /** Formats options as the `redisTestCluster` field of package.json, on one line. */

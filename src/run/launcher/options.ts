@@ -1,5 +1,6 @@
 /** The options of the setup entry, as the launcher applies them. */
 import { invalid, show } from '../../base/arguments.js';
+import type { ComposeTargets } from '../../kit/addresses/address-book.js';
 import { engineOf } from '../../kit/backends/process/engine.js';
 import type { ClusterOptions } from '../../kit/start/cluster-options.js';
 import { readOptions, type SetupOptions } from '../../project/options.js';
@@ -23,6 +24,8 @@ export interface RunOptions extends SetupOptions {
    * intended.
    */
   readonly unserved: readonly string[];
+  /** Null without --compose. */
+  readonly composeTargets: ComposeTargets | null;
 }
 
 /**
@@ -58,6 +61,7 @@ export function optionsOf(
   return {
     ...options,
     unserved: unreachable.filter((address) => !isListed(address, own.unreachable ?? [])),
+    composeTargets: composition === undefined ? null : targetsOf(composition, options),
     hasStandIns,
     seats:
       composition?.seats.map((entry) => ({
@@ -69,6 +73,24 @@ export function optionsOf(
     ...(server && { server: completed(server) }),
     ...(cluster && { cluster: completed(cluster) }),
     ...(sentinel && { sentinel: completed(sentinel) }),
+  };
+}
+
+function targetsOf({ seats, missingTopologies }: Composition, { cluster }: SetupOptions): ComposeTargets {
+  // The Sentinels come last in their group.
+  const ofSentinels = seats.findLast(({ topology }) => topology === 'sentinel');
+  const [server, ofCluster] = ['server', 'cluster'].map((kind) =>
+    seats.find(({ topology }) => topology === kind),
+  );
+  const primary = server ?? seats.find(({ topology }) => topology === 'sentinel');
+  return {
+    ofAddresses: server !== undefined ? 'server' : cluster !== undefined ? 'cluster' : 'sentinel',
+    replaceable: missingTopologies,
+    examples: Object.fromEntries(
+      Object.entries({ server: primary, cluster: ofCluster, sentinel: ofSentinels }).flatMap(
+        ([kind, seat]) => (seat?.addresses[0] === undefined ? [] : [[kind, seat.addresses[0]]]),
+      ),
+    ),
   };
 }
 

@@ -47,6 +47,7 @@ export class TreeNodes {
     this.#journal = journal;
     this.#options = options;
     this.#deployments = new Deployments(this.boundary, options);
+    if (options.composeTargets !== null) this.boundary.book.data.compose = options.composeTargets;
   }
 
   /** The started deployments. If start() has failed, these are the ones that did start. */

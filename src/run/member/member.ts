@@ -82,7 +82,7 @@ export function joinLauncher({ folder, token }: LauncherLink): void {
         variables: usesItsNodes ? missingVariables(redirects.services, environment) : {},
       };
     },
-    refusalOf: (address, expected) => redirects.refusalOf(address, expected),
+    refusalOf: (address, expected, compose) => redirects.refusalOf(address, expected, compose),
     notice: (text) => journal.appendOnce({ kind: 'notice', text }),
     onNativeClient: (expected) => noteNativeAttempt(journal, redirects.boundary.book, expected),
   });

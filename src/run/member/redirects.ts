@@ -1,5 +1,6 @@
 /** Redirects a thread's connections to the launcher's nodes, and refuses those to any other Redis. */
 
+import type { ComposeTargets } from '../../kit/addresses/address-book.js';
 import type { Variables } from '../../kit/addresses/environment.js';
 import { NO_NODES } from '../../kit/addresses/nodes.js';
 import { Boundary } from '../../kit/guard/boundary.js';
@@ -82,12 +83,14 @@ export class Redirects {
     this.#member.shareLogins(address, all);
   }
 
-  refusalOf(address: Address, expected?: Expectation): Error | null {
+  refusalOf(address: Address, expected?: Expectation, compose?: ComposeTargets): Error | null {
     if (this.leavesRefusals) return null;
     // Allow the connection if any process of the run has started a server at this address. This checks the
     // run's table of addresses, because a test file's own table does not list all those servers.
     if (this.boundary.book.isMeantAsReal(address)) return null;
-    return refuseUnlisted(address, expected, (text) => this.#journal.appendOnce({ kind: 'notice', text }));
+    return refuseUnlisted(address, expected, compose, (text) =>
+      this.#journal.appendOnce({ kind: 'notice', text }),
+    );
   }
 
   /** Records a redirected connection for the launcher's summary. */
