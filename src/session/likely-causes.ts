@@ -24,6 +24,15 @@ interface Cause {
 }
 
 const MOVED = /(?<!Last error: \w*Error: )(?<=^|: )MOVED (\d+) \S*:(\d+)/;
+/** ioredis refuses a MULTI or pipeline across masters without sending it. */
+const REFUSED_BATCH = /All keys in the pipeline should belong to the same slots allocation group/;
+/** node-redis 4 reports only the failure of EXEC, and later versions the MOVED before it. */
+const BATCH_ERRORS = new RegExp(`${MOVED.source}|${REFUSED_BATCH.source}|EXECABORT`);
+const TOO_MANY_REDIRECTIONS = 'Too many Cluster redirections';
+/** After CLUSTERDOWN, ioredis tries other nodes, so its last error can be their MOVED to the same master. */
+const RESTART_ERRORS = /CLUSTERDOWN|Last error: .*MOVED (\d+)/;
+/** A restarted master waits for two seconds, and its cron notices their end within 100 ms. */
+const RESTART_DELAY_MS = 2100;
 const NODE_REDIS_ERRORS =
   /Disconnects client|Command timed out|Socket closed unexpectedly|The client is offline/;
 /** The errors of a client that finds no running master. ioredis quotes one as the "Last error" of its retries. */
@@ -36,8 +45,10 @@ const AS_IN_PRODUCTION = 'The test ran in virtual time, so the client would give
 
 /** The first cause that has evidence gives the note. */
 const CAUSES: readonly Cause[] = [
+  { errors: BATCH_ERRORS, canHang: false, explain: batchAcrossMasters },
   { errors: MOVED, canHang: false, explain: unfollowedRedirect },
   { errors: ANY_OUTAGE_ERROR, canHang: true, explain: impossibleFailover },
+  { errors: RESTART_ERRORS, canHang: false, explain: restartedMaster },
   { errors: NODE_REDIS_ERRORS, canHang: true, explain: waitingNodeRedis },
   { errors: ANY_OUTAGE_ERROR, canHang: false, explain: impatientClient },
 ];
@@ -72,21 +83,49 @@ function noteFor(kits: readonly Kit[], failure: Failure): string {
   return '';
 }
 
-function unfollowedRedirect({ members, clients, log }: Kit, { error }: Failure): string | undefined {
+function batchAcrossMasters(kit: Kit, { error }: Failure): string | undefined {
+  const isAcrossMasters = REFUSED_BATCH.test(error)
+    ? TOPOLOGIES[kit.topology.kind].hasClusterMode
+    : hasRedirectedClusterClient(kit, error);
+  if (!isAcrossMasters) return undefined;
+  return 'A MULTI or pipeline has keys on several masters, but a cluster client sends all of it to one, as on real servers. Put the keys into one slot with a hash tag, as in {ada}:order and {ada}:outbox. If they need no transaction, you can also send the commands separately, with Promise.all().';
+}
+
+/** Whether the error comes from a MOVED in a MULTI or pipeline of a cluster client whose slot map is right. */
+function hasRedirectedClusterClient(kit: Kit, error: string): boolean {
+  const batch = kit.clients.redirectedBatch;
+  const hasMoved = MOVED.test(error);
+  if (batch === null || !(hasMoved || batch.isTransaction)) return false;
+  const owner = ownerOf(kit, Number(MOVED.exec(hasMoved ? error : batch.reply)?.[1]));
+  // The owner redirects only through inject().
+  if (owner === undefined || owner === batch.node) return false;
+  // node-redis 6 retries a MULTI, and reloads its slot map before each attempt. On a real server, a MULTI
+  // looks like any other pipeline.
+  if (hasMoved && error.includes(TOO_MANY_REDIRECTIONS))
+    return batch.isTransaction || batch.node.instance.builtIn === null;
+  return !hasSlotMapChanged(kit) && batch.isOfClusterClient();
+}
+
+function ownerOf({ members }: Kit, slot: number): TestNode | undefined {
+  return members.find(({ slots }) => slots.some(([from, to]) => from <= slot && slot <= to));
+}
+
+function hasSlotMapChanged({ log }: Kit): boolean {
+  return log.entries.some(({ event }) => event.kind === 'promoted' || event.kind === 'slots-moved');
+}
+
+function unfollowedRedirect(kit: Kit, { error }: Failure): string | undefined {
+  const { members, clients } = kit;
   const [redirect = '', slot, port] = MOVED.exec(error) ?? [];
-  const owner = members.find(({ slots }) =>
-    slots.some(([from, to]) => from <= Number(slot) && Number(slot) <= to),
-  );
-  if (owner === undefined) return undefined;
+  const owner = ownerOf(kit, Number(slot));
+  // Only a cluster client counts redirections.
+  if (owner === undefined || error.includes(TOO_MANY_REDIRECTIONS)) return undefined;
   const hasRedirected = (node: TestNode): boolean =>
     clients.latestOf(node).some(({ reply }) => reply?.includes(redirect));
   // The owner redirects only through inject(). The replies to node.command() are not recorded.
   if (hasRedirected(owner) || !(owner.port === Number(port) || members.some(hasRedirected))) return undefined;
   // A cluster client can pass on a MOVED too, for example in a pipeline, if its slot map is outdated.
-  const hasChanged = log.entries.some(
-    ({ event }) => event.kind === 'promoted' || event.kind === 'slots-moved',
-  );
-  if (hasChanged && clients.counters.topologyRequests > 0) return undefined;
+  if (hasSlotMapChanged(kit) && clients.counters.topologyRequests > 0) return undefined;
   // Only a built-in replica shows whether it has redirected node.command(), in its count of errors.
   const mayHaveRedirected = ({ isRunning, instance }: TestNode): boolean =>
     isRunning && (instance.builtIn?.node.stats.errors.has('MOVED') ?? true);
@@ -101,6 +140,34 @@ function impossibleFailover(kit: Kit): string | undefined {
   const [master] = lostMasters(kit);
   const obstacle = master && kit.topology.obstacle?.();
   return obstacle && `A master is down, and its failover cannot happen.\n${obstacle}`;
+}
+
+function restartedMaster(kit: Kit, { error }: Failure): string | undefined {
+  // The latest refusal decides, because the test may have got past an earlier one.
+  const refusals = kit.members.flatMap((node) => {
+    const last = kit.clients
+      .latestOf(node)
+      .findLast((one) => one.error === 'CLUSTERDOWN' || one.error === 'MOVED');
+    return last?.reply?.includes('The cluster is down') ? [{ node, atMs: last.atMs }] : [];
+  });
+  const [latest] = refusals.sort((one, other) => other.atMs - one.atMs);
+  if (latest?.node.role !== 'master' || lostMasters(kit).length > 0) return undefined;
+  const { node, atMs } = latest;
+  const [, slot] = RESTART_ERRORS.exec(error) ?? [];
+  if (slot !== undefined && ownerOf(kit, Number(slot)) !== node) return undefined;
+  if (!wasRestarting(kit, node, atMs)) return undefined;
+  return `The master ${node.name} has just restarted, and replies CLUSTERDOWN for two seconds, as real servers do. Retry for longer than that, or handle the error. To test only what follows those seconds, await waitFor('ok') after the restart.`;
+}
+
+/** Whether a node was in the delay that follows its restart. That delay begins when it has loaded its data. */
+function wasRestarting({ log }: Kit, { name }: TestNode, atMs: number): boolean {
+  const before = log.entries.filter((entry) => entry.node === name && entry.atMs <= atMs);
+  const last = before.findLast(
+    ({ event }) =>
+      event.kind === 'started' || event.kind === 'loaded' || (event.kind === 'state-changed' && event.ok),
+  );
+  if (last === undefined || last.event.kind === 'state-changed') return false;
+  return atMs - last.atMs <= RESTART_DELAY_MS && before.some(({ event }) => event.kind === 'stopped');
 }
 
 function waitingNodeRedis(kit: Kit, { isTimeout }: Failure): string | undefined {
@@ -146,7 +213,7 @@ function impatientClient(kit: Kit, { error }: Failure): string | undefined {
   const wasReplaced =
     kit.log.entries.some(({ event }) => event.kind === 'promoted') &&
     kit.members.some(({ state, role }) => state !== 'running' && role === 'master');
-  if (!wasReplaced || !error.includes('Too many Cluster redirections')) return undefined;
+  if (!wasReplaced || !error.includes(TOO_MANY_REDIRECTIONS)) return undefined;
   return `The client gave up during a failover. ${remedy("Send the command only after waitFor('ok') has resolved.")}`;
 }
 

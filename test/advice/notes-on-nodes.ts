@@ -1,7 +1,7 @@
 /** The notes on what has happened to the nodes, their data and their addresses. */
 import { rejects } from 'node:assert';
 import { Redis } from 'ioredis';
-import { createCluster } from 'redis';
+import { createClient, createCluster } from 'redis';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { useServer } from '../../src/hooks/vitest.js';
 import type { Cluster, ClusterSnapshot, Server, TestNode } from '../../src/index.js';
@@ -115,6 +115,158 @@ function nodeRedisAfterFailover(
   });
 }
 
+/** Ends a near miss with its own error as the cause, which the notes read too. */
+const asNearMiss = (cause: unknown): never => {
+  throw new Error('near miss', { cause });
+};
+
+/** Two keys on different masters, and the same keys with a hash tag. */
+const APART = ['cart', 'stock'] as const;
+const TAGGED = ['{ada}:cart', '{ada}:stock'] as const;
+
+interface Batch<Self> {
+  set(key: string, value: string): Self;
+}
+
+const writing = <Self extends Batch<Self>>(batch: Self, [first, second]: readonly [string, string]): Self =>
+  batch.set(first, 'book').set(second, 'book');
+
+type SendBatch = (cluster: Cluster, keys: readonly [string, string]) => Promise<unknown>;
+
+const ioredisBatch =
+  (kind: 'multi' | 'pipeline'): SendBatch =>
+  async (cluster, keys) =>
+    expect(await writing(clusterClient(cluster)[kind](), keys).exec()).toEqual([
+      [null, 'OK'],
+      [null, 'OK'],
+    ]);
+
+const nodeRedisBatch =
+  (end: 'exec' | 'execAsPipeline'): SendBatch =>
+  async (cluster, [first, second]) =>
+    expect(await (await nodeRedis(cluster)).multi().set(first, 'book').set(second, 'book')[end]()).toEqual([
+      'OK',
+      'OK',
+    ]);
+
+/** Sends a pipeline as the cluster clients of node-redis 4 and 5 do, which keep their slot map after MOVED. */
+const pipelineWithoutReload: SendBatch = async (cluster, [first, second]) => {
+  const redis = await nodeRedis(cluster);
+  const master = redis.masters.find(({ port }) => port === cluster.nodeForKey(first).port);
+  await (await redis.nodeClient(master!)).multi().set(first, 'book').set(second, 'book').execAsPipeline();
+};
+
+async function nodeRedisAt({ url }: TestNode) {
+  const redis = createClient({ url }).on('error', () => undefined);
+  onTestFinished(() => redis.destroy());
+  return await redis.connect();
+}
+
+function acrossMasters(name: string, send: SendBatch, nearMisses: NoteRow['nearMisses'] = {}): NoteRow {
+  return {
+    name: `${name} across masters`,
+    note: /keys on several masters, .* one slot with a hash tag, as in \{ada\}:order .* Promise\.all\(\)\.$/m,
+    mistake: onCluster((cluster) => send(cluster, APART)),
+    remedies: { 'a hash tag': onCluster((cluster) => send(cluster, TAGGED)) },
+    nearMisses: {
+      'another failure after that error': onCluster((cluster) => send(cluster, APART).catch(failAnyway)),
+      ...nearMisses,
+    },
+  };
+}
+
+const separately = (redis: Store) => Promise.all(APART.map((key) => redis.set(key, 'book')));
+
+export const BATCHES: readonly NoteRow[] = [
+  acrossMasters('a MULTI of node-redis', nodeRedisBatch('exec'), {
+    'a MULTI with one key that gets an injected MOVED': onCluster(async (cluster) => {
+      ownerOf(cluster).inject({ moved: strangerOf(cluster) }, { command: 'SET' });
+      await (await nodeRedis(cluster)).multi().set('cart', 'book').exec().catch(asNearMiss);
+    }),
+    'a single command with a wrong routing key': onCluster(async (cluster) => {
+      await (await nodeRedis(cluster)).sendCommand('stock', false, ['GET', 'cart']).catch(asNearMiss);
+    }),
+  }),
+  acrossMasters('a MULTI of node-redis after a failover', async (cluster, keys) => {
+    await cluster.failover(ownerOf(cluster));
+    await nodeRedisBatch('exec')(cluster, keys);
+  }),
+  {
+    ...acrossMasters('a pipeline of node-redis', nodeRedisBatch('execAsPipeline'), {
+      'a pipeline in one slot, with an outdated slot map': onCluster(async (cluster) => {
+        const redis = await nodeRedis(cluster);
+        await cluster.failover(ownerOf(cluster));
+        await redis.multi().set('cart', 'book').set('cart', 'pen').execAsPipeline().catch(asNearMiss);
+      }),
+    }),
+    remedies: {
+      'a hash tag': onCluster((cluster) => nodeRedisBatch('execAsPipeline')(cluster, TAGGED)),
+      'separate commands': onCluster(async (cluster) => separately(await nodeRedis(cluster))),
+      'separate commands of ioredis': onCluster((cluster) => separately(clusterClient(cluster))),
+    },
+  },
+  acrossMasters('a pipeline of a cluster client that keeps its slot map', pipelineWithoutReload),
+  acrossMasters('a MULTI of ioredis', ioredisBatch('multi'), {
+    'EXECABORT of a client for a single server': onCluster((cluster) =>
+      writing(client(ownerOf(cluster)).multi(), APART)
+        .exec()
+        .catch(asNearMiss),
+    ),
+  }),
+  acrossMasters('a pipeline of ioredis', ioredisBatch('pipeline')),
+  ...(['exec', 'execAsPipeline'] as const).map(
+    (end): NoteRow => ({
+      name: `${end}() across masters of a client for a single server, beside a cluster client`,
+      note: /follows MOVED\. Use a cluster client/,
+      mistake: onCluster(async (cluster) => {
+        await nodeRedis(cluster);
+        await (await nodeRedisAt(ownerOf(cluster))).multi().set('cart', 'book').set('stock', 'book')[end]();
+      }),
+      remedies: {},
+      nearMisses: {},
+    }),
+  ),
+];
+
+function restartedMaster(name: string, connect: (cluster: Cluster) => Store | Promise<Store>): NoteRow {
+  const afterRestart = (read: Read): Case =>
+    onCluster(async (cluster) => {
+      const redis = await storeCart(cluster, await connect(cluster));
+      await ownerOf(cluster).restart({ data: 'kept' });
+      await cluster.advance('200ms');
+      await read(cluster, redis);
+    });
+  return {
+    name: `CLUSTERDOWN from a restarted master to ${name}`,
+    note: /The master \S+ has just restarted, and replies CLUSTERDOWN for two seconds, as real servers do\. Retry .* await waitFor\('ok'\)/,
+    isSlow: true,
+    mistake: afterRestart(readAtOnce),
+    remedies: {
+      retries: afterRestart((_, redis) => retry(() => expectCart(redis))),
+      'a handled error': afterRestart(handleError),
+      "waitFor('ok')": afterRestart(readAfterFailover),
+    },
+    nearMisses: {
+      'another failure after that error': afterRestart((_, redis) => redis.get('cart').catch(failAnyway)),
+      'an injected CLUSTERDOWN after the two seconds': afterRestart(async (cluster, redis) => {
+        await redis.get('cart').catch(() => undefined);
+        await cluster.waitFor('ok');
+        ownerOf(cluster).inject({ error: 'CLUSTERDOWN' }, { command: 'GET' });
+        await redis.get('cart').catch(asNearMiss);
+      }),
+      'an injected CLUSTERDOWN without a restart': onCluster(async (cluster) => {
+        ownerOf(cluster).inject({ error: 'CLUSTERDOWN' }, { command: 'GET' });
+        await (await connect(cluster)).get('cart').catch(asNearMiss);
+      }),
+    },
+  };
+}
+
+export const RESTARTS: readonly NoteRow[] = [
+  restartedMaster('node-redis', nodeRedis),
+  restartedMaster('ioredis', clusterClient),
+];
+
 const PREFIXED = { keyPrefix: 'shop:' };
 const readonly = /MOVED\. To read from its replica \S+, send READONLY there first\./;
 
@@ -134,9 +286,7 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     nearMisses: {
       'an injected MOVED': onCluster(async (cluster) => {
         ownerOf(cluster).inject({ moved: strangerOf(cluster) }, { command: 'GET' });
-        await client(ownerOf(cluster))
-          .get('cart')
-          .catch((cause) => Promise.reject(new Error('near miss', { cause })));
+        await client(ownerOf(cluster)).get('cart').catch(asNearMiss);
       }),
     },
   },

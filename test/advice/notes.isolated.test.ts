@@ -4,7 +4,14 @@
  */
 import { beforeEach, vi } from 'vitest';
 import { describeNotes } from './note-table.js';
-import { LIKELY_CAUSES, LOST_DATA, LOST_DATA_OF_BLOCK, REDIRECTS } from './notes-on-nodes.js';
+import {
+  BATCHES,
+  LIKELY_CAUSES,
+  LOST_DATA,
+  LOST_DATA_OF_BLOCK,
+  REDIRECTS,
+  RESTARTS,
+} from './notes-on-nodes.js';
 import { OTHER_PROGRAMS } from './notes-on-programs.js';
 import { VIRTUAL_TIME } from './notes-on-time.js';
 
@@ -13,6 +20,8 @@ beforeEach(() => void vi.spyOn(process, 'emitWarning').mockReturnValue());
 
 describeNotes([
   ...LIKELY_CAUSES,
+  ...BATCHES,
+  ...RESTARTS,
   LOST_DATA,
   LOST_DATA_OF_BLOCK,
   ...REDIRECTS,

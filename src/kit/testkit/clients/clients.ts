@@ -40,6 +40,7 @@ import { Counters } from './counters.js';
 import { GlideRecovery } from './glide-recovery.js';
 import { type CallWatcher, type Interception, Interceptor, type ReplyWatcher } from './interceptor.js';
 import { memoryConnector } from './ioredis-connector.js';
+import { type RedirectedBatch, RedirectedBatches } from './redirected-batches.js';
 
 type Parts = AddressParts & {
   readonly time: Time;
@@ -76,6 +77,7 @@ export class Clients {
       replyWatchers: new Set(),
       ledger,
       glide: this.glide,
+      batches: new RedirectedBatches(() => kit.nodes.masters),
       returning: this.returning,
       streamIds: this.streamIds,
       twoClocks: kit.time.twoClocks,
@@ -264,6 +266,7 @@ export class Clients {
   reset(): void {
     this.#shared.ledger.clear();
     this.glide.clear();
+    this.#shared.batches.latest = null;
     const members = new Set(this.#kit.members);
     for (const node of this.#interceptors.keys()) if (!members.has(node)) this.#interceptors.delete(node);
     this.#shared.hazards?.reset();
@@ -277,6 +280,11 @@ export class Clients {
   /** The latest commands that clients sent to a node, oldest first. */
   latestOf(node: TestNode): readonly LatestCommand[] {
     return this.#interceptors.get(node)?.latest.list ?? [];
+  }
+
+  /** The MULTI or pipeline that got the latest MOVED, or null. */
+  get redirectedBatch(): RedirectedBatch | null {
+    return this.#shared.batches.latest;
   }
 
   /** The library names of the clients that a node has disconnected since it last accepted a connection. */
