@@ -1,4 +1,4 @@
-import { currentDeployment } from 'redis-test-cluster';
+import { currentDeployment, drills } from 'redis-test-cluster';
 import { afterAll, expect, test } from 'vitest';
 import { app } from '../src/app.js';
 import { redis } from '../src/redis.js';
@@ -33,4 +33,9 @@ test('a cart is unavailable during a failover, and unchanged after it', async ()
 test('an outage is answered with 503', async () => {
   for (const node of cluster.nodes) await node.kill();
   expect((await app.request('/carts/ada')).status).toBe(503);
+});
+
+test.each(drills.cluster)('a cart can be read again after %s', async (name) => {
+  await app.request('/carts/ada/book', { method: 'PUT' });
+  await cluster.drill(name, async () => expect(await readCart()).toEqual({ item: 'book' }));
 });
