@@ -49,7 +49,7 @@ export const STRICT_EFFECTS: readonly {
   {
     subject: 'Commands under way when `waitFor()`, `runUntil()` or `advance()` ends, in virtual time',
     byDefault: 'Up to 100 round trips complete at once',
-    withStrict: '[Take their time](time.md#stop-halfway)',
+    withStrict: '[Take their time](time.md#cause-a-fault-in-the-middle-of-a-job)',
     needsLatest: true,
   },
   {
