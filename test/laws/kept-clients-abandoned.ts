@@ -1,5 +1,6 @@
 /** A first test that the runner gives up on, with a call of the handle pending. */
 
+import { Cluster, Redis } from 'ioredis';
 import { RunningTest } from '../../src/runners/running-test.js';
 import { sleep } from '../kit/virtual-time/helpers.js';
 import { runSteps, STEPS } from './kept-clients.js';
@@ -21,6 +22,16 @@ const COMMON_CALLS = {
         await masterOf(handle).command('INCR', 'a');
       }
     }, LONG),
+  drill: (handle) =>
+    handle.inVirtualTime(async () => {
+      const redis = handle.primary ? new Redis(handle.primary.url) : new Cluster(handle.seeds);
+      redis.on('error', () => undefined);
+      try {
+        await handle.drill('short-freeze', () => redis.incr('a'));
+      } finally {
+        redis.disconnect();
+      }
+    }),
   advance: (handle) => handle.advance('1000d', { skipIdle: false }),
   advanceTo: (handle) => handle.advanceTo(handle.now() + 1e11, { skipIdle: false }),
   next: async (handle) => {

@@ -29,7 +29,9 @@ export function examplesIn(root: string, language: 'ts' | 'js' | 'json' | 'pytho
 
 /** It imports a test function and calls it. Other blocks are fragments, which are only type checked. */
 export function isCompleteTest({ code }: { code: string }): boolean {
-  return /^import \{.*[tT]est\b.*\} from '[^']*vitest/m.test(code) && /^ *\w*[tT]est\(/m.test(code);
+  return (
+    /^import \{.*[tT]est\b.*\} from '[^']*vitest/m.test(code) && /^ *\w*[tT]est(?:\.each)?\(/m.test(code)
+  );
 }
 
 /** It imports what it needs and exports something, as a global setup or a configuration does. */

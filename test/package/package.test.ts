@@ -309,6 +309,20 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(costly).toEqual([]);
   });
 
+  it('loads the code of drills only with the first drill', () => {
+    const code = `
+      process.env.REDIS_TEST_CLUSTER_CODE_CACHE = 'off';
+      const isLoaded = () => Object.keys(require.cache)
+        .some((path) => path.includes('redis-test-cluster') && path !== __filename && /has not recovered|was frozen/.test(require('node:fs').readFileSync(path, 'utf8')));
+      const { drills, startCluster } = require('redis-test-cluster');
+      startCluster(3, 1).then(async (cluster) => {
+        const before = isLoaded();
+        await cluster.drill(drills.cluster[0], () => {}).catch(() => {});
+        console.log(before, isLoaded());
+      });`;
+    expect(run('drills.cjs', code)).toBe('false true\n');
+  });
+
   it('loads the code of nodes under the setup entry only at their first use', () => {
     const code = `
       import { createRequire } from 'node:module';
@@ -598,7 +612,7 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
     expect(status, stderr).toBe(0);
   });
 
-  describe("README's test of a call during an outage", () => {
+  describe("README's drills", () => {
     const { code } = examplesIn(root, 'ts').find(({ name }) => name === 'README-2')!;
     const outputOf = (test: string): string => {
       const command = ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=30000', '--reporter=default'];
@@ -608,18 +622,21 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
       return stdout + stderr;
     };
 
-    it('passes without a warning', () => {
+    it('pass without a warning', () => {
       const output = outputOf(code);
-      expect(output).toMatch(/Tests +1 passed/);
+      expect(output).toMatch(/Tests +10 passed/);
       expect(output).not.toMatch(/Warning|\[ioredis\]/);
     });
 
-    it("fails with ioredis's default options, and is not advised to skip the outage", () => {
-      const output = outputOf(code.replace(/cluster\.seeds, \{.*?\}/s, 'cluster.seeds'));
-      expect(output).toMatch(/Tests +1 failed/);
-      expect(output).toContain('Too many Cluster redirections');
-      expect(output).toContain('would give up in production too');
-      expect(output).not.toContain("waitFor('ok')");
+    it("fail with ioredis's default options as README shows, and no note guesses a cause", () => {
+      const defaults = code.replace(/cluster\.seeds, \{.*?\}/s, 'cluster.seeds');
+      const output = outputOf(defaults.replace('drills.cluster', "['crash', 'freeze']"));
+      expect(output).toMatch(/Tests +2 failed/);
+      expect(output).toMatch(/recovers from crash\nAssertionError: expected \d+ to be \+0/);
+      const shown = examplesIn(root, 'text').find(({ name }) => name === 'README-1')!.code;
+      const withoutNumbers = (text: string): string => text.replace(/\d[\d.:]*/g, 'N');
+      expect(withoutNumbers(output)).toContain(withoutNumbers(shown));
+      expect(output).not.toContain('likely cause');
     });
   });
 

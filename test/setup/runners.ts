@@ -386,7 +386,28 @@ const script = (name: string, env: Record<string, string>, success: RegExp): Run
 });
 
 /** For the runners of this repository. The matrix has the other releases and modes. */
+const drilled: Project = {
+  name: 'drills under the setup entry and with a hook',
+  files: { ...filesOf('drills.scenario.cjs'), 'setup.mjs': `export * from '${ENTRY}';` },
+  tests: ['drills.scenario.cjs'],
+  passes: 9,
+  env: { REDIS_TEST_CLUSTER_SETUP: JSON.stringify({ server: { replicas: 1 }, betweenTests: 'reset' }) },
+};
+
+/** Only a busy machine's warning about the speed of the clock may appear. */
+function withoutWarning(runner: Runner): Runner {
+  return {
+    ...runner,
+    success: new RegExp(
+      `^(?![^]*RedisTestClusterWarning: (?!virtual time: time passes))${runner.success.source}`,
+    ),
+  };
+}
+
 export const setupEntry: readonly Runner[] = [
+  ...[vitest(drilled), jest(drilled), nodeTest(drilled), mocha({ ...drilled, setup: './setup.mjs' })].map(
+    withoutWarning,
+  ),
   ...[vitest, jest, nodeTest].map((run) => run(defaults)),
   nodeTest(runningWorker),
   vitest(explored()),

@@ -51,8 +51,10 @@ export class Calls {
 
 /** HTTP clients resolve for any response. fetch() and supertest have `status`, and Fastify's inject() has `statusCode`. */
 function assertNoServerError(result: unknown): void {
-  const { status, statusCode } = Object(result);
-  const found = [status, statusCode].find((code) => typeof code === 'number' && code >= 500);
+  const response = Object(result);
+  // A request may return an assertion of vitest or Chai, which throws when an unknown property is read.
+  const codes = ['status', 'statusCode'].flatMap((name) => (name in response ? [response[name]] : []));
+  const found = codes.find((code) => typeof code === 'number' && code >= 500);
   if (found !== undefined) throw new Error(`The response has the status ${found}.`);
 }
 

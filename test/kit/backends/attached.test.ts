@@ -35,6 +35,13 @@ it('gives the web UI its state, without messages between nodes', async () => {
   });
 });
 
+it('refuses a drill, whatever is allowed', async () => {
+  const cluster = await attach((await startFor({ masters: 1, replicas: 0 })).seeds, { allow: ['kill'] });
+  await expect(cluster.drill('disconnect', () => expect.unreachable())).rejects.toMatchObject(
+    failure('UNSUPPORTED', 'Start real servers for it with the option engine.'),
+  );
+});
+
 it('aborts a transaction with a refused command', async () => {
   const cluster = await attach((await startFor({ masters: 1, replicas: 0 })).seeds);
   const replies = await exchange(

@@ -47,6 +47,14 @@ export function behavesAsCluster(engine: Engine): void {
     expect([picture.keys.total, picture.nodes[0]?.keys]).toEqual([1, 1]);
   });
 
+  it('begins a drill while a reply is outstanding, so that ioredis repeats a write', async () => {
+    const cluster = await start({ masters: 1, replicas: 0 });
+    const redis = ioredis(cluster);
+    const { calls, ...result } = await cluster.drill('disconnect', () => redis.incr(key), { every: 100 });
+    expect(result).toMatchObject({ failed: 0, lostWrites: null });
+    expect(Number(await redis.get(key))).toBe(calls + 1);
+  });
+
   it('serves commands, fails over, migrates slots and resets', async () => {
     const cluster = await start();
     const redis = ioredis(cluster);

@@ -1,0 +1,76 @@
+/** A drill leaves nothing behind, however it ends. An unhandled rejection would fail the run. */
+import { expect, it } from 'vitest';
+import { RunningTest } from '../../../src/runners/running-test.js';
+import { failure } from '../testkit/testkit.js';
+import { client, server, sleep } from '../virtual-time/helpers.js';
+
+async function expectNothingLeft(handle, redis, callsSoFar) {
+  const calls = callsSoFar();
+  expect(handle.faults).toEqual([]);
+  expect(handle.parts.time.clientTimers.msToNext).toBe(Number.POSITIVE_INFINITY);
+  await sleep(60_000);
+  expect(callsSoFar()).toBe(calls);
+  expect(await redis.ping()).toBe('PONG');
+}
+
+it('makes no call after it has resolved, and has logged no command', async () => {
+  const handle = await server();
+  await handle.inVirtualTime(async () => {
+    const redis = client(handle);
+    let calls = 0;
+    await handle.drill('disconnect', () => redis.set('calls', ++calls));
+    await expectNothingLeft(handle, redis, () => calls);
+    expect(handle.eventsWith({ kind: 'command' })).toEqual([]);
+  });
+});
+
+it('ignores calls that fail after it has rejected', async () => {
+  const handle = await server();
+  await handle.inVirtualTime(async () => {
+    const redis = client(handle);
+    const rejections: ((error: Error) => void)[] = [];
+    let calls = 0;
+    const request = () =>
+      ++calls <= 4 ? redis.incr('visits') : new Promise((_, reject) => rejections.push(reject));
+    await expect(handle.drill(() => undefined, request)).rejects.toMatchObject(failure('NOT_RECOVERED'));
+    for (const reject of rejections) reject(new Error('too late'));
+    await expectNothingLeft(handle, redis, () => calls);
+  });
+});
+
+it.each([
+  ['while it waits for a reply to hold', 10_000, 'running'],
+  ['in the middle of the outage', 35_000, 'paused'],
+])('stops when its test ends %s', async (_, afterMs, state) => {
+  const handle = await server({ replicas: 1 });
+  const [node] = handle.replicas;
+  await handle.inVirtualTime(async () => {
+    const redis = client(handle);
+    const test = new RunningTest();
+    await test.use(handle);
+    let calls = 0;
+    const drilling = test.run(() =>
+      handle.drill('short-freeze', () => redis.set('calls', ++calls), { node }),
+    );
+    const outcome = drilling.catch((error) => error);
+    await sleep(afterMs);
+    await test.end();
+    expect(await outcome).toMatchObject(failure('CANCELLED'));
+    await expectNothingLeft(handle, redis, () => calls);
+    expect(node.state).toBe(state);
+  });
+});
+
+it('rejects when the nodes are stopped', async () => {
+  const handle = await server();
+  const outcome = handle.inVirtualTime(() => {
+    const redis = client(handle);
+    return handle
+      .drill(
+        () => handle.stop(),
+        () => redis.incr('visits'),
+      )
+      .catch((error) => error);
+  });
+  expect(await outcome.catch((error) => error)).toMatchObject(failure('STOPPED'));
+});

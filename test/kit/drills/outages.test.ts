@@ -1,0 +1,246 @@
+/** What each drill does to the nodes. */
+import { Redis } from 'ioredis';
+import { createCluster } from 'redis';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { drills, keyForSlot } from '../../../src/index.js';
+import { SLOW } from '../../support/slow.js';
+import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
+import { clusterClient, group, RECOVERING, withoutHint } from './helpers.js';
+
+/** Drills a cluster with a counter, and returns the result with the counter's final value. */
+async function drillCluster(name, options = {}) {
+  const handle = await cluster();
+  const original = handle.nodes;
+  return await withoutHint(handle, async () => {
+    const redis = clusterClient(handle, RECOVERING);
+    const result = await handle.drill(name, () => redis.incr('visits'), options);
+    return { handle, original, ...result, visits: Number(await redis.get('visits')) };
+  });
+}
+
+const namesOf = (nodes) => nodes.map(({ name }) => name);
+const restartedNodes = (handle) =>
+  namesOf(
+    [...handle.nodes, ...(handle.sentinels ?? [])].filter(
+      (node) => handle.eventsWith({ kind: 'started', node }).length === 2,
+    ),
+  );
+
+it('lists names that cannot be changed', () => {
+  const everywhere = [
+    'disconnect',
+    'short-freeze',
+    'restart-all',
+    'failover',
+    'crash',
+    'freeze',
+    'host-loss',
+  ];
+  expect(drills).toEqual({
+    cluster: [...everywhere, 'scale-out', 'scale-in', 'replace-all'],
+    server: everywhere,
+    sentinel: everywhere,
+  });
+  expect([drills, ...Object.values(drills)].every(Object.isFrozen)).toBe(true);
+});
+
+describe('a drill on a cluster', () => {
+  it('resets a connection while a reply is outstanding, so ioredis repeats the write', async () => {
+    const { handle, node, calls, failed, visits, outageMs } = await drillCluster('disconnect');
+    expect(node).toBe(handle.nodeForKey('visits'));
+    expect({ calls, failed, visits, outageMs }).toEqual({ calls: 9, failed: 0, visits: 10, outageMs: 0 });
+  });
+
+  it('makes node-redis fail the call whose reply the reset has cut off', async () => {
+    const handle = await cluster();
+    const result = await handle.inVirtualTime(async () => {
+      const redis = await createCluster({ rootNodes: handle.rootNodes })
+        .on('error', () => undefined)
+        .connect();
+      onTestFinished(() => redis.destroy());
+      return await handle.drill('disconnect', () => redis.incr('visits'));
+    });
+    expect(result).toMatchObject({ failed: 1, errors: [expect.stringContaining('ECONNRESET')] });
+  });
+
+  it('freezes the node for 8 s with a call outstanding, even if calls are rare', async () => {
+    const result = await drillCluster('short-freeze', { every: '20s' });
+    expect(result).toMatchObject({ slowestMs: 8000, outageMs: 8000, recoveryMs: 12_000, failed: 0 });
+    expect(result.node).toMatchObject({ state: 'running', role: 'master' });
+  });
+
+  it('restarts all nodes after 10 s with their data', SLOW, async () => {
+    const { handle, outageMs, visits, calls, lostWrites } = await drillCluster('restart-all');
+    expect(restartedNodes(handle)).toEqual(namesOf(handle.nodes));
+    expect(outageMs).toBeGreaterThan(10_000);
+    expect({ visits, lostWrites }).toEqual({ visits: calls + 1, lostWrites: [] });
+  });
+
+  it('fails over as planned, without losing a write', async () => {
+    const { node, calls, visits } = await drillCluster('failover');
+    expect(node).toMatchObject({ state: 'running', role: 'replica' });
+    expect(visits).toBe(calls);
+  });
+
+  it.each([
+    ['crash', 'stopped', []],
+    ['freeze', 'paused', []],
+    ['host-loss', 'running', [expect.stringContaining('is partitioned from the others')]],
+  ])('leaves the node down after %s, and no fault of its own', async (name, state, faults) => {
+    const { handle, node, outageMs, failed } = await drillCluster(name);
+    expect(node.state).toBe(state);
+    expect(handle.nodeForKey('visits')).not.toBe(node);
+    expect(handle.faults.map(({ description }) => description)).toEqual(faults);
+    expect(outageMs).toBeGreaterThan(15_000);
+    expect(failed).toBe(0);
+  });
+
+  it('adds a shard that gets an equal share of the slots, with all that the calls use', SLOW, async () => {
+    const handle = await cluster();
+    const keys = [5000, 10_000, 16_000].map((slot) => keyForSlot(slot));
+    await handle.inVirtualTime(async () => {
+      const redis = clusterClient(handle);
+      await handle.drill('scale-out', () => Promise.all(keys.map((key) => redis.incr(key))));
+    });
+    const added = handle.nodes[6];
+    expect(keys.map((key) => handle.nodeForKey(key).name)).toEqual(keys.map(() => added.name));
+    expect(added.slots.reduce((sum, [from, to]) => sum + to - from + 1, 0)).toBe(4096);
+    expect(added.replicas).toHaveLength(1);
+  });
+
+  it('drains a shard, and removes it 10 s later', async () => {
+    const { handle, node, outageMs, visits, calls } = await drillCluster('scale-in');
+    expect(handle.nodes).toHaveLength(4);
+    expect(handle.nodes).not.toContain(node);
+    expect(handle.masters.map(({ replicas }) => replicas.length)).toEqual([1, 1]);
+    expect(outageMs).toBeGreaterThanOrEqual(10_000);
+    expect(visits).toBe(calls);
+  });
+
+  it('replaces every node', SLOW, async () => {
+    const { handle, original, failed } = await drillCluster('replace-all');
+    expect(original.filter((node) => handle.nodes.includes(node))).toEqual([]);
+    expect([handle.nodes.length, failed]).toEqual([6, 0]);
+  });
+
+  it('hits the replica that the calls read from', async () => {
+    const handle = await cluster();
+    const { node } = await handle.inVirtualTime(() => {
+      const redis = clusterClient(handle, { ...RECOVERING, scaleReads: 'slave' });
+      return handle.drill('short-freeze', () => redis.get('cart'));
+    });
+    expect(node).toBe(handle.nodeForKey('cart').replicas[0]);
+  });
+
+  it('begins after 30 calls on a node that the calls do not use, and lets that replica lag', async () => {
+    const handle = await cluster();
+    const [node] = handle.nodeForKey('visits').replicas;
+    const result = await handle.inVirtualTime(() => {
+      const redis = clusterClient(handle);
+      return handle.drill('host-loss', () => redis.incr('visits'), { node });
+    });
+    expect(result).toMatchObject({ calls: 3 + 31 + 5, failed: 0, outageMs: 0 });
+    expect(result.node).toBe(node);
+  });
+
+  it("gives the node to the user's function, and waits for it", async () => {
+    const { errors, failed, outageMs } = await drillCluster(async (node) => {
+      using _full = node.inject({ error: 'OOM' }, { command: 'INCR' });
+      await sleep(4500);
+    });
+    expect({ errors, failed, outageMs }).toEqual({
+      errors: [expect.stringMatching(/^OOM/)],
+      failed: 4,
+      outageMs: 4500,
+    });
+  });
+
+  it("rejects with the error of the user's function", async () => {
+    const error = new Error('no damage done');
+    await expect(drillCluster(() => Promise.reject(error))).rejects.toBe(error);
+  });
+
+  it('waits for the failover of a cluster with a long node timeout', SLOW, async () => {
+    const options = { every: '30s' };
+    const handle = await cluster({ nodeTimeout: 150_000 });
+    const { outageMs } = await handle.inVirtualTime(() => {
+      const redis = clusterClient(handle, { ...RECOVERING, maxRedirections: 1000 });
+      return handle.drill('freeze', () => redis.incr('visits'), options);
+    });
+    expect(outageMs).toBeGreaterThan(150_000);
+  });
+});
+
+describe('a drill on a server', () => {
+  it.each(['crash', 'freeze', 'host-loss'])('promotes a replica 15 s after %s', async (name) => {
+    const handle = await server({ replicas: 1 });
+    const [replica] = handle.replicas;
+    const { outageMs, failed } = await handle.inVirtualTime(() => {
+      const redis = new Redis(handle.url, { socketTimeout: 5000, maxRetriesPerRequest: null });
+      onTestFinished(() => redis.disconnect());
+      redis.on('error', () => undefined);
+      return handle.drill(name, () => redis.incr('visits'));
+    });
+    expect(handle.primary).toBe(replica);
+    expect({ outageMs, failed }).toEqual({ outageMs: 15_000, failed: 0 });
+  });
+
+  it.each(['disconnect', 'short-freeze', 'restart-all'])('needs no replica for %s', async (name) => {
+    const handle = await server();
+    const { failed } = await handle.inVirtualTime(() => {
+      const redis = client(handle);
+      return handle.drill(name, () => redis.incr('visits'));
+    });
+    expect(failed).toBe(0);
+  });
+
+  it('promotes nothing after the loss of a replica', async () => {
+    const handle = await server({ replicas: 1 });
+    const { primary, replicas } = handle;
+    const { outageMs } = await handle.inVirtualTime(() => {
+      const redis = client(handle);
+      return handle.drill('host-loss', () => redis.incr('visits'), { node: replicas[0] });
+    });
+    expect([handle.primary.name, outageMs]).toEqual([primary.name, 0]);
+  });
+});
+
+describe('a drill on a Sentinel group', () => {
+  const connect = ({ name, sentinels }, options = {}) => {
+    const redis = new Redis({ name, sentinels, ...options }).on('error', () => undefined);
+    onTestFinished(() => redis.disconnect());
+    return redis;
+  };
+
+  it('returns the writes that this drill has lost, although no call fails', async () => {
+    const handle = await group();
+    await handle.inVirtualTime(async () => {
+      const redis = connect(handle);
+      const first = await handle.drill('failover', () => redis.incr('first'));
+      const second = await handle.drill('disconnect', () => redis.incr('second'));
+      expect(first.failed).toBe(0);
+      expect(first.lostWrites.length).toBeGreaterThan(5);
+      expect(first.lostWrites).toEqual(handle.lostWrites());
+      expect(second.lostWrites).toEqual([]);
+    });
+  });
+
+  it('waits until the Sentinels have replaced a frozen primary', async () => {
+    const handle = await group();
+    const { node, outageMs } = await handle.inVirtualTime(() => {
+      const redis = connect(handle, { failoverDetector: true, maxRetriesPerRequest: null });
+      return handle.drill('freeze', () => redis.incr('visits'));
+    });
+    expect(handle.primary).not.toBe(node);
+    expect(outageMs).toBeGreaterThan(30_000);
+  });
+
+  it('restarts only the data nodes', async () => {
+    const handle = await group();
+    await handle.inVirtualTime(() => {
+      const redis = connect(handle);
+      return handle.drill('restart-all', () => redis.incr('visits'));
+    });
+    expect(restartedNodes(handle)).toEqual(namesOf(handle.nodes));
+  });
+});

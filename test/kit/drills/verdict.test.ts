@@ -1,0 +1,190 @@
+/** Whether a drill finds that the code has recovered, and what it reports. */
+import { describe, expect, it } from 'vitest';
+import { failure } from '../testkit/testkit.js';
+import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
+import { clusterClient, RECOVERING, RETRIES, withoutHint } from './helpers.js';
+
+const never = () => new Promise(() => undefined);
+const ignore = () => undefined;
+
+/**
+ * Drills a server with an outage of 2.5 s that harms no node.
+ * @param after the request from then on. It gets the client, and the number of its call from 1.
+ */
+async function drillWith(after, options = {}, before = (redis) => redis.incr('visits')) {
+  const handle = await server();
+  return await withoutHint(handle, () => {
+    const redis = client(handle);
+    let count: number | null = null;
+    const damage = async () => {
+      await sleep(2500);
+      count = 0;
+    };
+    return handle.drill(damage, () => (count === null ? before(redis) : after(redis, ++count)), options);
+  });
+}
+
+const failsUntil = (last) => (redis, number) =>
+  number <= last ? Promise.reject(new Error(`error ${number % 2}`)) : redis.incr('visits');
+
+describe('code has recovered', () => {
+  it('when five calls in a row succeed, and the result counts the failed ones', async () => {
+    expect(await drillWith(failsUntil(3))).toMatchObject({
+      calls: 3 + 3 + 3 + 5,
+      failed: 3,
+      errors: ['error 1', 'error 0'],
+      outageMs: 2500,
+      recoveryMs: 3500,
+      lostWrites: [],
+    });
+  });
+
+  it('if the first of them starts within the limit, although the others start later', async () => {
+    expect(await drillWith(failsUntil(9), { within: 9500 })).toMatchObject({ recoveryMs: 9500 });
+    await expect(drillWith(failsUntil(9), { within: 9499 })).rejects.toMatchObject(failure('NOT_RECOVERED'));
+  });
+
+  it('if its calls were always slow, and the drill awaits those under way', async () => {
+    let pending = 0;
+    const slow = async (redis) => {
+      pending++;
+      await sleep(3000);
+      await redis.incr('visits');
+      pending--;
+    };
+    expect(await drillWith(slow, {}, slow)).toMatchObject({ failed: 0, slowestMs: 3000 });
+    expect(pending).toBe(0);
+  });
+
+  it('once an earlier call has ended within the limit', async () => {
+    const request = (redis, number) => (number === 1 ? sleep(40_000) : redis.incr('visits'));
+    expect(await drillWith(request)).toMatchObject({ slowestMs: 40_000, recoveryMs: 1500 });
+  });
+
+  it('if it does not await its commands', async () => {
+    const request = (redis) => void redis.incr('visits');
+    expect(await drillWith(request, {}, request)).toMatchObject({ failed: 0 });
+  });
+});
+
+describe('a call fails', () => {
+  class TimeoutError extends Error {}
+  const throwing = (error) => () => {
+    throw error;
+  };
+
+  it.each([
+    ['throws', throwing(new Error('at once')), ['at once']],
+    ['throws a string', throwing('text'), ['text']],
+    ['throws an error without a message', throwing(new TimeoutError()), ['TimeoutError']],
+    ['throws one with only a code', throwing({ message: '', code: 'EPIPE' }), ['EPIPE']],
+    ['has the status 503', () => new Response(null, { status: 503 }), ['The response has the status 503.']],
+    ['has the statusCode 500', () => ({ statusCode: 500 }), ['The response has the status 500.']],
+  ])('if it %s', async (_, outcome, errors) => {
+    const result = await drillWith((redis, number) => (number === 1 ? outcome() : redis.incr('visits')));
+    expect(result).toMatchObject({ failed: 1, errors });
+  });
+
+  it.each([{ status: 404 }, { status: 'shipped' }, null, 500])('not if it resolves to %j', async (value) => {
+    expect(await drillWith((redis) => redis.incr('visits').then(() => value))).toMatchObject({ failed: 0 });
+  });
+
+  it('not if it returns an assertion that has passed', async () => {
+    const request = async (redis) => expect(await redis.incr('visits')).toBeGreaterThan(0);
+    expect(await drillWith(request)).toMatchObject({ failed: 0 });
+  });
+});
+
+describe('code has not recovered', () => {
+  it.each([
+    ['calls fail', failsUntil(1000), 'Calls fail with: error 0'],
+    [
+      'every fifth call fails',
+      (redis, n) => failsUntil(n % 5 === 0 ? n : 0)(redis, n),
+      'Calls fail with: error',
+    ],
+    [
+      'calls fail after long retries',
+      () => sleep(16_000).then(() => Promise.reject(new Error('gave up'))),
+      'Calls fail with: gave up',
+    ],
+    ['calls hang', never, 'Calls hang: 60 calls got no answer for up to 60 s.'],
+    [
+      'calls first fail, and then hang',
+      (redis, n) => (n < 5 ? failsUntil(5)(redis, n) : never()),
+      'Calls hang',
+    ],
+    [
+      'calls are slow',
+      (redis) => sleep(501).then(() => redis.incr('visits')),
+      'one took 501 ms, instead of 0 ms',
+    ],
+    [
+      'an earlier call hangs',
+      (redis, number) => (number === 1 ? never() : redis.incr('visits')),
+      'New calls succeed, but earlier ones hang: 1 call got no answer for up to 60 s.',
+    ],
+    ['calls send nothing', () => 'cached', 'Calls succeed without Redis'],
+    ['calls send only other commands', (redis) => redis.get('visits'), 'Calls succeed without Redis'],
+  ])('if %s', async (_, request, words) => {
+    await expect(drillWith(request)).rejects.toMatchObject(failure('NOT_RECOVERED', words));
+  });
+
+  it('if a call hangs that was under way after the five good ones', async () => {
+    const slow = (redis) => sleep(3000).then(() => redis.incr('visits'));
+    const request = (redis, number) => (number === 7 ? never() : slow(redis));
+    await expect(drillWith(request, {}, slow)).rejects.toMatchObject(
+      failure('NOT_RECOVERED', 'Calls hang again: 1 call'),
+    );
+  });
+
+  it("and the error has the call's error as its cause, in one line and without a password", async () => {
+    const cause = new Error('no route\nto redis://user:hunter2@cache:6379');
+    const error = await drillWith(() => Promise.reject(cause)).catch((thrown) => thrown);
+    expect(error.cause).toBe(cause);
+    expect(error.message).toContain('Calls fail with: no route\\nto redis://');
+    expect(error.message).not.toContain('hunter2');
+  });
+
+  it('if ioredis only retries a frozen master, and the message says what happened', async () => {
+    const handle = await cluster();
+    const { name } = handle.nodeForKey('visits');
+    const error = await handle.inVirtualTime(() => {
+      const redis = clusterClient(handle, RETRIES);
+      return handle.drill('freeze', () => redis.incr('visits')).catch((thrown) => thrown);
+    });
+    expect(error.code).toBe('NOT_RECOVERED');
+    expect(error.message.replace(/[\d.]+ (s|calls)\b/g, 'N $1').split('\n')).toEqual([
+      "drill(): your code has not recovered from 'freeze' within N s.",
+      `The master ${name} was frozen, and the nodes were ok again after N s.`,
+      'Calls hang: N calls got no answer for up to N s.',
+      'See node_modules/redis-test-cluster/docs/clients.md#what-each-client-recovers-from',
+    ]);
+  });
+
+  it.each([
+    [{}, 'NOT_RECOVERED'],
+    [RECOVERING, undefined],
+  ])('if a cache hides that only another shard answers: options %j give %s', async (options, code) => {
+    const handle = await cluster();
+    const outcome = await handle.inVirtualTime(() => {
+      const [redis, second] = [clusterClient(handle, options), clusterClient(handle)];
+      const cached = (client, key) => Promise.race([client.get(key).catch(ignore), sleep(200)]);
+      const request = () => Promise.all([cached(redis, 'b'), cached(redis, 'b'), cached(second, 'a')]);
+      return handle.drill('freeze', request).catch((error) => error);
+    });
+    expect(outcome.code).toBe(code);
+  });
+
+  it.each([
+    ['a write', (redis) => redis.incr('visits')],
+    ['a transaction', (redis) => redis.watch('visits').then(() => redis.multi().incr('visits').exec())],
+  ])('if it hides READONLY for %s', async (_, write) => {
+    const handle = await server({ replicas: 1 });
+    const drilling = handle.inVirtualTime(() => {
+      const redis = client(handle);
+      return handle.drill('failover', () => write(redis).catch(ignore)).catch((error) => error);
+    });
+    expect(await drilling).toMatchObject(failure('NOT_RECOVERED', 'Calls succeed without Redis'));
+  });
+});
