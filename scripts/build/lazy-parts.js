@@ -14,7 +14,7 @@ const MODULES = readdirSync('src/server/modules').filter((name) => !name.include
 
 export const LAZY_PARTS = {
   // What the exported classes and start functions use synchronously.
-  kit: ['kit/testkit/kit', 'kit/backends/tls', 'kit/start/cluster-options', 'api/start-options'],
+  kit: [...within('kit', 'testkit/kit backends/tls start/cluster-options start/launch'), 'api/start-options'],
   layout: ['kit/start/layout/layout'],
   'text-layout': ['kit/start/layout/text-layout'],
   'cluster-node': ['server/cluster/index'],
