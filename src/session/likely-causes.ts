@@ -73,6 +73,8 @@ export function noteLikelyCause(test: RunningTest, { parts }: WithCalls): void {
 function noteFor(kits: readonly Kit[], failure: Failure): string {
   // The timeout of one of our waits has its own explanation, and its events can quote any error.
   if (failure.error.includes('\nlast events (seed ')) return '';
+  // The causes below concern calls during an outage. A drill's verdict quotes an error from after it.
+  if (failure.error.includes('drill(): your code has not recovered')) return '';
   for (const { errors, canHang, explain } of CAUSES) {
     if (!(failure.isTimeout ? canHang : errors.test(failure.error))) continue;
     for (const kit of kits) {

@@ -395,6 +395,13 @@ export const LIKELY_CAUSES: readonly NoteRow[] = [
     remedies: { 'more retries': afterCrash(awaitAfterFailover, 1000) },
     nearMisses: {
       'another failure after the failover': afterCrash((cluster) => cluster.waitFor('ok').then(failAnyway)),
+      "a drill's verdict that quotes the same error": onCluster(async (cluster) => {
+        const redis = clusterClient(cluster, { maxRedirections: 0 });
+        const master = ownerOf(cluster);
+        const read = () =>
+          master.isRunning ? redis.get('cart') : Promise.reject(new Error('Too many Cluster redirections'));
+        await cluster.drill('crash', read).catch(asNearMiss);
+      }),
     },
   },
   {
