@@ -68,6 +68,15 @@ const KINDS: readonly Kind[] = [
   },
   { name: 'slow', tier: 'slow', include: [named('slow')], testTimeout: 120_000, execArgv: FEW_COLLECTIONS },
   {
+    name: 'real drills',
+    tier: 'parity',
+    include: ['test/clients/recovery.parity.test.ts'],
+    // Each has six servers. The clients' timeouts are real, so no other file runs beside them.
+    maxConcurrency: 12,
+    retry: RETRIES,
+    sequence: { groupOrder: 3 },
+  },
+  {
     name: 'parity',
     tier: 'parity',
     include: [named('parity')],

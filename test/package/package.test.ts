@@ -104,7 +104,11 @@ const KNOWN_TO_EXAMPLES = `
     }: typeof import('redis-test-cluster');
     const { test, expect, beforeEach, vi }: typeof import('vitest');
     const redis: import('ioredis').Cluster;
-    const { Cluster }: typeof import('ioredis');
+    const server: import('redis-test-cluster').Server;
+    const group: import('redis-test-cluster').SentinelGroup;
+    const { Cluster, Redis }: typeof import('ioredis');
+    const { createClient, createCluster, createSentinel }: typeof import('redis');
+    const { replaceWhenStuck }: typeof import('./replace-when-stuck.mjs');
     const { Queue }: typeof import('bullmq');
     const onStep: () => void;
     const ca: string;
@@ -576,6 +580,8 @@ describe('the published package', { ...withRegistry, timeout: PROGRAM_TIMEOUT_MS
       writeFileSync(join(project, `example-${index + 1}.mts`), `${code}\nexport {};\n`);
       return `example-${index + 1}.mts`;
     });
+    const recipe = examples.find((code) => code.includes('export function replaceWhenStuck'));
+    writeFileSync(join(project, 'replace-when-stuck.mts'), recipe!);
     writeFileSync(join(project, 'known.d.mts'), KNOWN_TO_EXAMPLES);
     expect(typeErrors('--skipLibCheck', 'known.d.mts', ...files)).toBe('');
   });

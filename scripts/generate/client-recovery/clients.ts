@@ -1,0 +1,77 @@
+/** Creates the clients of docs/clients.md by running the code that the page prints. */
+import { EventEmitter } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { Cluster, Redis } from 'ioredis';
+import { createClient, createCluster, createSentinel, type RedisClientType } from 'redis';
+import { transformSync } from 'rolldown/utils';
+
+export const CLIENTS_PAGE = 'docs/clients.md';
+
+export type Topology = 'Cluster' | 'Server' | 'Sentinel';
+
+export interface ClientSetup {
+  readonly library: 'ioredis' | 'node-redis';
+  /** `recommended` is the code under "Options that recover". */
+  readonly options: 'defaults' | 'recommended';
+}
+
+export interface Counter {
+  incr(key: string): Promise<number>;
+  close(): unknown;
+}
+
+/** What the page's `replaceWhenStuck()` returns. */
+interface ReplacedClient {
+  run<T>(send: (client: RedisClientType) => Promise<T>): Promise<T>;
+  close(): unknown;
+}
+
+const IMPORTS = { Cluster, Redis, createClient, createCluster, createSentinel };
+const ignore = (): void => {};
+
+/** @param deployment the handle that the page calls `cluster`, `server` or `group` */
+export async function connectAsPrinted(
+  deployment: object,
+  topology: Topology,
+  setup: ClientSetup,
+): Promise<Counter> {
+  const scope = {
+    ...IMPORTS,
+    cluster: deployment,
+    server: deployment,
+    group: deployment,
+    console: { error: ignore },
+  };
+  const { code } = transformSync('clients.ts', printedCode(topology, setup));
+  const redis: Redis | Cluster | RedisClientType | ReplacedClient = new Function(
+    ...Object.keys(scope),
+    `${code}\nreturn redis;`,
+  )(...Object.values(scope));
+
+  if (redis instanceof Redis || redis instanceof Cluster) {
+    redis.on('error', ignore);
+    return { incr: (key) => redis.incr(key), close: () => redis.disconnect() };
+  }
+  if (!(redis instanceof EventEmitter))
+    return { incr: (key) => redis.run((client) => client.incr(key)), close: redis.close };
+  await redis.on('error', ignore).connect();
+  return { incr: (key) => redis.incr(key), close: () => redis.isOpen && redis.destroy() };
+}
+
+/** TypeScript that declares `redis`. */
+function printedCode(topology: Topology, { library, options }: ClientSetup): string {
+  const page = readFileSync(CLIENTS_PAGE, 'utf8');
+  if (options === 'defaults') {
+    const [, ioredis, nodeRedis] = find(page, `^\\| ${topology} \\| \`(new .*)\` \\| \`(create.*)\` \\|$`);
+    return `const redis = ${library === 'ioredis' ? ioredis : nodeRedis};`;
+  }
+  const [, recipe] = find(page, '^```ts\\n(type Client [^]*?)^```');
+  const [, set] = find(page, `^\`\`\`ts\\n(// ${library}, ${topology}\\b[^]*?)^\`\`\``);
+  return `${recipe?.replace('export ', '')}\n${set}`;
+}
+
+function find(page: string, pattern: string): RegExpExecArray {
+  const match = new RegExp(pattern, 'im').exec(page);
+  if (match === null) throw new Error(`${CLIENTS_PAGE} has no code that matches /${pattern}/.`);
+  return match;
+}
