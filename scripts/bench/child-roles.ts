@@ -4,6 +4,7 @@ const ROLES = {
   'bare-server': async () => (await import('./children/bare-server.js')).serveBare,
   'built-in-nodes': async () => (await import('./children/testcontainers.js')).useBuiltInNodes,
   containers: async () => (await import('./children/testcontainers.js')).useContainers,
+  drills: async () => (await import('./children/drills.js')).runDrills,
   dump: async () => (await import('./children/dump.js')).useDump,
   'fresh-start': async () => (await import('./children/fresh-start.js')).freshStart,
   explore: async () => (await import('./children/explore.js')).exploreTen,

@@ -7,6 +7,7 @@ import { benchAdvance } from './parts/advance.js';
 import { benchCalls } from './parts/calls.js';
 import { benchClusterSuite, benchTraffic } from './parts/cluster-suite.js';
 import { benchData } from './parts/data.js';
+import { benchDrills } from './parts/drills.js';
 import { benchDump } from './parts/dump.js';
 import { benchEngines } from './parts/engines.js';
 import { benchExplore } from './parts/explore.js';
@@ -59,6 +60,7 @@ const RUNNERS: Readonly<Record<Part, (settings: Settings) => Promise<Row[]>>> = 
   process: benchProcess,
   start: benchStart,
   failover: benchFailover,
+  drills: benchDrills,
   memory: benchMemory,
   data: benchData,
   snapshots: benchSnapshots,

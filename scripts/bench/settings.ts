@@ -14,6 +14,7 @@ export const PARTS = [
   'process',
   'start',
   'failover',
+  'drills',
   'memory',
   'data',
   'snapshots',
@@ -46,7 +47,7 @@ export const PARTS = [
 export type Part = (typeof PARTS)[number];
 
 /** A quick run has them only when they are named. */
-const NOT_QUICK: ReadonlySet<Part> = new Set(['failover', 'profile']);
+const NOT_QUICK: ReadonlySet<Part> = new Set(['failover', 'drills', 'profile']);
 /** It contacts Docker, so every run has it only when it is named. */
 const NEEDS_DOCKER: Part = 'testcontainers';
 
@@ -67,7 +68,7 @@ export interface Settings {
 export const USAGE = `Usage: npm run bench [-- [--quick] [--large] [--json FILE] [part ...]]
        npm run bench -- --against REVISION|BUILT_FOLDER [--quick] [first-test|setup|virtual-time]
   parts    ${PARTS.join(', ')} (default: all but ${NEEDS_DOCKER}, which needs Docker)
-  --quick  fewer repetitions and commands; profile and failover only by name, the real one at 1 s node timeout
+  --quick  fewer repetitions and commands; profile, drills and failover only by name, the real failover at 1 s node timeout
   --large  also start 300 and 1,000 nodes, which takes minutes
   --json   write all rows to that file too
   --against  build that revision, measure it and this one in turn, and say what is slower beyond noise;
