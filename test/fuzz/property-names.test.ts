@@ -86,6 +86,7 @@ describe.each(NAMES)('%s gets the same reply as %s', (name, ordinary) => {
       'FT.CREATE other SCHEMA a VECTOR ? 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2',
       'FT.CREATE other SCHEMA a VECTOR FLAT 6 TYPE ? DIM 1 DISTANCE_METRIC L2',
       'FT.CREATE other SCHEMA a VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC ?',
+      '_FT._RESTOREIFNX FT.? index a',
       'HSET hash a 1 ? x',
       'FT.SEARCH index @?:{x}',
       'FT.SEARCH index * SCORER ?',

@@ -41,6 +41,23 @@ replica: { image: "redis:8.8", command: --replicaof primary 6379 }`,
     expect(options.servers).toMatchObject([{ replicas: 1 }]);
   });
 
+  it('is not in the network Object if its own is named constructor', async () => {
+    const { report } = await read(
+      `primary: { image: redis, networks: [Object] }
+replica: { image: redis, command: --replicaof primary 6379, networks: [constructor] }`,
+    );
+    expect(report).toContain('skipped replica, because it shares no network with primary');
+  });
+
+  it.each(['constructor', '__proto__'])('reads its directives from a config named %s', async (name) => {
+    const { options } = await read(
+      service(
+        `command: redis-server /${name}\n    configs: [${name}]\nconfigs: { ${name}: { content: hz 20 } }`,
+      ),
+    );
+    expect(JSON.stringify(options.servers)).toMatch(/hz\W+20/);
+  });
+
   it('is in the warnings only if it is skipped or gets another release', async () => {
     expect((await read('cache: { image: redis, restart: always }')).warnings).toBeNull();
     const { warnings } = await read('cache: { image: "redis:5" }\nstore: { build: ., ports: [6385:6379] }');

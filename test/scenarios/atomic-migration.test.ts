@@ -1,4 +1,5 @@
 // Atomic slot migration: https://valkey.io/topics/atomic-slot-migration/ and https://redis.io/docs/latest/commands/cluster-migration/
+import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import {
   type Cluster,
@@ -339,3 +340,18 @@ describe('a paused atomic migration whose leading node restarts', () => {
     expect(move.state).toBe('failed');
   });
 });
+
+it.each(['unknown', 'constructor', '__proto__'])(
+  'fails an import of Valkey that gets CLUSTER SYNCSLOTS %s',
+  async (word) => {
+    const { cluster, source, target } = await start('valkey-9.1');
+    const socket = target.createConnection().resume();
+    socket.write(
+      `CLUSTER SYNCSLOTS ESTABLISH SOURCE ${source.id} NAME ${'a'.repeat(40)} SLOTSRANGE ${SLOT} ${SLOT}\r\n`,
+    );
+    socket.write(`CLUSTER SYNCSLOTS ${word}\r\n`);
+    await once(socket, 'close');
+    await cluster.advance(1000);
+    expect(field(await jobOf(target), 'message')).toBe('Unknown SYNCSLOTS subcommand used');
+  },
+);
