@@ -1,13 +1,16 @@
 /** A drill leaves nothing behind, however it ends. An unhandled rejection would fail the run. */
+
+import type { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
+import type { Server } from '../../../src/index.js';
 import { RunningTest } from '../../../src/runners/running-test.js';
 import { failure } from '../testkit/testkit.js';
 import { client, server, sleep } from '../virtual-time/helpers.js';
 
-async function expectNothingLeft(handle, redis, callsSoFar) {
+async function expectNothingLeft(handle: Server, redis: Redis, callsSoFar: () => number) {
   const calls = callsSoFar();
   expect(handle.faults).toEqual([]);
-  expect(handle.parts.time.clientTimers.msToNext).toBe(Number.POSITIVE_INFINITY);
+  expect(handle.parts.time.clientTimers?.msToNext).toBe(Number.POSITIVE_INFINITY);
   await sleep(60_000);
   expect(callsSoFar()).toBe(calls);
   expect(await redis.ping()).toBe('PONG');
@@ -43,7 +46,7 @@ it.each([
   ['in the middle of the outage', 35_000, 'paused'],
 ])('stops when its test ends %s', async (_, afterMs, state) => {
   const handle = await server({ replicas: 1 });
-  const [node] = handle.replicas;
+  const node = handle.replicas[0]!;
   await handle.inVirtualTime(async () => {
     const redis = client(handle);
     const test = new RunningTest();

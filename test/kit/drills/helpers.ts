@@ -1,11 +1,11 @@
 import { Cluster } from 'ioredis';
 import { onTestFinished } from 'vitest';
-import { startSentinel } from '../../../src/index.js';
+import { type Deployment, startSentinel, type TestCluster } from '../../../src/index.js';
 
 export const RETRIES = { maxRedirections: 60, retryDelayOnFailover: 1000, retryDelayOnClusterDown: 1000 };
 export const RECOVERING = { ...RETRIES, slotsRefreshInterval: 5000 };
 
-export function clusterClient({ seeds }, options = {}) {
+export function clusterClient({ seeds }: TestCluster, options = {}) {
   const redis = new Cluster(seeds, options).on('error', () => undefined);
   onTestFinished(() => redis.disconnect());
   return redis;
@@ -18,7 +18,7 @@ export async function group(options = {}) {
 }
 
 /** Like inVirtualTime(), but an expected failure prints no hint on how to repeat it. */
-export async function withoutHint(handle, action) {
+export async function withoutHint<Result>(handle: Deployment, action: () => Result) {
   const [outcome] = await handle.inVirtualTime(() => Promise.allSettled([action()]));
   if (outcome.status === 'rejected') throw outcome.reason;
   return outcome.value;

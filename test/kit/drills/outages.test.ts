@@ -2,13 +2,21 @@
 import { Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { drills, keyForSlot } from '../../../src/index.js';
+import {
+  type Deployment,
+  type DrillDamage,
+  type DrillName,
+  drills,
+  keyForSlot,
+  type SentinelGroup,
+  type TestNode,
+} from '../../../src/index.js';
 import { SLOW } from '../../support/slow.js';
 import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
 import { clusterClient, group, RECOVERING, withoutHint } from './helpers.js';
 
 /** Drills a cluster with a counter, and returns the result with the counter's final value. */
-async function drillCluster(name, options = {}) {
+async function drillCluster(name: DrillName | DrillDamage, options = {}) {
   const handle = await cluster();
   const original = handle.nodes;
   return await withoutHint(handle, async () => {
@@ -18,10 +26,10 @@ async function drillCluster(name, options = {}) {
   });
 }
 
-const namesOf = (nodes) => nodes.map(({ name }) => name);
-const restartedNodes = (handle) =>
+const namesOf = (nodes: readonly TestNode[]) => nodes.map(({ name }) => name);
+const restartedNodes = (handle: Deployment, sentinels: readonly TestNode[] = []) =>
   namesOf(
-    [...handle.nodes, ...(handle.sentinels ?? [])].filter(
+    [...handle.nodes, ...sentinels].filter(
       (node) => handle.eventsWith({ kind: 'started', node }).length === 2,
     ),
   );
@@ -86,7 +94,7 @@ describe('a drill on a cluster', () => {
     ['crash', 'stopped', []],
     ['freeze', 'paused', []],
     ['host-loss', 'running', [expect.stringContaining('is partitioned from the others')]],
-  ])('leaves the node down after %s, and no fault of its own', async (name, state, faults) => {
+  ] as const)('leaves the node down after %s, and no fault of its own', async (name, state, faults) => {
     const { handle, node, outageMs, failed } = await drillCluster(name);
     expect(node.state).toBe(state);
     expect(handle.nodeForKey('visits')).not.toBe(node);
@@ -102,7 +110,7 @@ describe('a drill on a cluster', () => {
       const redis = clusterClient(handle);
       await handle.drill('scale-out', () => Promise.all(keys.map((key) => redis.incr(key))));
     });
-    const added = handle.nodes[6];
+    const added = handle.nodes[6]!;
     expect(keys.map((key) => handle.nodeForKey(key).name)).toEqual(keys.map(() => added.name));
     expect(added.slots.reduce((sum, [from, to]) => sum + to - from + 1, 0)).toBe(4096);
     expect(added.replicas).toHaveLength(1);
@@ -134,7 +142,7 @@ describe('a drill on a cluster', () => {
 
   it('begins after 30 calls on a node that the calls do not use, and lets that replica lag', async () => {
     const handle = await cluster();
-    const [node] = handle.nodeForKey('visits').replicas;
+    const node = handle.nodeForKey('visits').replicas[0]!;
     const result = await handle.inVirtualTime(() => {
       const redis = clusterClient(handle);
       return handle.drill('host-loss', () => redis.incr('visits'), { node });
@@ -172,7 +180,7 @@ describe('a drill on a cluster', () => {
 });
 
 describe('a drill on a server', () => {
-  it.each(['crash', 'freeze', 'host-loss'])('promotes a replica 15 s after %s', async (name) => {
+  it.each(['crash', 'freeze', 'host-loss'] as const)('promotes a replica 15 s after %s', async (name) => {
     const handle = await server({ replicas: 1 });
     const [replica] = handle.replicas;
     const { outageMs, failed } = await handle.inVirtualTime(() => {
@@ -185,7 +193,7 @@ describe('a drill on a server', () => {
     expect({ outageMs, failed }).toEqual({ outageMs: 15_000, failed: 0 });
   });
 
-  it.each(['disconnect', 'short-freeze', 'restart-all'])('needs no replica for %s', async (name) => {
+  it.each(['disconnect', 'short-freeze', 'restart-all'] as const)('needs no replica for %s', async (name) => {
     const handle = await server();
     const { failed } = await handle.inVirtualTime(() => {
       const redis = client(handle);
@@ -199,14 +207,14 @@ describe('a drill on a server', () => {
     const { primary, replicas } = handle;
     const { outageMs } = await handle.inVirtualTime(() => {
       const redis = client(handle);
-      return handle.drill('host-loss', () => redis.incr('visits'), { node: replicas[0] });
+      return handle.drill('host-loss', () => redis.incr('visits'), { node: replicas[0]! });
     });
     expect([handle.primary.name, outageMs]).toEqual([primary.name, 0]);
   });
 });
 
 describe('a drill on a Sentinel group', () => {
-  const connect = ({ name, sentinels }, options = {}) => {
+  const connect = ({ name, sentinels }: SentinelGroup, options = {}) => {
     const redis = new Redis({ name, sentinels, ...options }).on('error', () => undefined);
     onTestFinished(() => redis.disconnect());
     return redis;
@@ -219,7 +227,7 @@ describe('a drill on a Sentinel group', () => {
       const first = await handle.drill('failover', () => redis.incr('first'));
       const second = await handle.drill('disconnect', () => redis.incr('second'));
       expect(first.failed).toBe(0);
-      expect(first.lostWrites.length).toBeGreaterThan(5);
+      expect(first.lostWrites?.length).toBeGreaterThan(5);
       expect(first.lostWrites).toEqual(handle.lostWrites());
       expect(second.lostWrites).toEqual([]);
     });
@@ -241,6 +249,6 @@ describe('a drill on a Sentinel group', () => {
       const redis = connect(handle);
       return handle.drill('restart-all', () => redis.incr('visits'));
     });
-    expect(restartedNodes(handle)).toEqual(namesOf(handle.nodes));
+    expect(restartedNodes(handle, handle.sentinels)).toEqual(namesOf(handle.nodes));
   });
 });

@@ -1,27 +1,39 @@
 /** Drills on a real server and a real Sentinel group give the verdicts of built-in nodes. */
 import { Redis } from 'ioredis';
 import { describe, it } from 'vitest';
-import { startSentinel, startServer } from '../../../src/index.js';
+import {
+  type DrillName,
+  type RedisTestClusterError,
+  type SentinelGroup,
+  type Server,
+  startSentinel,
+  startServer,
+} from '../../../src/index.js';
 import { needs, redisServer } from '../../support/needs.js';
 
 const real = redisServer();
-const READONLY = { reconnectOnError: ({ message }) => message.startsWith('READONLY') && 2 };
+const READONLY = { reconnectOnError: ({ message }: Error) => message.startsWith('READONLY') && 2 };
 
-const server = (options) => startServer({ replicas: 1, ...options });
-const group = (options) => startSentinel({ downAfter: 2000, ...options });
-const hidesErrors = (redis) => redis.incr('visits').catch(() => undefined);
-const counts = (redis) => redis.incr('visits');
+const server = (options: object) => startServer({ replicas: 1, ...options });
+const group = (options: object) => startSentinel({ downAfter: 2000, ...options });
+const hidesErrors = (redis: Redis) => redis.incr('visits').catch(() => undefined);
+const counts = (redis: Redis) => redis.incr('visits');
 
-async function verdictOf(handle, name, options, request): Promise<string> {
-  const address = handle.sentinels
-    ? { name: handle.name, sentinels: handle.sentinels }
-    : { port: handle.port };
+async function verdictOf(
+  handle: Server | SentinelGroup,
+  name: DrillName,
+  options: object,
+  request: (redis: Redis) => unknown,
+): Promise<string> {
+  const address =
+    'sentinels' in handle ? { name: handle.name, sentinels: handle.sentinels } : { port: handle.port };
   const redis = new Redis({ ...address, ...options }).on('error', () => undefined);
   try {
     await handle.drill(name, () => request(redis), { every: 500, within: '10s' });
     return 'recovers';
   } catch (error) {
-    return error.code === 'NOT_RECOVERED' ? error.message.split('\n')[2].split(':')[0] : error.message;
+    const { code, message } = error as RedisTestClusterError;
+    return code === 'NOT_RECOVERED' ? message.split('\n')[2]!.split(':')[0]! : message;
   } finally {
     redis.disconnect();
   }
@@ -34,7 +46,7 @@ describe.concurrent('built-in nodes and real servers agree', { ...needs(real), t
     ['a client reconnects after READONLY', server, 'failover', READONLY, counts, 'recovers'],
     ["a client waits for a Sentinel group's frozen primary", group, 'freeze', {}, counts, 'Calls hang'],
     ['a client listens to the Sentinels', group, 'freeze', { failoverDetector: true }, counts, 'recovers'],
-  ])('that %s', async ([, start, name, options, request, expected], { expect }) => {
+  ] as const)('that %s', async ([, start, name, options, request, expected], { expect }) => {
     await using builtIn = await start({ seed: 1 });
     await using onEngine = await start({ engine: real.path });
     expect(await builtIn.inVirtualTime(() => verdictOf(builtIn, name, options, request))).toBe(expected);
@@ -46,7 +58,7 @@ it("does not take the real Sentinels' own commands for those of a call", needs(r
   await using onEngine = await group({ engine: real.path });
   const sendsNothing = async () => {
     const before = await onEngine.primary.command('INFO', 'commandstats');
-    const hellos = (info) => /cmdstat_publish:calls=(\d+)/.exec(info)?.[1];
+    const hellos = (info: unknown) => /cmdstat_publish:calls=(\d+)/.exec(String(info))?.[1];
     await onEngine.waitFor(
       async () => hellos(await onEngine.primary.command('INFO', 'commandstats')) !== hellos(before),
     );

@@ -1,29 +1,39 @@
 /** A drill that could give no meaningful verdict is refused before it does any damage. */
-import { Redis } from 'ioredis';
+import { type Cluster, Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
-import { connectCluster, shareCluster } from '../../../src/index.js';
+import {
+  connectCluster,
+  type DrillName,
+  type SentinelGroup,
+  type Server,
+  shareCluster,
+  type TestCluster,
+} from '../../../src/index.js';
 import { failure } from '../testkit/testkit.js';
 import { client, cluster, server } from '../virtual-time/helpers.js';
 import { clusterClient, group, RECOVERING, withoutHint } from './helpers.js';
 
-function connect(handle) {
-  if (handle.seeds !== undefined) return clusterClient(handle, RECOVERING);
-  if (handle.sentinels === undefined) return client(handle);
+type Handle = TestCluster | Server | SentinelGroup;
+type Request = (redis: Cluster | Redis) => unknown;
+
+function connect(handle: Handle) {
+  if ('seeds' in handle) return clusterClient(handle, RECOVERING);
+  if (!('sentinels' in handle)) return client(handle);
   const redis = new Redis({ name: handle.name, sentinels: handle.sentinels }).on('error', () => undefined);
   onTestFinished(() => redis.disconnect());
   return redis;
 }
 
 async function expectRefusal(
-  handle,
-  name,
-  words,
-  { request = (redis) => redis.incr('visits'), options } = {},
+  handle: Handle,
+  name: string,
+  words: string,
+  { request = (redis) => redis.incr('visits'), options }: { request?: Request; options?: object } = {},
 ) {
   const states = handle.nodes.map(({ state }) => state);
   const drilling = withoutHint(handle, () => {
     const redis = connect(handle);
-    return handle.drill(name, () => request(redis), options);
+    return handle.drill(name as DrillName, () => request(redis), options);
   });
   await expect(drilling).rejects.toMatchObject(failure('INVALID_ARGUMENT', words));
   expect(handle.nodes.map(({ state }) => state)).toEqual(states);
@@ -39,10 +49,12 @@ it('refuses built-in nodes outside virtual time, without a call', async () => {
 it('refuses nodes in another process', async () => {
   await using shared = await shareCluster(await cluster());
   await using remote = await connectCluster(shared.address);
-  await expect(remote.drill('crash', () => 1)).rejects.toMatchObject(failure('UNSUPPORTED', 'useCluster('));
+  await expect((remote as unknown as Handle).drill('crash', () => 1)).rejects.toMatchObject(
+    failure('UNSUPPORTED', 'useCluster('),
+  );
 });
 
-it.each([
+it.each<[string, Request, string]>([
   [
     'fails',
     (redis) => redis.lpush('visits', 1).then(() => redis.incr('visits')),

@@ -1,8 +1,11 @@
 /** Whether a drill finds that the code has recovered, and what it reports. */
+import type { Cluster, Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { failure } from '../testkit/testkit.js';
 import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
 import { clusterClient, RECOVERING, RETRIES, withoutHint } from './helpers.js';
+
+type Request = (redis: Redis, number: number) => unknown;
 
 const never = () => new Promise(() => undefined);
 const ignore = () => undefined;
@@ -11,7 +14,11 @@ const ignore = () => undefined;
  * Drills a server with an outage of 2.5 s that harms no node.
  * @param after the request from then on. It gets the client, and the number of its call from 1.
  */
-async function drillWith(after, options = {}, before = (redis) => redis.incr('visits')) {
+async function drillWith(
+  after: Request,
+  options = {},
+  before = (redis: Redis): unknown => redis.incr('visits'),
+) {
   const handle = await server();
   return await withoutHint(handle, () => {
     const redis = client(handle);
@@ -24,8 +31,10 @@ async function drillWith(after, options = {}, before = (redis) => redis.incr('vi
   });
 }
 
-const failsUntil = (last) => (redis, number) =>
-  number <= last ? Promise.reject(new Error(`error ${number % 2}`)) : redis.incr('visits');
+const failsUntil =
+  (last: number): Request =>
+  (redis, number) =>
+    number <= last ? Promise.reject(new Error(`error ${number % 2}`)) : redis.incr('visits');
 
 describe('code has recovered', () => {
   it('when five calls in a row succeed, and the result counts the failed ones', async () => {
@@ -46,7 +55,7 @@ describe('code has recovered', () => {
 
   it('if its calls were always slow, and the drill awaits those under way', async () => {
     let pending = 0;
-    const slow = async (redis) => {
+    const slow = async (redis: Redis) => {
       pending++;
       await sleep(3000);
       await redis.incr('visits');
@@ -57,19 +66,19 @@ describe('code has recovered', () => {
   });
 
   it('once an earlier call has ended within the limit', async () => {
-    const request = (redis, number) => (number === 1 ? sleep(40_000) : redis.incr('visits'));
+    const request: Request = (redis, number) => (number === 1 ? sleep(40_000) : redis.incr('visits'));
     expect(await drillWith(request)).toMatchObject({ slowestMs: 40_000, recoveryMs: 1500 });
   });
 
   it('if it does not await its commands', async () => {
-    const request = (redis) => void redis.incr('visits');
+    const request = (redis: Redis) => void redis.incr('visits');
     expect(await drillWith(request, {}, request)).toMatchObject({ failed: 0 });
   });
 });
 
 describe('a call fails', () => {
   class TimeoutError extends Error {}
-  const throwing = (error) => () => {
+  const throwing = (error: unknown) => () => {
     throw error;
   };
 
@@ -90,13 +99,13 @@ describe('a call fails', () => {
   });
 
   it('not if it returns an assertion that has passed', async () => {
-    const request = async (redis) => expect(await redis.incr('visits')).toBeGreaterThan(0);
+    const request = async (redis: Redis) => expect(await redis.incr('visits')).toBeGreaterThan(0);
     expect(await drillWith(request)).toMatchObject({ failed: 0 });
   });
 });
 
 describe('code has not recovered', () => {
-  it.each([
+  it.each<[string, Request, string]>([
     ['calls fail', failsUntil(1000), 'Calls fail with: error 0'],
     [
       'every fifth call fails',
@@ -131,8 +140,8 @@ describe('code has not recovered', () => {
   });
 
   it('if a call hangs that was under way after the five good ones', async () => {
-    const slow = (redis) => sleep(3000).then(() => redis.incr('visits'));
-    const request = (redis, number) => (number === 7 ? never() : slow(redis));
+    const slow = (redis: Redis) => sleep(3000).then(() => redis.incr('visits'));
+    const request: Request = (redis, number) => (number === 7 ? never() : slow(redis));
     await expect(drillWith(request, {}, slow)).rejects.toMatchObject(
       failure('NOT_RECOVERED', 'Calls hang again: 1 call'),
     );
@@ -169,7 +178,7 @@ describe('code has not recovered', () => {
     const handle = await cluster();
     const outcome = await handle.inVirtualTime(() => {
       const [redis, second] = [clusterClient(handle, options), clusterClient(handle)];
-      const cached = (client, key) => Promise.race([client.get(key).catch(ignore), sleep(200)]);
+      const cached = (one: Cluster, key: string) => Promise.race([one.get(key).catch(ignore), sleep(200)]);
       const request = () => Promise.all([cached(redis, 'b'), cached(redis, 'b'), cached(second, 'a')]);
       return handle.drill('freeze', request).catch((error) => error);
     });
@@ -177,8 +186,11 @@ describe('code has not recovered', () => {
   });
 
   it.each([
-    ['a write', (redis) => redis.incr('visits')],
-    ['a transaction', (redis) => redis.watch('visits').then(() => redis.multi().incr('visits').exec())],
+    ['a write', (redis: Redis) => redis.incr('visits')],
+    [
+      'a transaction',
+      (redis: Redis) => redis.watch('visits').then(() => redis.multi().incr('visits').exec()),
+    ],
   ])('if it hides READONLY for %s', async (_, write) => {
     const handle = await server({ replicas: 1 });
     const drilling = handle.inVirtualTime(() => {
