@@ -148,7 +148,7 @@ export class Deployments implements Nodes {
       onMigratingScript: () => warnOnce(MIGRATING_SCRIPT),
       onErrorReply: (command, error) => {
         if (error.includes('without any password configured')) this.lackingPassword.add(handle);
-        warnOfWrongTopology(command, error);
+        warnOfWrongTopology(command, error, this.#book.data.compose);
       },
     };
     this.startOptions.set(handle, one.options);

@@ -345,6 +345,56 @@ it('advises leaving out --compose if the file has no cluster for a Cluster', {
   expect(await start(clients, { options: fieldOf(setting) })).toMatchObject({ code: 0 });
 });
 
+it.each([
+  ['a Cluster that has reached a server', 'cluster', 6379],
+  ['a Sentinel client that has reached a server', 'sentinel', 6379],
+  ['a client of missing Sentinels', 'sentinel', 26_379],
+])('advises what applies under --compose for %s', { timeout: 120_000 }, async (_, kind, port) => {
+  const address = `${HOST}:${port}`;
+  const clients = [`${kind}@${address}`];
+  const options = port === 6379 ? { addresses: [address] } : {};
+  const pasted = { [kind]: { addresses: [address] } };
+
+  const lacking = await start(clients, { ...withServices(SERVER), options });
+  expect(lacking.stderr).toMatch(inline('The Compose file has no \\w+\\. Leave out --compose, and set'));
+  expect(await start(clients, { options: pasted })).toMatchObject({ code: 0 });
+
+  const skipped = await start(clients, { ...withSkippedService(), options });
+  expect(skipped.stderr).toContain(`list the client's addresses in the option ${kind}.addresses.`);
+  expect(skipped.stderr).not.toContain(`"${kind}": {}`);
+  expect(await start(clients, { ...withSkippedService(), options: pasted })).toMatchObject({
+    code: 0,
+    stderr: expect.not.stringContaining('not applied'),
+  });
+});
+
+it.each([
+  ['cluster', { ...SERVER, ...CLUSTER }],
+  ['sentinel', SENTINEL],
+])(
+  'advises the right Compose service to a %s client that has reached a server',
+  { timeout: 120_000 },
+  async (kind, services) => {
+    const { stderr } = await start([`${kind}@primary:6379`], withServices(services));
+    expect(stderr).not.toContain('package.json');
+    const [, address] = /has reached a node .* a service, such as (\S+)\./.exec(stderr) ?? [];
+    expect(await start([`${kind}@${address}`], withServices(services))).toMatchObject({ code: 0 });
+  },
+);
+
+it('advises the name in the Compose file to a client that asks its Sentinels for another', {
+  timeout: 120_000,
+}, async () => {
+  const monitoring = (name: string) => {
+    const environment = { ...SENTINEL.watcher.environment, REDIS_MASTER_SET: name };
+    return withServices({ ...SENTINEL, watcher: { ...SENTINEL.watcher, environment } });
+  };
+  const clients = ['sentinel@watcher:26379'];
+  const { stderr } = await start(clients, monitoring('cache'));
+  expect(stderr).toContain('give the client the name that they monitor in the Compose file');
+  expect(await start(clients, monitoring('mymaster'))).toMatchObject({ code: 0 });
+});
+
 it('prints no setting for a Cluster at the address of a started Compose service', {
   timeout: 120_000,
 }, async () => {

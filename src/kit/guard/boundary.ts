@@ -273,7 +273,7 @@ export class Boundary implements Rule, Parent {
       !book.data.hasSentinels &&
       book.placeOf({ host, port })?.[0] === SENTINELS
     )
-      warnOfMissingSentinels({ host, port });
+      warnOfMissingSentinels({ host, port }, book.data.compose);
     return 'wait' in found
       ? found
       : { address: isName(given) ? this.#aliasOf(given) : ipOf(given), ...found };

@@ -11,10 +11,9 @@ import type { ComposeTargets } from '../addresses/address-book.js';
 import { type Address, isMalformed, textOf } from '../routing/hosts.js';
 import { beginsCommand, isPartOfHeader } from './clients.js';
 import { type Expectation, expectationAt, noteClients } from './expectations.js';
-import { HOW_TO_KEEP_SERVER } from './wrong-topology.js';
+import { HOW_TO_KEEP_SERVER, howToReachService, TOPOLOGY_NAMES } from './wrong-topology.js';
 
 const OTHER_TOPOLOGIES = `A Cluster client also needs the option cluster, and a Sentinel client the option sentinel. ${HOW_TO_KEEP_SERVER}`;
-const NAMES = { server: 'primary', cluster: 'cluster', sentinel: 'Sentinels' };
 
 /**
  * Decides on a Redis connection to an address that is not redirected.
@@ -152,15 +151,15 @@ function howToList(address: Address, expected?: Expectation, compose?: ComposeTa
   )
     return `To redirect it, ${add({ addresses: listing.addresses })}`;
   return example === undefined
-    ? `The Compose file has no ${NAMES[topology]}. To redirect it, leave out --compose, and ${usual}`
-    : `Under --compose, no option redirects it to the ${NAMES[topology]}. Give the client the address of a service, such as ${example}.`;
+    ? `The Compose file has no ${TOPOLOGY_NAMES[topology]}. To redirect it, leave out --compose, and ${usual}`
+    : howToReachService(topology, example);
 }
 
 /** The advice for a client that may be of another topology than `expected`. It begins with a space. */
 function otherTopologies(expected: Expectation | undefined, compose: ComposeTargets | undefined): string {
   if (compose === undefined) return ` ${OTHER_TOPOLOGIES}`;
   return expected === undefined
-    ? ` Under --compose, the option addresses leads to the ${NAMES[compose.ofAddresses]}.`
+    ? ` Under --compose, the option addresses leads to the ${TOPOLOGY_NAMES[compose.ofAddresses]}.`
     : '';
 }
 
