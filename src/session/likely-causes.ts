@@ -162,14 +162,16 @@ function restartedMaster(kit: Kit, { error }: Failure): string | undefined {
 }
 
 /** Whether a node was in the delay that follows its restart. That delay begins when it has loaded its data. */
-function wasRestarting({ log }: Kit, { name }: TestNode, atMs: number): boolean {
+function wasRestarting({ log }: Kit, { name, instance }: TestNode, atMs: number): boolean {
   const before = log.entries.filter((entry) => entry.node === name && entry.atMs <= atMs);
   const last = before.findLast(
     ({ event }) =>
-      event.kind === 'started' || event.kind === 'loaded' || (event.kind === 'state-changed' && event.ok),
+      ['stopped', 'started', 'loaded'].includes(event.kind) || (event.kind === 'state-changed' && event.ok),
   );
   if (last === undefined || last.event.kind === 'state-changed') return false;
-  return atMs - last.atMs <= RESTART_DELAY_MS && before.some(({ event }) => event.kind === 'stopped');
+  const startMs = last.event.kind === 'stopped' ? instance.startedAtMs : last.atMs;
+  if (startMs === undefined) return false;
+  return atMs - startMs <= RESTART_DELAY_MS && before.some(({ event }) => event.kind === 'stopped');
 }
 
 function waitingNodeRedis(kit: Kit, { isTimeout }: Failure): string | undefined {

@@ -192,6 +192,8 @@ export interface Instance extends ClientHost {
    * @param loadingMs the minimum time for which it answers LOADING.
    */
   start(loadingMs?: number): void;
+  /** When a real server last began to accept commands. A built-in node has the event `started` instead. */
+  readonly startedAtMs?: number | undefined;
   /** Resolves when a real server has started, and rejects if it could not. */
   settled?(): Promise<void>;
   /**

@@ -76,6 +76,7 @@ export abstract class ServerProcess implements RelayHost {
   advertisedAddresses: Instance['advertisedAddresses'] = null;
   busFilter: Instance['busFilter'] = null;
   lastIdentity: Instance['lastIdentity'] = null;
+  startedAtMs: number | undefined;
   onPolled = (): void => undefined;
   #node: PolledNode | null = null;
   #control: ServerCommands | null = null;
@@ -300,6 +301,7 @@ export abstract class ServerProcess implements RelayHost {
     }
     this.#control = control;
     if (this.#node !== node) return;
+    this.startedAtMs = this.backend.time.nowMs;
     node.polling = {
       control,
       replyTimeoutMs: this.replyTimeoutMs,
