@@ -105,7 +105,8 @@ function hasRedirectedClusterClient(kit: Kit, error: string): boolean {
   // looks like any other pipeline.
   if (hasMoved && error.includes(TOO_MANY_REDIRECTIONS))
     return batch.isTransaction || batch.node.instance.builtIn === null;
-  return !hasSlotMapChanged(kit) && batch.isOfClusterClient();
+  // A client that reloads its slot map and reports only EXECABORT is ioredis, which has no name before Redis 7.2.
+  return !hasSlotMapChanged(kit) && (batch.isOnEveryMaster || (hasMoved && batch.hasReloadedSlotMap()));
 }
 
 function ownerOf({ members }: Kit, slot: number): TestNode | undefined {

@@ -207,6 +207,17 @@ export const BATCHES: readonly NoteRow[] = [
   },
   acrossMasters('a pipeline of a cluster client that keeps its slot map', pipelineWithoutReload),
   acrossMasters('a MULTI of ioredis', ioredisBatch('multi'), {
+    'EXECABORT of a MULTI in one slot that has tried other nodes during a restart': onCluster(
+      async (cluster) => {
+        const redis = clusterClient(cluster);
+        await redis.set(TAGGED[0], 'pen');
+        await cluster.nodeForKey(TAGGED[0]).restart();
+        await cluster.advance('200ms');
+        await writing(redis.multi(), TAGGED)
+          .exec()
+          .catch((error: Error) => error.message.includes('EXECABORT') && asNearMiss(error));
+      },
+    ),
     'EXECABORT of a client for a single server': onCluster((cluster) =>
       writing(client(ownerOf(cluster)).multi(), APART)
         .exec()

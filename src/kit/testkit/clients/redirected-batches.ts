@@ -12,12 +12,14 @@ export interface RedirectedBatch {
   /** The text of the MOVED. */
   readonly reply: string;
   readonly isTransaction: boolean;
-  /** Whether a cluster client has sent the batch, as far as the nodes can tell. */
-  isOfClusterClient(): boolean;
+  /** Whether the sender was connected like a cluster client of node-redis. */
+  readonly isOnEveryMaster: boolean;
+  /** Whether a client has asked the node for the slot map since. */
+  hasReloadedSlotMap(): boolean;
 }
 
 export class RedirectedBatches {
-  /** Null if the latest MOVED was the reply to a single command, or if there was none. */
+  /** Null if the latest MOVED was the reply to a single command or to ioredis, or if there was none. */
   latest: RedirectedBatch | null = null;
   readonly #masters: () => readonly TestNode[];
   /** The connection of the latest command, and the number of the socket read that brought it. */
@@ -38,19 +40,21 @@ export class RedirectedBatches {
 
   onMoved(node: TestNode, session: Session, reply: string): void {
     const isTransaction = session.transaction !== null;
-    if (!isTransaction && !(this.#isPipelined && session === this.#sender)) {
+    const isBatch = isTransaction || (this.#isPipelined && session === this.#sender);
+    // ioredis never sends a batch across masters. It gets MOVED when it tries other nodes during an outage.
+    if (!isBatch || LIBRARIES.ioredis.libName.test(session.libName)) {
       this.latest = null;
       return;
     }
     // node-redis 6 reloads its slot map from the node that has redirected it. Versions 4 and 5 do not, and
     // are recognised by their connections, which may be closed by the time that the test fails.
     const slotMaps = node.counters.commands('CLUSTER SLOTS');
-    const isEverywhere = this.#isNodeRedisOnEveryMaster(node, session);
     this.latest = {
       node,
       reply,
       isTransaction,
-      isOfClusterClient: () => isEverywhere || node.counters.commands('CLUSTER SLOTS') > slotMaps,
+      isOnEveryMaster: this.#isNodeRedisOnEveryMaster(node, session),
+      hasReloadedSlotMap: () => node.counters.commands('CLUSTER SLOTS') > slotMaps,
     };
   }
 
