@@ -5,7 +5,8 @@ import { expect, it } from 'vitest';
 import type { Server } from '../../../src/index.js';
 import { RunningTest } from '../../../src/runners/running-test.js';
 import { failure } from '../testkit/testkit.js';
-import { client, server, sleep } from '../virtual-time/helpers.js';
+import { client, cluster, server, sleep } from '../virtual-time/helpers.js';
+import { clusterClient, RECOVERING } from './helpers.js';
 
 async function expectNothingLeft(handle: Server, redis: Redis, callsSoFar: () => number) {
   const calls = callsSoFar();
@@ -61,6 +62,18 @@ it.each([
     expect(await outcome).toMatchObject(failure('CANCELLED'));
     await expectNothingLeft(handle, redis, () => calls);
     expect(node.state).toBe(state);
+  });
+});
+
+it('is not advised to shorten the node timeout if its test times out', async () => {
+  const handle = await cluster();
+  await handle.inVirtualTime(async () => {
+    const redis = clusterClient(handle, RECOVERING);
+    const drilling = handle.drill('freeze', () => redis.incr('visits'));
+    await sleep(5000);
+    expect(handle.parts.calls.describe()).toContain('drill()');
+    expect(handle.parts.calls.describe()).not.toContain('nodeTimeout');
+    await drilling;
   });
 });
 

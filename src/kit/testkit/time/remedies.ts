@@ -32,7 +32,9 @@ function couldSuspend({ pump, members, clients, time }: WaitingNodes): boolean {
   );
 }
 
-function remedyForFailover({ topology, links }: WaitingNodes): string[] {
+function remedyForFailover({ topology, links, calls }: WaitingNodes): string[] {
+  // A drill needs production's timeouts, because shorter ones hide failed calls.
+  if (calls.some(({ name }) => name === 'drill()')) return [];
   const candidate = topology.dataNodes.find((node) => {
     const master = node.state === 'running' ? node.master : null;
     return master != null && (master.state !== 'running' || links.silences('replication', master, node));
