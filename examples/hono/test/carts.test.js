@@ -14,7 +14,7 @@ test('a cart keeps its item', async () => {
 
 test('a cart expires after 30 minutes', async () => {
   await app.request('/carts/ada/book', { method: 'PUT' });
-  await cluster.advance('29m');
+  await cluster.advance('29m', { suspend: true }); // leaves out the client's reloads of its slot map
   expect(await readCart()).toEqual({ item: 'book' });
   await cluster.advance('2m');
   expect(await readCart()).toEqual({ item: null });
@@ -35,7 +35,7 @@ test('an outage is answered with 503', async () => {
   expect((await app.request('/carts/ada')).status).toBe(503);
 });
 
-test.each(drills.cluster)('a cart can be read again after %s', async (name) => {
+test.each(drills.cluster)('a cart can be read again after %s', { timeout: 30_000 }, async (name) => {
   await app.request('/carts/ada/book', { method: 'PUT' });
   await cluster.drill(name, async () => expect(await readCart()).toEqual({ item: 'book' }));
 });

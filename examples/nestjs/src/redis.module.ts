@@ -6,7 +6,8 @@ import { Cluster } from 'ioredis';
 export class RedisService extends Cluster implements OnApplicationShutdown {
   constructor(config: ConfigService) {
     // With the ready check, connect() can stay pending beside a dead master, which stops BullMQ's worker for good.
-    super([config.getOrThrow<string>('REDIS_URL')], { enableReadyCheck: false });
+    // Without the refresh, the client keeps waiting for a frozen master.
+    super([config.getOrThrow<string>('REDIS_URL')], { enableReadyCheck: false, slotsRefreshInterval: 5000 });
     this.on('error', (error) => Logger.warn(error.message, RedisService.name));
   }
 

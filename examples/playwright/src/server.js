@@ -4,7 +4,9 @@ import { html } from 'hono/html';
 import { timeout } from 'hono/timeout';
 import { Cluster } from 'ioredis';
 
-const redis = new Cluster([process.env.REDIS_URL ?? 'redis://localhost:6379']);
+const redis = new Cluster([process.env.REDIS_URL ?? 'redis://localhost:6379'], {
+  slotsRefreshInterval: 5000, // without it, the client keeps waiting for a frozen master
+});
 redis.on('error', (error) => console.log(`Redis: ${error.message}`));
 
 const app = new Hono();

@@ -20,7 +20,7 @@ test('a cart keeps its item', async ({ page }) => {
 });
 
 test('a cart expires after 30 minutes', async ({ page }) => {
-  await cluster.advance('31m');
+  await cluster.advance('31m', { suspend: true });
   await page.reload();
   await expect(page.getByRole('status')).toHaveText('Your cart is empty.');
 });

@@ -15,6 +15,7 @@ const RETRIES = {
   retryDelayOnFailover: 1500,
   retryDelayOnClusterDown: 1500,
   clusterRetryStrategy: () => 1500,
+  slotsRefreshInterval: 5000, // without it, the client keeps waiting for a frozen master
 };
 
 export type Billing = Awaited<ReturnType<typeof startBilling>>;
